@@ -18,7 +18,6 @@ import io.raftkv.kvserver.shard.BlockingCall;
 import io.raftkv.kvserver.shard.Request;
 import io.raftkv.kvserver.shard.SessionToken;
 import io.raftkv.kvserver.shard.ShardGroup;
-import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.session.SessionCommand;
@@ -152,7 +151,7 @@ final class LocalLeader implements LeaderLink.Leader {
         String name = CommandSpec.lowerCase(command[0]);
         return switch (name) {
             case "flushall" -> CommandEncoder.flush();
-            case "script", "function" -> CommandEncoder.scripts(gate.check(name, FeatureLevel.own()), command, limits);
+            case "script", "function" -> CommandEncoder.scripts(gate.check(name, ShardWork.LEVEL), command, limits);
             default -> throw new CommandException("ERR '" + name + "' is not a command for all shards");
         };
     }
