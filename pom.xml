@@ -47,7 +47,11 @@
     <nullaway.version>0.14.3</nullaway.version>
     <!-- Extra JVM flags for forked tests; a module may add to it. -->
     <surefire.argLine>-XX:+UseSerialGC -Xmx1g -Dio.netty.leakDetection.level=paranoid -Djdk.attach.allowAttachSelf=true</surefire.argLine>
+    <!-- The quick tests end before the optimizing compiler has paid for its CPU time. -->
+    <surefire.compiler>-XX:TieredStopAtLevel=1</surefire.compiler>
     <surefire.forks>2</surefire.forks>
+    <!-- Tests with this tag are slow, or need another program. -->
+    <excludedGroups>full</excludedGroups>
     <!-- Those share the cores with a dozen processes that they test. -->
     <failsafe.argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx1g -Djdk.attach.allowAttachSelf=true</failsafe.argLine>
   </properties>
@@ -86,6 +90,7 @@
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>3.27.7</version></dependency>
       <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>4.3.0</version></dependency>
       <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><version>1.5.0</version></dependency>
+      <dependency><groupId>com.github.siom79.japicmp</groupId><artifactId>japicmp</artifactId><version>0.27.0</version></dependency>
       <dependency><groupId>redis.clients</groupId><artifactId>jedis</artifactId><version>8.0.2</version></dependency>
       <dependency><groupId>io.lettuce</groupId><artifactId>lettuce-core</artifactId><version>7.7.0.RELEASE</version></dependency>
     </dependencies>
@@ -98,6 +103,62 @@
   </dependencies>
 
   <profiles>
+    <profile>
+      <!-- ./mvnw -Pfull verify: all tests. With -Dgroups=full, only those that ./mvnw verify leaves out. -->
+      <id>full</id>
+      <properties><excludedGroups/><surefire.compiler/></properties>
+    </profile>
+    <profile>
+      <!-- ./mvnw -Dtest=NAME test: a test that is named runs, whatever its tag is. -->
+      <id>chosen-tests</id>
+      <activation><property><name>test</name></property></activation>
+      <properties><excludedGroups/><surefire.compiler/></properties>
+    </profile>
+    <profile>
+      <id>chosen-integration-tests</id>
+      <activation><property><name>it.test</name></property></activation>
+      <properties><excludedGroups/></properties>
+    </profile>
+    <profile>
+      <!-- For FastTest/start.sh: only the jars, without checks and tests. The classes have a folder of their own, so that a later
+           build does not take them for checked ones. -->
+      <id>start</id>
+      <build>
+        <directory>${project.basedir}/target/start</directory>
+        <plugins>
+          <plugin>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions><execution><id>versions</id><phase>none</phase></execution></executions>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions><execution><id>format-check</id><phase>none</phase></execution></executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-resources-plugin</artifactId>
+            <executions><execution><id>default-testResources</id><phase>none</phase></execution></executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <annotationProcessorPaths combine.self="override"/>
+                  <compilerArgs combine.self="override"><arg>-proc:none</arg></compilerArgs>
+                </configuration>
+              </execution>
+              <execution><id>default-testCompile</id><phase>none</phase></execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions><execution><id>default-test</id><phase>none</phase></execution></executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <!-- ./mvnw -Ppackages -DskipTests package: see docs/releases.md. -->
       <id>packages</id>
@@ -203,7 +264,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.4</version>
           <configuration>
-            <argLine>${surefire.argLine}</argLine>
+            <argLine>${surefire.argLine} ${surefire.compiler}</argLine>
             <!-- Many tests wait for elections and time-outs, so two classes at a time need little more time than one. -->
             <forkCount>${surefire.forks}</forkCount>
             <trimStackTrace>false</trimStackTrace>

@@ -6,8 +6,8 @@ usage() {
     cat <<'TEXT'
 Usage: FastTest/start.sh [options]
 
-Builds RaftKV if needed, and installs a JDK by apt-get if there is none. Then it starts coordinators, groups of
-key-value servers, and the shell. When the shell ends (by exit, end of input, CTRL+C on an empty line, or SIGTERM),
+Builds RaftKV if needed, and installs a JDK and Maven by apt-get if they are missing. Then it starts coordinators, groups
+of key-value servers, and the shell. When the shell ends (by exit, end of input, CTRL+C on an empty line, or SIGTERM),
 the script stops all processes that it started.
 
 Lines from a pipe on standard input are run as commands. The exit code is that of the first command that failed.
@@ -15,6 +15,7 @@ Lines from a pipe on standard input are run as commands. The exit code is that o
   --data DIR              keep data and logs in this folder; the next start with the same folder continues the same
                           cluster (default: a temporary folder that is removed at the end)
   --no-shell              print "ready" on standard output and wait for a signal
+  --patience SECONDS      give up if the start makes no progress for this time (default 120)
   --help                  this text
 
 Options for a new cluster:
@@ -66,6 +67,7 @@ admin_port=9100
 data=
 shell=1
 secure=0
+patience=120
 for_new=   # the options that count for a new cluster alone
 
 number() { # option, value, least, most
@@ -91,11 +93,11 @@ while [ $# -gt 0 ]; do
         --help | -h) usage && exit 0 ;;
         --no-shell) shell=0 && shift && continue ;;
         --secure) secure=1 && for_new="$for_new --secure" && shift && continue ;;
-        --coordinators | --groups | --replicas | --shards | --reads | --coordinator-port | --server-port | --plain-port | --admin-port | --data) ;;
+        --coordinators | --groups | --replicas | --shards | --reads | --coordinator-port | --server-port | --plain-port | --admin-port | --data | --patience) ;;
         *) wrong "there is no option $option" ;;
     esac
     [ $# -ge 2 ] || wrong "$option needs a value"
-    case $option in --data | --plain-port | --admin-port) ;; *) for_new="$for_new $option" ;; esac
+    case $option in --data | --plain-port | --admin-port | --patience) ;; *) for_new="$for_new $option" ;; esac
     case $option in
         --coordinators)
             coordinators=$2
@@ -112,6 +114,7 @@ while [ $# -gt 0 ]; do
         --server-port) number "$1" "$2" 1 65000 && server_port=$2 ;;
         --plain-port) number "$1" "$2" 0 65000 && plain_port=$2 ;;
         --admin-port) number "$1" "$2" 0 65535 && admin_port=$2 ;;
+        --patience) number "$1" "$2" 1 86400 && patience=$2 ;;
         --data)
             data=$2
             [ -n "$data" ] || wrong "--data needs a folder"
@@ -213,7 +216,7 @@ install_jdk() {
         command -v sudo >/dev/null || fail "there is no JDK; as root: apt-get install openjdk-17-jdk-headless"
         as_root=sudo
     fi
-    say "there is no JDK 17 or newer: installing one with apt-get"
+    say "there is no JDK 17 or newer: installing the newest package openjdk-N-jdk-headless by ${as_root:+sudo }apt-get"
     $as_root apt-get update -qq </dev/null >&2 || say "apt-get update failed; going on with the lists that are there"
     for version in 25 21 17; do
         if apt-cache show "openjdk-$version-jdk-headless" >/dev/null 2>&1; then
@@ -235,14 +238,43 @@ stale() {
         head -n 1)" ]
 }
 
+# Prints the progress of Maven, and copies its output to a file.
+show_build() { # file
+    files=0
+    while IFS= read -r output; do
+        printf '%s\n' "$output"
+        case $output in
+            *'Building RaftKV :: '*)
+                module=${output#*:: }
+                say "  module ${module%% *} ${module##* }"
+                ;;
+            *'Downloading from '*/rocksdbjni-*.jar) say "  downloading RocksDB, the largest library" ;;
+            *'Downloaded from '*)
+                files=$((files + 1))
+                [ $((files % 100)) -ne 0 ] || say "  $files files downloaded"
+                ;;
+        esac
+    done >"$1"
+}
+
+build() {
+    log=$here/target/start.log
+    mkdir -p "$here/target" || fail "cannot write to $here"
+    say "building; the output of Maven is in $log"
+    (cd "$here" && JAVA_HOME=$jdk ./mvnw -B -Pstart -pl cli -am package) </dev/null | show_build "$log"
+    if ! grep -q 'BUILD SUCCESS' "$log"; then
+        grep 'ERROR' "$log" | head -n 20 >&2
+        fail "the build failed"
+    fi
+    # Maven leaves the jar as it is if only other modules have changed.
+    touch "$here"/cli/target/lib/cli-*.jar
+    say "preparing the classes for a quick start"
+}
+
 # From an unpacked distribution there is nothing to build.
 if [ -d "$here/cli/src" ]; then
     find_jdk || { install_jdk && find_jdk; } || fail "the JDK that was installed is not in /usr/lib/jvm"
-    if stale; then
-        say "building (the first time takes some minutes)"
-        (cd "$here" && JAVA_HOME=$jdk ./mvnw -q -B -DskipTests -Draftkv.skipDistribution=true -pl cli -am package) \
-            </dev/null >&2 || fail "the build failed"
-    fi
+    if stale; then build; fi
     # Halves the time of every start from now on; nothing depends on it.
     "$raftkv" make-archive </dev/null >/dev/null 2>&1 || say "no class archive could be made; starts take longer"
 fi
@@ -403,8 +435,33 @@ check_all() {
 
 ended=0
 
-# Waits until the helper has said so; the helper, or a process that ends, may fail before that.
+# The CPU time of a process, in whole seconds or as ps prints it.
+cpu_time() {
+    awk '{ sub(/.*\) /, ""); print int(($12 + $13) / 100) }' "/proc/$1/stat" 2>/dev/null || ps -o time= -p "$1"
+}
+
+# Prints a text that changes while the start makes progress. That is the case if the helper reports a state for the first time, or if
+# a process that does not listen yet uses the CPU.
+progress() {
+    sort -u "$logs/setup.out" "$logs/setup.err" | wc -l
+    [ -s "$logs/setup.out" ] || [ -s "$logs/setup.err" ] || cpu_time "$helper"
+    for entry in $pids; do
+        taken "${entry##*-}" || grep -q ' listen' "$logs/${entry#*:}.log" || cpu_time "${entry%%:*}"
+    done
+}
+
+# What the helper has reported last.
+report() {
+    tail -n 1 "$logs/setup.err" | sed 's/^(error) //; s/^invalid command: //' | grep . || echo "no process replies yet"
+}
+
+# Waits until the helper has said so, and shows the progress. Returns 1 if there was none for the time of --patience. The helper, or a
+# process that ends, may fail before that.
 await() { # the word that begins the line
+    reached=
+    shown=
+    checked=$(date +%s)
+    advanced=$checked
     while ! line=$(grep "^$1" "$logs/setup.out"); do
         check_all
         # What a cluster lost before its last end does not keep the rest of it from starting.
@@ -413,13 +470,26 @@ await() { # the word that begins the line
         fi
         if ! alive "$helper"; then
             line=$(grep "^$1" "$logs/setup.out") && return
-            say "start.sh: $(sed 's/^(error) //; s/^invalid command: //' "$logs/setup.err")"
             helper=
-            failed=1
-            exit 1
+            fail "$(report)"
         fi
-        sleep 0.05
+        now=$(date +%s)
+        if [ $((now - checked)) -ge 3 ]; then
+            checked=$now
+            state=$(progress)
+            [ "$state" = "$reached" ] || advanced=$now
+            reached=$state
+            [ $((now - advanced)) -lt "$patience" ] || return 1
+            state=$(report | cut -d ';' -f 1)
+            [ "$state" = "$shown" ] || say "  $state"
+            shown=$state
+        fi
+        sleep 0.1
     done
+}
+
+give_up() {
+    fail "the start has made no progress for $patience s: $(report)"
 }
 
 addresses=
@@ -461,9 +531,9 @@ done
 : >"$logs/setup.out"
 : >"$logs/setup.err"
 # shellcheck disable=SC2086 # The groups are words.
-ctl setup --for 120s --have "$have" $wanted </dev/null >"$logs/setup.out" 2>"$logs/setup.err" &
+ctl setup --for 1440m --progress --have "$have" $wanted </dev/null >"$logs/setup.out" 2>"$logs/setup.err" &
 helper=$!
-await start
+await start || give_up
 for address in ${line#start}; do
     to_start="$to_start ${address##*:}"
 done
@@ -485,7 +555,12 @@ for address in $(sed -n 's/^missing //p' "$logs/setup.out"); do
     say "server $address is not started: there is no $data/server-${address##*:}. Start it with the folder that it had:"
     say "    bin/raftkv server --listen $address --data FOLDER"
 done
-await ready
+if ! await ready; then
+    [ "$existing" = 1 ] || give_up
+    # The cluster was incomplete before, and must run to be repaired.
+    line="ready only in part: $(report)"
+    kill "$helper"
+fi
 wait "$helper" 2>/dev/null
 helper=
 say "ready: ${line#ready }"

@@ -13,6 +13,8 @@
   <properties>
     <!-- The archives take some seconds; who only runs from the checkout sets this to true. -->
     <raftkv.skipDistribution>false</raftkv.skipDistribution>
+    <!-- Where bin/raftkv finds the jars, also after a build with the profile start. -->
+    <raftkv.lib>${project.basedir}/target/lib</raftkv.lib>
     <chaos.rounds>1</chaos.rounds>
   </properties>
 
@@ -28,6 +30,7 @@
     <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId><type>test-jar</type></dependency>
     <dependency><groupId>redis.clients</groupId><artifactId>jedis</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.lettuce</groupId><artifactId>lettuce-core</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>com.github.siom79.japicmp</groupId><artifactId>japicmp</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>testkit</artifactId><scope>test</scope></dependency>
   </dependencies>
@@ -36,7 +39,11 @@
     <profile>
       <!-- ./mvnw -Pchaos verify: kills and moves for some half an hour; -Dchaos.seed=N repeats the first round. -->
       <id>chaos</id>
-      <properties><chaos.rounds>20</chaos.rounds></properties>
+      <properties><chaos.rounds>20</chaos.rounds><excludedGroups/></properties>
+    </profile>
+    <profile>
+      <id>start</id>
+      <properties><raftkv.skipDistribution>true</raftkv.skipDistribution></properties>
     </profile>
   </profiles>
 
@@ -47,7 +54,7 @@
              distribution and the class data archive. -->
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <outputDirectory>${project.build.directory}/lib</outputDirectory>
+          <outputDirectory>${raftkv.lib}</outputDirectory>
           <archive>
             <manifest>
               <mainClass>io.raftkv.cli.Main</mainClass>
@@ -69,7 +76,7 @@
             <configuration>
               <includeScope>runtime</includeScope>
               <excludeArtifactIds>rocksdbjni</excludeArtifactIds>
-              <outputDirectory>${project.build.directory}/lib</outputDirectory>
+              <outputDirectory>${raftkv.lib}</outputDirectory>
               <useBaseVersion>true</useBaseVersion>
               <overWriteSnapshots>true</overWriteSnapshots>
             </configuration>
@@ -86,7 +93,7 @@
             <goals><goal>run</goal></goals>
             <configuration>
               <target>
-                <zip destfile="${project.build.directory}/lib/rocksdbjni-${rocksdb.version}.jar">
+                <zip destfile="${raftkv.lib}/rocksdbjni-${rocksdb.version}.jar">
                   <zipfileset src="${org.rocksdb:rocksdbjni:jar}"
                       includes="META-INF/**,org/**,librocksdbjni-linux64.so,librocksdbjni-linux-aarch64.so,librocksdbjni-osx-*"/>
                 </zip>

@@ -11,6 +11,7 @@
   <description>A deterministic interpreter of Lua 5.1 with budgets, for scripts that every replica executes</description>
 
   <dependencies>
+    <dependency><groupId>io.raftkv</groupId><artifactId>testkit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
   </dependencies>
 </project>

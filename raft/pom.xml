@@ -20,9 +20,13 @@
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
   </dependencies>
 
-  <properties><plantedBugs.phase>test</plantedBugs.phase></properties>
+  <properties><plantedBugs.phase>none</plantedBugs.phase></properties>
 
   <profiles>
+    <profile>
+      <id>full</id>
+      <properties><plantedBugs.phase>test</plantedBugs.phase></properties>
+    </profile>
     <profile>
       <!-- ./mvnw -Dtest=NAME test: runs chosen tests once. -->
       <id>chosen-tests</id>
@@ -35,7 +39,8 @@
       <properties>
         <sim.minutes>60</sim.minutes>
         <test>SimulationTest#allPropertiesHoldUnderFaults</test>
-        <plantedBugs.phase>none</plantedBugs.phase>
+        <excludedGroups/>
+        <surefire.compiler/>
       </properties>
       <build>
         <plugins>

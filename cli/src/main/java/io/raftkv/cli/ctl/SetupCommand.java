@@ -41,6 +41,9 @@ final class SetupCommand implements Callable<Integer> {
     @Option(names = "--have", paramLabel = "ADDRESS,...", description = "Servers whose data folders exist.")
     private String have = "";
 
+    @Option(names = "--progress", description = "Show on standard error what is not ready yet.")
+    private boolean showsProgress;
+
     @Parameters(
             paramLabel = "[GID ADDRESS,...]...",
             hideParamSyntax = true,
@@ -54,8 +57,13 @@ final class SetupCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        ClusterWaiter waiting =
-                new ClusterWaiter(session, ClusterOptions.duration("--for", longest), WaitProgress.none());
+        Duration limit = ClusterOptions.duration("--for", longest);
+        try (WaitProgress progress = showsProgress ? new WaitProgress(session.console()) : WaitProgress.none()) {
+            return setUp(new ClusterWaiter(session, limit, progress));
+        }
+    }
+
+    private int setUp(ClusterWaiter waiting) {
         step("leader " + waiting.forLeader().leader());
         ShardMap map = session.coordinator().query();
         boolean isNew = map.groups().isEmpty();
