@@ -1,7 +1,6 @@
 package shop;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static shop.Patience.done;
 import static shop.Patience.patiently;
 import static shop.Patience.reply;
@@ -19,7 +18,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -221,7 +219,7 @@ class ApplicationsTest {
      * leader of its shard killed.
      */
     private static void runProgram(Path project, String packages, String... command) throws Exception {
-        assumeTrue(Files.isDirectory(project.resolve(packages)), "./run has not installed " + packages);
+        assertThat(project.resolve(packages)).as("installed by ./run").isDirectory();
         HttpServer control = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         control.createContext("/", exchange -> {
             cluster.killLeaderOf(exchange.getRequestURI().getPath().substring(1));

@@ -31,6 +31,14 @@ class TestSourcesTest {
         assertThat(hasty).as("use await() without a limit, or Patience.get").isEmpty();
     }
 
+    /** A test that is skipped without its tool leaves the build green. */
+    @Test
+    void failWhereAToolIsMissing() throws IOException {
+        assertThat(tests())
+                .as("use Tools.require, and the tag full")
+                .noneSatisfy(test -> assertThat(test).content().containsPattern("jupiter\\.api\\.Assumptions"));
+    }
+
     private static List<Path> tests() throws IOException {
         List<Path> tests = new ArrayList<>();
         try (Stream<Path> modules = Files.list(Path.of(".."))) {

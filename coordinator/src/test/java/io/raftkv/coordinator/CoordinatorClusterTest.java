@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,6 +56,7 @@ class CoordinatorClusterTest {
     }
 
     @Test
+    @Tag("full")
     void aNodeWithoutAMajorityStillReturnsTheRouting() throws Exception {
         try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
             int follower = cluster.follower();

@@ -19,12 +19,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three of five nodes are lost, and a forced recovery lets the others continue. */
 @Timeout(180)
+@Tag("full")
 class LostMajorityTest {
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final int GAP = 1 << 20;

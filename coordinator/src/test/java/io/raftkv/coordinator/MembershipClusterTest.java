@@ -26,12 +26,14 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Adds, removes and replaces nodes while a client writes. No acknowledged write may be lost. */
 @Timeout(180)
+@Tag("full")
 class MembershipClusterTest {
     private static final Duration LONG = Duration.ofSeconds(40);
 

@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -75,6 +76,7 @@ class SessionsClusterTest {
     }
 
     @Test
+    @Tag("full")
     void aSilentSessionEndsAndSessionsOnAllNodesReceiveTheEvent() throws Exception {
         Connection watcher = new Connection(cluster.leader());
         Connection other = new Connection(cluster.follower());
@@ -94,6 +96,7 @@ class SessionsClusterTest {
 
     /** Tries until it succeeds, because a busy machine delays some heartbeats. */
     @Test
+    @Tag("full")
     void heartbeatsThroughAFollowerKeepASession() throws Exception {
         Connection client = new Connection(cluster.follower());
         Awaitility.await().until(() -> {
@@ -140,6 +143,7 @@ class SessionsClusterTest {
     }
 
     @Test
+    @Tag("full")
     void withoutAMajorityTheErrorNamesTheReachableNodes() throws Exception {
         int leader = cluster.leader();
         int follower = cluster.otherThan(leader);

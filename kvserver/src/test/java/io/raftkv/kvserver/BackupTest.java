@@ -24,12 +24,14 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clients copy a shard from any of its servers by {@code RKV.BACKUP}, while others write. */
 @Timeout(180)
+@Tag("full")
 class BackupTest {
     private static final int KEYS = 3_000;
 

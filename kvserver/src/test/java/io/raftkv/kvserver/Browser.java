@@ -1,11 +1,10 @@
 package io.raftkv.kvserver;
 
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import java.io.IOException;
+import io.raftkv.testkit.Tools;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -50,7 +49,7 @@ final class Browser implements AutoCloseable {
             command.add("--no-sandbox"); // Chromium does not start as root otherwise.
         }
         command.add(address);
-        assumeTrue(exists(), "skipped: needs chromium");
+        Tools.require("Chromium", "chromium", "--version");
         process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
@@ -70,20 +69,6 @@ final class Browser implements AutoCloseable {
         socket = http.newWebSocketBuilder()
                 .buildAsync(URI.create(page.get("webSocketDebuggerUrl").asText()), new Listener())
                 .join();
-    }
-
-    private static boolean exists() {
-        try {
-            Process version = new ProcessBuilder("chromium", "--version")
-                    .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                    .start();
-            return version.waitFor() == 0;
-        } catch (IOException e) {
-            return false;
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return false;
-        }
     }
 
     private final class Listener implements WebSocket.Listener {

@@ -30,6 +30,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -130,6 +131,7 @@ class CoordinatorLinkTest {
 
     /** A server stops only if its disk fails, or if its address or its data belong to others. */
     @Test
+    @Tag("full")
     void retriesARoundThatThrows() throws Exception {
         HostPort address = FreePorts.nextAddress();
         ShardTable table = new ShardTable(address.port(), address);

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -83,6 +84,7 @@ class DashboardTest {
     }
 
     @Test
+    @Tag("full")
     void anOperatorMovesAShardInTheBrowser() throws Exception {
         try (Browser browser = new Browser(folder.resolve("browser"), "http://" + admin + "/#cluster/0")) {
             browser.awaitText("2 shards: all serving");
@@ -100,6 +102,7 @@ class DashboardTest {
     }
 
     @Test
+    @Tag("full")
     void anOperatorChangesAndFindsKeysInTheBrowser() throws Exception {
         try (Browser browser = new Browser(folder.resolve("browser"), "http://" + admin + "/#keys")) {
             browser.awaitText("Execute");

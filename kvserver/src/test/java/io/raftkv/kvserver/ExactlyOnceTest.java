@@ -18,12 +18,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A client counts while three real servers crash in turn and some replies are lost. No coordinator runs. */
 @Timeout(180)
+@Tag("full")
 class ExactlyOnceTest {
     private static final int SHARDS = 2;
     private static final int WRITERS = 4;

@@ -14,12 +14,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** No request of a user may stop a process, or prevent its restart. */
 @Timeout(180)
+@Tag("full")
 class HostileUsersTest {
     private static final long SEED = Long.getLong("hostile.seed", 1);
 

@@ -31,12 +31,14 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Moves shards with data between real servers with different engines, with a real coordinator. */
 @Timeout(180)
+@Tag("full")
 class MovesTest {
     private static final int SHARDS = 4;
     private static final int KEYS = 60;

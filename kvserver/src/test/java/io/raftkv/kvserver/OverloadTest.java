@@ -15,12 +15,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Sends more work than a shard accepts at once. */
 @Timeout(180)
+@Tag("full")
 class OverloadTest {
     private static final int CLIENTS = 30;
     private static final Set<String> CHANGE_OF_LEADER = Set.of("MOVED", "UNKNOWN");

@@ -22,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -88,6 +89,7 @@ class PlainEndpointTest {
     }
 
     @Test
+    @Tag("full")
     void transactionsUseSeveralDatabases() throws Exception {
         try (TestCluster cluster = new TestCluster(folder, 3, 4).startAll();
                 RespClient first = connect(cluster.plain(0));
@@ -110,6 +112,7 @@ class PlainEndpointTest {
 
     /** Then each database has the throughput of a shard, and no command can use two of them. */
     @Test
+    @Tag("full")
     void databasesCanBeSpreadOverTheShards() throws Exception {
         try (TestCluster cluster =
                         new TestCluster(folder, 3, 0, 4, ReadPolicy.STRICT, DatabaseLayout.SPREAD).startAll();
@@ -151,6 +154,7 @@ class PlainEndpointTest {
     }
 
     @Test
+    @Tag("full")
     void largeValuesReachTheClientsOfAllServers() throws Exception {
         try (TestCluster cluster = new TestCluster(folder, 3, 1).startAll()) {
             String large = "x".repeat(3 << 20);
@@ -253,6 +257,7 @@ class PlainEndpointTest {
 
     /** Workers at all servers wait while the leader stops. Each job goes to one of them, in the order of the list. */
     @Test
+    @Tag("full")
     void workersWaitAtTheNextLeader() throws Exception {
         try (TestCluster cluster = new TestCluster(folder, 3, 1).startAll();
                 RoutingClient routing = new RoutingClient()) {
@@ -295,6 +300,7 @@ class PlainEndpointTest {
 
     /** Often, the time of a worker is over just when a job arrives or when the leader changes. */
     @Test
+    @Tag("full")
     void noJobIsLostOrTakenTwice() throws Exception {
         try (TestCluster cluster = new TestCluster(folder, 3, 1).startAll();
                 RoutingClient routing = new RoutingClient();
@@ -345,6 +351,7 @@ class PlainEndpointTest {
 
     /** The server replies to what it has taken, ends the waiting, and closes. What has no reply was executed once or not at all. */
     @Test
+    @Tag("full")
     void aServerThatStopsLeavesNoErrors() throws Exception {
         try (TestCluster cluster = new TestCluster(folder, 3, 1).startAll();
                 RoutingClient routing = new RoutingClient()) {
@@ -375,6 +382,7 @@ class PlainEndpointTest {
     }
 
     @Test
+    @Tag("full")
     void eventsOfKeysReachAllServers() throws Exception {
         BlockingQueue<RespValue.Push> messages = new LinkedBlockingQueue<>();
         try (TestCluster cluster = new TestCluster(folder, 3, 1).startAll();

@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -59,6 +60,7 @@ class ShardsOnDiskTest {
     }
 
     @Test
+    @Tag("full")
     void aReplicaWithDamagedFilesGetsItsDataFromTheOthers() throws Exception {
         try (TestCluster cluster = new TestCluster(root, 3, 2);
                 RoutingClient client = new RoutingClient()) {

@@ -17,6 +17,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,6 +31,7 @@ class ThreeServersTest {
     Path folder;
 
     @Test
+    @Tag("full")
     void servesDuringTheLossOfALeaderAndAfterARestartOfAllServers() throws Exception {
         try (TestCluster cluster = new TestCluster(folder, 3, SHARDS);
                 RoutingClient client = new RoutingClient()) {
@@ -63,6 +65,7 @@ class ThreeServersTest {
 
     /** A worker waits at the leader, which stops. The next leader has the worker and the element. */
     @Test
+    @Tag("full")
     void aWorkerThatWaitsFollowsTheLeader() throws Exception {
         try (TestCluster cluster = new TestCluster(folder, 3, 1).startAll();
                 RoutingClient client = new RoutingClient();
@@ -98,6 +101,7 @@ class ThreeServersTest {
     }
 
     @Test
+    @Tag("full")
     void readsByLeaseAfterAFailoverAndARestart() throws Exception {
         try (TestCluster cluster = new TestCluster(folder, 3, 1, ReadPolicy.LEASE);
                 RoutingClient client = new RoutingClient()) {
@@ -240,6 +244,7 @@ class ThreeServersTest {
     }
 
     @Test
+    @Tag("full")
     void expiresAnIdleSession() throws Exception {
         try (TestCluster cluster = new TestCluster(folder, 1, 1);
                 KvServer server = KvServer.start(cluster.config(0).toBuilder()

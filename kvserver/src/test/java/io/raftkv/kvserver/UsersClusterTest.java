@@ -29,12 +29,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The users of a cluster of three coordinator nodes and two servers with a peer key. */
 @Timeout(180)
+@Tag("full")
 class UsersClusterTest {
     private static final int PATIENT_MS = 25_000;
 

@@ -7,10 +7,12 @@ import java.nio.file.Path;
 import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compares the libraries that Redis adds, its protection of global variables and its random numbers. */
+@Tag("full")
 class RedisLibrariesTest {
     private static final int BATCHES = 8;
     private static final int CALLS = 500;

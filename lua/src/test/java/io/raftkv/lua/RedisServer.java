@@ -2,6 +2,7 @@ package io.raftkv.lua;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.raftkv.testkit.Tools;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -9,9 +10,7 @@ import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Assumptions;
 
 /** A redis-server that executes scripts. It listens on a socket in a folder, and on no port. */
 final class RedisServer implements AutoCloseable {
@@ -24,20 +23,12 @@ final class RedisServer implements AutoCloseable {
         this.connection = connection;
     }
 
-    /** Starts the server, or skips the test where redis-server 7.0 is not installed. */
+    /** Starts the server. */
     static RedisServer start(Path folder) throws IOException, InterruptedException {
-        String version = "none";
-        if (Files.isExecutable(Path.of("/usr/bin/redis-server"))) {
-            Process asked = new ProcessBuilder("/usr/bin/redis-server", "--version").start();
-            version = new String(asked.getInputStream().readAllBytes(), ISO_8859_1);
-        }
-        if (!version.contains(" v=7.0.")) {
-            System.out.println("skipped: needs redis-server 7.0, found: " + version.strip());
-        }
-        Assumptions.assumeTrue(version.contains(" v=7.0."), "redis-server 7.0 is not installed");
+        Tools.requireRedis();
         Path socket = folder.resolve("socket");
         Process process = new ProcessBuilder(
-                        "/usr/bin/redis-server",
+                        "redis-server",
                         "--port",
                         "0",
                         "--unixsocket",

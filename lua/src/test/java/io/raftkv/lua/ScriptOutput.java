@@ -1,12 +1,12 @@
 package io.raftkv.lua;
 
+import io.raftkv.testkit.Tools;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Assumptions;
 
 /** Runs programs that print, with this interpreter or with the original one. */
 final class ScriptOutput {
@@ -38,18 +38,13 @@ final class ScriptOutput {
         return output.toString(StandardCharsets.ISO_8859_1);
     }
 
-    /** Returns what a program prints with lua5.1. Skips the test where that is not installed. */
+    /** Returns what a program prints with lua5.1. */
     static String ofLua51(String program, Path folder) throws IOException, InterruptedException {
-        boolean installed = Files.isExecutable(Path.of("/usr/bin/lua5.1"));
-        if (!installed) {
-            System.out.println("skipped: lua5.1 is not installed");
-        }
-        Assumptions.assumeTrue(installed, "lua5.1 is not installed");
+        Tools.require("Lua 5.1", "lua5.1", "-v");
         Path file = folder.resolve("program.lua");
         Path output = folder.resolve("output");
         Files.write(file, program.getBytes(StandardCharsets.ISO_8859_1));
-        Process process = new ProcessBuilder(
-                        "/usr/bin/lua5.1", file.getFileName().toString())
+        Process process = new ProcessBuilder("lua5.1", file.getFileName().toString())
                 .directory(folder.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())

@@ -44,6 +44,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -134,6 +135,7 @@ class LoopbackTest {
     }
 
     @Test
+    @Tag("full")
     void pipelinedRepliesArriveInOrderOfRequests() throws Exception {
         ExecutorService threads = Executors.newFixedThreadPool(4);
         try {

@@ -28,6 +28,7 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -200,6 +201,7 @@ class TlsTest {
     }
 
     @Test
+    @Tag("full")
     void newConnectionsUseANewCertificate() throws Exception {
         RespServer server = server(local(), false, false);
         IssuedCertificate next = CertificateBuilder.named("next CA").authority().selfSigned();

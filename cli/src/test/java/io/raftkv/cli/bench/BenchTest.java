@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
@@ -39,6 +40,7 @@ class BenchTest {
     }
 
     @Test
+    @Tag("full")
     void keepsToARateAndTellsItMeanwhile() throws Exception {
         try (FakeStore store = new FakeStore()) {
             Run run = bench(store, 3, "--workload", "set", "--rate", "400", "--every", "1");

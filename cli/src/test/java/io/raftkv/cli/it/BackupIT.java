@@ -14,12 +14,14 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Copies a cluster under load, and restores it on other servers with another number of shards. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
+@Tag("full")
 class BackupIT {
     private static final int WRITERS = 4;
 

@@ -37,6 +37,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
@@ -181,7 +182,12 @@ class ClusterIT {
 
     @Test
     @Order(5)
+    @Tag("full")
     void losesNothingWhenEverythingIsKilledUnderLoad() throws Exception {
+        try (KvClient client = client()) {
+            write(client, "killed:");
+            client.put("killed".getBytes(StandardCharsets.UTF_8), new byte[1 << 20]);
+        }
         Load load = new Load(true);
         load.await(200);
         cluster.killAll();
@@ -192,13 +198,14 @@ class ClusterIT {
         cluster.awaitShards();
         load.check();
         try (KvClient client = client()) {
-            check(client, "again:");
-            assertThat(client.get("large".getBytes(StandardCharsets.UTF_8))).hasSize(1 << 20);
+            check(client, "killed:");
+            assertThat(client.get("killed".getBytes(StandardCharsets.UTF_8))).hasSize(1 << 20);
         }
     }
 
     @Test
     @Order(6)
+    @Tag("full")
     void servesWithoutTheCoordinator() {
         try (KvClient client = client()) {
             client.put("before", "x");
@@ -268,6 +275,7 @@ class ClusterIT {
     /** Executes the steps of docs/operations.md, with a server that does not return. */
     @Test
     @Order(8)
+    @Tag("full")
     void aRestartOfAllServersStopsBeforeAMajorityIsLost() {
         List<Integer> ports = cluster.serverPorts();
         assertThat(ctl("wait").code()).isZero();

@@ -11,17 +11,14 @@ import java.util.ArrayDeque;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Fills three servers until they refuse writes. Takes a minute, so it runs only if {@code -Draftkv.it.heap=96m} names a
- * heap. Needs {@code -Draftkv.engine=memory}, because a disk takes too long to fill.
- */
-@EnabledIfSystemProperty(named = "raftkv.it.heap", matches = ".+")
+/** Fills three servers until they refuse writes. {@code -Draftkv.it.heap=192m} names another heap. */
+@Tag("full")
 class FullMemoryIT {
-    private static final String HEAP = System.getProperty("raftkv.it.heap", "");
+    private static final String HEAP = System.getProperty("raftkv.it.heap", "96m");
     private static final int SHARDS = 4;
     private static final int UNDER_WAY = 200;
     private static final String VALUE = "v".repeat(1000);
@@ -32,6 +29,7 @@ class FullMemoryIT {
     @Test
     void serversThatAreFullAreKilledRestartInTheSameHeapAndServe() {
         try (Processes cluster = new Processes(folder, 1, 3, SHARDS, "-Xms" + HEAP + " -Xmx" + HEAP)) {
+            cluster.setEngine("memory"); // A disk takes too long to fill.
             cluster.startCoordinators();
             cluster.awaitCoordinator();
             cluster.ctl("join 1 " + Processes.addresses(cluster.serverPorts()));

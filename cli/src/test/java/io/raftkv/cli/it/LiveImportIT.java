@@ -2,7 +2,6 @@ package io.raftkv.cli.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -10,6 +9,7 @@ import io.raftkv.net.SocketIo;
 import io.raftkv.resp.RespClient;
 import io.raftkv.testkit.FreePorts;
 import io.raftkv.testkit.Patience;
+import io.raftkv.testkit.Tools;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,12 +19,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Imports a running Redis, while applications write to it and the import is killed. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
+@Tag("full")
 class LiveImportIT {
     /** Changes keys of all types in two databases. Some keys live for a short time, which is prolonged again and again. */
     private static final String WRITES = """
@@ -106,21 +108,9 @@ class LiveImportIT {
         }
     }
 
-    private static boolean hasRedis() throws Exception {
-        try {
-            String version = new String(new ProcessBuilder("redis-server", "--version")
-                    .start()
-                    .getInputStream()
-                    .readAllBytes());
-            return version.contains(" v=7.");
-        } catch (IOException missing) {
-            return false;
-        }
-    }
-
     @Test
     void importsEveryWriteOnceAlthoughItIsKilled() throws Exception {
-        assumeTrue(hasRedis(), "skipped: needs redis-server 7");
+        Tools.requireRedis();
         Path spool = folder.resolve("spool");
         try (Redis redis = new Redis(Files.createDirectory(folder.resolve("redis")));
                 Processes cluster = new Processes(folder, 1, 1, 2)) {
@@ -143,7 +133,7 @@ class LiveImportIT {
             };
             for (int i = 0; i < 3; i++) {
                 Path log = folder.resolve("import" + i + ".log");
-                Process running = Processes.start(log, "-XX:TieredStopAtLevel=1", with(arguments, "--follow"));
+                Process running = Build.PRESENT.start(log, "-XX:TieredStopAtLevel=1", with(arguments, "--follow"));
                 await().atMost(90, TimeUnit.SECONDS)
                         .untilAsserted(() -> assertThat(log).content().contains(" writes imported"));
                 running.destroyForcibly().waitFor();

@@ -21,7 +21,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -36,22 +35,15 @@ import org.awaitility.core.ConditionFactory;
  * Runs coordinators and KV servers as separate processes, through {@code bin/raftkv} as a user would, on free ports and
  * in a folder of the test. Ends exactly the processes that it has started.
  */
-final class Processes implements AutoCloseable {
-    private static final Path LAUNCHER = Path.of(System.getProperty("raftkv.launcher", "../bin/raftkv"))
-            .toAbsolutePath()
-            .normalize();
-
+public final class Processes implements AutoCloseable {
     /**
      * A dozen new processes share few cores. The optimizing compilers of the servers would use most of the CPU time,
      * without a benefit in a short test.
      */
-    private static final String QUICK_COMPILER = "-XX:TieredStopAtLevel=1";
+    public static final String QUICK_COMPILER = "-XX:TieredStopAtLevel=1";
 
     /** Untouched memory is slow on some virtual machines, and a server whose heap grows would stall. */
     private static final String TOUCHED_HEAP = "-Xms160m -Xmx160m -XX:+AlwaysPreTouch";
-
-    /** The engine of all servers. If it is empty, every second server keeps its shards on disk. */
-    private static final String ENGINE = System.getProperty("raftkv.engine", "");
 
     private final Path folder;
     private final String clusterName = "it-" + Long.toHexString(new SplittableRandom().nextLong());
@@ -62,6 +54,10 @@ final class Processes implements AutoCloseable {
     private final Map<Integer, Process> running = new TreeMap<>();
     /** A Java option, or empty. */
     private String level = "";
+
+    private Build build = Build.PRESENT;
+    /** The engine of all servers. If it is empty, every second server keeps its shards on disk. */
+    private String engine = System.getProperty("raftkv.engine", "");
 
     Processes(Path folder, int coordinators, int servers, int shards) {
         this(folder, coordinators, servers, shards, TOUCHED_HEAP);
@@ -144,8 +140,13 @@ final class Processes implements AutoCloseable {
                 folder.resolve("server-" + port).toString());
     }
 
-    private static String engineOf(int server) {
-        return ENGINE.isEmpty() ? server % 2 == 0 ? "memory" : "rocksdb" : ENGINE;
+    private String engineOf(int server) {
+        return engine.isEmpty() ? server % 2 == 0 ? "memory" : "rocksdb" : engine;
+    }
+
+    /** Lets all servers that start from now on use this engine. */
+    void setEngine(String name) {
+        engine = name;
     }
 
     /** Returns the port for clients without cluster support, of the server at {@code port}. */
@@ -172,26 +173,13 @@ final class Processes implements AutoCloseable {
         level = " -Draftkv.level=" + featureLevel;
     }
 
-    private void start(int port, String javaOptions, String... arguments) {
-        running.put(port, start(log(port), javaOptions + level, arguments));
+    /** Lets the processes that start from now on run this build. */
+    void setBuild(Build next) {
+        build = next;
     }
 
-    /** Starts {@code raftkv <arguments>}. The caller ends the process. */
-    static Process start(Path log, String javaOptions, String... arguments) {
-        List<String> command = new ArrayList<>(List.of(LAUNCHER.toString()));
-        command.addAll(List.of(arguments));
-        try {
-            ProcessBuilder builder = new ProcessBuilder(command);
-            // The options of the user come last, so they take precedence.
-            builder.environment().merge("RAFTKV_JAVA_OPTS", javaOptions, (theirs, ours) -> ours + " " + theirs);
-            return builder.redirectInput(
-                            ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
-                    .redirectErrorStream(true)
-                    .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
-                    .start();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+    private void start(int port, String javaOptions, String... arguments) {
+        running.put(port, build.start(log(port), javaOptions + level, arguments));
     }
 
     private Path log(int port) {
@@ -236,9 +224,9 @@ final class Processes implements AutoCloseable {
     }
 
     /** The result of {@code raftkv <arguments>} in this process. */
-    record Result(int code, String out, String err) {}
+    public record Result(int code, String out, String err) {}
 
-    static Result run(String in, String... arguments) {
+    public static Result run(String in, String... arguments) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         InputStream input = new ByteArrayInputStream(in.getBytes(StandardCharsets.UTF_8));
@@ -260,7 +248,7 @@ final class Processes implements AutoCloseable {
     }
 
     /** A dozen processes that start at the same time need minutes on a busy machine. */
-    private static ConditionFactory patiently() {
+    public static ConditionFactory patiently() {
         return await().atMost(Duration.ofMinutes(3))
                 .pollInterval(Duration.ofMillis(100))
                 .ignoreExceptions();

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.DefaultJedisClientConfig;
@@ -30,6 +31,7 @@ import redis.clients.jedis.Jedis;
 import redis.clients.jedis.exceptions.JedisDataException;
 
 /** Clients of other projects use a cluster with TLS and passwords, which {@code raftkv dev --secure} has started. */
+@Tag("full")
 class SecureClusterIT {
     @TempDir
     Path folder;
@@ -42,7 +44,7 @@ class SecureClusterIT {
     @BeforeEach
     void start() throws Exception {
         Path log = folder.resolve("log");
-        cluster = Processes.start(
+        cluster = Build.PRESENT.start(
                 log,
                 "",
                 "dev",

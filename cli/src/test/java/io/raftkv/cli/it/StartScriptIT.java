@@ -11,12 +11,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs {@code FastTest/start.sh} with the folder of an existing cluster. */
+/** Runs {@code FastTest/start.sh}. */
 @Timeout(180)
+@Tag("full")
 class StartScriptIT {
     private static final Path SCRIPT =
             Path.of("../FastTest/start.sh").toAbsolutePath().normalize();
@@ -25,6 +27,7 @@ class StartScriptIT {
     Path folder;
 
     private final int port = FreePorts.next(3);
+    private Path javaHome = Path.of(System.getProperty("java.home"));
 
     /** The options of the script only apply to new clusters. An existing cluster may have other groups. */
     @Test
@@ -57,18 +60,72 @@ class StartScriptIT {
         }
     }
 
+    /** The server needs longer than the patience of the script to listen, but works all the time. */
+    @Test
+    void waitsWhileASlowServerStarts() throws Exception {
+        slowDownServers("end=$(($(date +%s) + 25)); while [ \"$(date +%s)\" -lt $end ]; do i=0; "
+                + "while [ $i -lt 50000 ]; do i=$((i + 1)); done; done");
+        end(start(oneServerWithLittlePatience()));
+        assertThat(folder.resolve("messages")).content().contains("0 of 1 shards ready");
+    }
+
+    @Test
+    void givesUpIfAServerHangs() throws Exception {
+        slowDownServers("exec sleep 600");
+        Process script = launch(oneServerWithLittlePatience());
+        try {
+            assertThat(script.waitFor()).isEqualTo(1);
+        } finally {
+            end(script);
+        }
+        assertThat(folder.resolve("messages"))
+                .content()
+                .contains("the start has made no progress for 12 s", "no reply from 127.0.0.1:" + (port + 1));
+    }
+
+    private String[] oneServerWithLittlePatience() {
+        return new String[] {
+            "--patience=12",
+            "--coordinators=1",
+            "--groups=1",
+            "--replicas=1",
+            "--shards=1",
+            "--coordinator-port=" + port,
+            "--server-port=" + (port + 1)
+        };
+    }
+
+    /** Lets the script find a Java that runs a shell command before each KV server. */
+    private void slowDownServers(String command) throws IOException {
+        Path real = Path.of(System.getProperty("java.home"));
+        javaHome = folder.resolve(real.getFileName());
+        Path java = Files.createDirectories(javaHome.resolve("bin")).resolve("java");
+        Files.copy(real.resolve("release"), javaHome.resolve("release"));
+        Files.writeString(java, """
+                #!/bin/sh
+                case "$*" in *'Main server '*) %s ;; esac
+                exec '%s' "$@"
+                """.formatted(command, real.resolve("bin/java")));
+        assertThat(java.toFile().setExecutable(true)).isTrue();
+    }
+
     /** Returns when the script has reported that the cluster is ready. */
     private Process start(String... options) throws IOException {
+        Process process = launch(options);
+        BufferedReader out = process.inputReader(StandardCharsets.UTF_8);
+        assertThat(out.readLine()).as(() -> read(folder.resolve("messages"))).isEqualTo("ready");
+        return process;
+    }
+
+    private Process launch(String... options) throws IOException {
         List<String> command = new ArrayList<>(List.of(SCRIPT.toString(), "--no-shell", "--data", folder.toString()));
         command.addAll(List.of(options));
-        Path messages = folder.resolve("messages");
-        Process process = new ProcessBuilder(command)
-                .redirectError(messages.toFile())
-                .redirectInput(Path.of("/dev/null").toFile())
-                .start();
-        BufferedReader out = process.inputReader(StandardCharsets.UTF_8);
-        assertThat(out.readLine()).as(() -> read(messages)).isEqualTo("ready");
-        return process;
+        command.addAll(List.of("--plain-port=0", "--admin-port=0"));
+        ProcessBuilder builder = new ProcessBuilder(command)
+                .redirectError(folder.resolve("messages").toFile())
+                .redirectInput(Path.of("/dev/null").toFile());
+        builder.environment().put("JAVA_HOME", javaHome.toString());
+        return builder.start();
     }
 
     private static String read(Path file) {

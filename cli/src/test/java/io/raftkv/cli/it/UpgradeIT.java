@@ -7,15 +7,18 @@ import io.raftkv.callback.ClientConfig;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.resp.RespValue;
+import io.raftkv.testkit.Releases;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Upgrades a cluster of processes, server by server, as docs/operations.md describes it. */
+@Tag("full")
 class UpgradeIT {
     private static final int SHARDS = 4;
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -24,11 +27,14 @@ class UpgradeIT {
     Path folder;
 
     private Processes cluster;
+    private int calls;
 
     @BeforeEach
-    void start() {
+    void create() {
         cluster = new Processes(folder, 3, 3, SHARDS);
-        cluster.setLevel(FeatureLevel.FIRST);
+    }
+
+    private void start() {
         cluster.startCoordinators();
         cluster.awaitCoordinator();
         cluster.ctl("join 1 " + Processes.addresses(cluster.serverPorts()));
@@ -43,6 +49,8 @@ class UpgradeIT {
 
     @Test
     void losesNothingAndCanGoBackUntilTheEnd() throws Exception {
+        cluster.setLevel(FeatureLevel.FIRST);
+        start();
         List<Integer> servers = cluster.serverPorts();
         List<Integer> coordinators = cluster.coordinatorPorts();
         try (CountingLoad load = new CountingLoad(cluster.coordinators())) {
@@ -70,6 +78,78 @@ class UpgradeIT {
             load.await(100);
             load.stopAndCheck();
             assertThat(load.failures()).isEmpty();
+        }
+    }
+
+    /** The old processes are a real build of the newest release. */
+    @Test
+    void theReleaseAndThisBuildServeOneClusterUnderLoadWithScripts() throws Exception {
+        Build release = Build.of(Releases.newest());
+        cluster.setBuild(release);
+        start();
+        List<Integer> servers = cluster.serverPorts();
+        List<Integer> coordinators = cluster.coordinatorPorts();
+        try (CountingLoad load = new CountingLoad(cluster.coordinators());
+                ScriptLoad scripts = new ScriptLoad(cluster.coordinators())) {
+            scripts.await();
+            restartWith(Build.PRESENT, scripts, coordinators.get(0), servers.get(0));
+            restartWith(Build.PRESENT, scripts, coordinators.get(1), servers.get(1));
+
+            // With each engine, the release opens snapshots and logs of this build.
+            takeSnapshots();
+            restartWith(release, scripts, coordinators.get(0), servers.get(0));
+            restartWith(release, scripts, servers.get(1));
+
+            restartWith(Build.PRESENT, scripts, coordinators.get(0), servers.get(0));
+            restartWith(Build.PRESENT, scripts, servers.get(1));
+            restartWith(Build.PRESENT, scripts, coordinators.get(2), servers.get(2));
+            await().atMost(PATIENCE).until(() -> finish().code() == 0);
+            assertThat(cluster.ctl("upgrade")).startsWith("the cluster has feature level " + FeatureLevel.NEWEST + ";");
+            useScriptsAtEachPlainPort();
+            scripts.await();
+            load.await(100);
+            load.stopAndCheck();
+            assertThat(load.failures()).isEmpty();
+        }
+        assertThat(release.run("shell", "--coordinators", cluster.coordinators(), "INCRBY", "after", "7"))
+                .contains("7");
+        assertThat(release.run("ctl", "--coordinators", cluster.coordinators(), "query"))
+                .isEqualTo(cluster.ctl("query"));
+        assertThat(servers).allSatisfy(port -> assertThat(cluster.output(port)).doesNotContain(" ERROR "));
+    }
+
+    private void restartWith(Build build, ScriptLoad scripts, Integer... ports) throws Exception {
+        cluster.setBuild(build);
+        restart(ports);
+        useScriptsAtEachPlainPort();
+        scripts.await();
+    }
+
+    /** Servers of both builds store scripts in all shards, and forward calls to the leader of the databases. */
+    private void useScriptsAtEachPlainPort() throws Exception {
+        for (int server : cluster.serverPorts()) {
+            int port = Processes.plainPort(server);
+            String count = "return redis.call('incr', 'calls') -- " + calls + "\n";
+            String library = "#!lua name=calls\nredis.register_function('count', function() " + count + " end)";
+            assertThat(Processes.ask(port, "FUNCTION", "LOAD", "REPLACE", library))
+                    .isEqualTo(RespValue.bulk("calls"));
+            String digest = Processes.ask(port, "SCRIPT", "LOAD", count).asText();
+            assertThat(Processes.ask(port, "EVALSHA", digest, "0")).isEqualTo(RespValue.integer(++calls));
+            assertThat(Processes.ask(port, "FCALL", "count", "0")).isEqualTo(RespValue.integer(++calls));
+        }
+    }
+
+    /** Writes to shard 0 until each of its replicas has a snapshot. */
+    private void takeSnapshots() throws Exception {
+        String filler = "x".repeat(1 << 20);
+        try (KvClient client = KvClient.connect(ClientConfig.of(cluster.coordinators()))) {
+            for (int port : cluster.serverPorts()) {
+                await().atMost(PATIENCE).until(() -> {
+                    client.put("{b}filler", filler);
+                    return Processes.ask(port, "RKV.STATUS").asList(RespValue::asMap).stream()
+                            .anyMatch(row -> row.get("snapshot").asLong() > 0);
+                });
+            }
         }
     }
 

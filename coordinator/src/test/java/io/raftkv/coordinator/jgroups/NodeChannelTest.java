@@ -19,6 +19,7 @@ import org.awaitility.Awaitility;
 import org.jgroups.protocols.PerDestinationBundler;
 import org.jgroups.protocols.TCP;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -142,6 +143,7 @@ class NodeChannelTest {
     }
 
     @Test
+    @Tag("full")
     void findsAPeerAtAnAddressThatIsAddedLater() throws IOException {
         List<InetSocketAddress> ports = new ArrayList<>();
         for (int i = 0; i < 3; i++) {

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.raft.sim.Report;
 import io.raftkv.raft.sim.Simulator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Simulates coordinator nodes, except JGroups, on virtual time: with crashes, partitions, slow disks and changes of the nodes.
  */
+@Tag("full")
 class CoordinatorSimulationTest {
     @Test
     void staysConsistentWhileNodesFailAndAreReplaced() throws Exception {

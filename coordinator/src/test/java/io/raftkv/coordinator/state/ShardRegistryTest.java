@@ -8,6 +8,7 @@ import io.raftkv.resp.RespValue;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The shard map, servers and geneses. */
@@ -235,6 +236,7 @@ class ShardRegistryTest {
 
     /** 1,024 maps with thousands of groups would fill the heap of each node. */
     @Test
+    @Tag("full")
     void fewerLargeMapsAreKept() {
         SortedMap<Integer, List<String>> groups = new TreeMap<>();
         for (int gid = 1; gid <= Limits.MAX_GROUPS; gid++) {

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Executes scripts as replicas do. RedisDifferenceTest compares their replies with those of Redis. */
@@ -134,6 +135,7 @@ class ScriptCommandsTest {
 
     /** Replicas keep them in memory, and compile them when they load a snapshot. */
     @Test
+    @Tag("full")
     void theStoredScriptsHaveALimit() throws Exception {
         for (int i = 0; i < 10; i++) {
             run("eval", "return " + i + "--" + "x".repeat(1_000_000), "0");

@@ -10,6 +10,7 @@ import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -97,6 +98,7 @@ class PageEngineTest {
 
     /** Each step changes few pages, also while a frozen state holds all of them. */
     @Test
+    @Tag("full")
     void largeValuesAreRemovedAndRenamedInConstantSteps() throws Exception {
         for (boolean frozen : new boolean[] {false, true}) {
             PageEngine engine = withMillionRows();

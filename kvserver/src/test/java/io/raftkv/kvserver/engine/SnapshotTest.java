@@ -10,6 +10,7 @@ import java.io.InputStream;
 import java.util.Arrays;
 import java.util.Random;
 import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -30,6 +31,7 @@ class SnapshotTest {
     /** An engine that loads a snapshot continues exactly as the engine that wrote it. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4})
+    @Tag("full")
     void aLoadedEngineHasTheSameContentAndBytes(long seed) throws IOException {
         Random random = new Random(seed);
         RandomCommands commands = new RandomCommands(new PageEngine(), random, 500);

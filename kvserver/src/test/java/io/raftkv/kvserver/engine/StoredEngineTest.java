@@ -20,6 +20,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,6 +61,7 @@ class StoredEngineTest {
     /** The cache has room for few pages. After each crash, the state is that of a checkpoint, and not older than the last complete one. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+    @Tag("full")
     void aCrashLeavesTheStateOfACheckpoint(long seed) throws Exception {
         Random random = new Random(seed);
         CrashingStore store = new CrashingStore();
@@ -121,6 +123,7 @@ class StoredEngineTest {
     /** Frozen states are read while pages are evicted, written and deleted. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
+    @Tag("full")
     void frozenStatesNeverChange(long seed) throws Exception {
         StoredEngine engine = open(new CrashingStore(), 50_000);
         Random random = new Random(seed);
@@ -354,6 +357,7 @@ class StoredEngineTest {
 
     /** Each member is in another page, and all pages together are larger than the memory. */
     @Test
+    @Tag("full")
     void oneCommandMayChangeMorePagesThanTheMemoryCanHold() throws Exception {
         CacheMemory memory = new CacheMemory(1_000_000);
         StoredEngine engine = new StoredEngine(new CrashingStore(), memory, background, in -> {});

@@ -10,12 +10,14 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kills a process that writes to a shard on disk. RocksDB may have written any part of the changes since the last checkpoint. */
 @Timeout(180)
+@Tag("full")
 class KilledProcessTest {
     private static final long GROUP = 7;
     private static final int KEYS = 2_500;

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -123,6 +124,7 @@ class ShardStoresTest {
         "OPTIONS, LOST",
         "OPTIONS, EMPTY"
     })
+    @Tag("full")
     void aDamagedFileLeavesAllDataOrNone(String name, Damage damage) throws Exception {
         int keys = 3_000;
         try (ShardStores stores = new ShardStores(folder, 1_000_000)) {
@@ -201,6 +203,7 @@ class ShardStoresTest {
 
     /** Otherwise RocksDB would write a file for each few pages. */
     @Test
+    @Tag("full")
     void manyShardsShareTheWriteBuffers() throws Exception {
         try (ShardStores stores = new ShardStores(folder, 100_000)) {
             List<StoredEngine> engines = new ArrayList<>();

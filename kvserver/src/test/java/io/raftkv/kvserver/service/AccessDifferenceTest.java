@@ -24,10 +24,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compares users and their rights with those of redis-server. */
+@Tag("full")
 class AccessDifferenceTest {
     private static final Pattern WORD = Pattern.compile("\"([^\"]*)\"|\\S+");
     /** Wrong numbers of keys, which both servers refuse later with an error. */

@@ -19,6 +19,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -68,6 +69,7 @@ class ClientCacheTest {
     }
 
     @Test
+    @Tag("full")
     void isNeverOutdatedForLong() throws Exception {
         try (FakeServer server = new FakeServer(4);
                 RespClient reader = client(server, server.port())) {
@@ -77,6 +79,7 @@ class ClientCacheTest {
 
     /** The server of the client gets the invalidations from the leader. Their connection breaks now and then. */
     @Test
+    @Tag("full")
     void isNeverOutdatedWithAnotherLeader() throws Exception {
         try (FakeServer leader = new FakeServer(1);
                 FakeServer server = FakeServer.forwardingTo(leader);
@@ -132,6 +135,7 @@ class ClientCacheTest {
     /** Such a read runs in the background, while the key changes. */
     @ParameterizedTest
     @CsvSource({"false,NOLOOP", "false,BCAST", "true,NOLOOP", "true,BCAST"})
+    @Tag("full")
     void isNotOutdatedByALongRead(boolean isPlain, String option) throws Exception {
         try (FakeServer server = new FakeServer(1, new Limits(1024, 8 << 20));
                 RespClient reader = client(server, isPlain ? server.plainPort() : server.port(), option)) {

@@ -20,6 +20,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -121,6 +122,7 @@ class ForwardedWaitingTest {
 
     /** Each client with a cache has such a connection. */
     @Test
+    @Tag("full")
     void anIdleConnectionIsTestedOnlyNowAndThen() throws Exception {
         RespClient client = server.client(server.plainPort(), RespClient.Options.DEFAULT.withProtocol(3));
         get(client.send("CLIENT", "TRACKING", "ON"));
@@ -218,6 +220,7 @@ class ForwardedWaitingTest {
 
     /** The former leader may lead again, although it has transferred its leadership to a server that hangs. */
     @Test
+    @Tag("full")
     void theFormerLeaderIsAskedAgain() throws Exception {
         server.table.remove(server.table.group(0));
         try (FakeLeader hanging = new FakeLeader(loops)) {

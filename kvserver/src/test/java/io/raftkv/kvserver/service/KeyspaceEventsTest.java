@@ -16,10 +16,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compares the events after random commands with those of redis-server. The commands are those of {@link RedisDifferenceTest}. */
+@Tag("full")
 class KeyspaceEventsTest {
     private static final int COMMANDS = 1_500;
     private static final int MAX_DIFFERENCES = 20;

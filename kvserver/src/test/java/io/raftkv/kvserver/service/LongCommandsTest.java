@@ -15,9 +15,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Commands that take more steps than the loop of a shard allows at once. */
+@Tag("full")
 class LongCommandsTest {
     /** A little more than {@link io.raftkv.kvserver.engine.Engine#MAX_STEPS}. */
     private static final int FIELDS = 102_000;

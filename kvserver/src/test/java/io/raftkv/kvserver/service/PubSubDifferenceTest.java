@@ -15,10 +15,12 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compares the messages that several clients receive with those of redis-server, in the steps of {@code redis-messages.txt}. */
+@Tag("full")
 class PubSubDifferenceTest {
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
 

@@ -27,6 +27,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>System properties: {@code redis.seed=N} repeats one sequence, {@code redis.seconds=N} runs new sequences for this time, {@code
  * redis.only=REGEX} selects commands by name.
  */
+@Tag("full")
 class RedisDifferenceTest {
     private static final int SEQUENCES = 2_000;
     private static final int MAX_COMMANDS = 60;

@@ -1,10 +1,8 @@
 package io.raftkv.kvserver.service;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import io.raftkv.kvserver.FreePorts;
+import io.raftkv.testkit.Tools;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -19,16 +17,9 @@ final class RedisProcess implements AutoCloseable {
         this(folder, true);
     }
 
-    /** Starts a server, or skips the test if this machine has no redis-server 7. */
+    /** Starts a server. */
     RedisProcess(Path folder, boolean isCluster) throws Exception {
-        String version;
-        try {
-            Process asked = new ProcessBuilder("redis-server", "--version").start();
-            version = new String(asked.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        } catch (IOException missing) {
-            version = "no redis-server on this machine";
-        }
-        assumeTrue(version.contains(" v=7."), "skipped: needs redis-server 7, found: " + version.strip());
+        Tools.requireRedis();
         List<String> command = List.of(
                 "redis-server",
                 "--port",

@@ -16,6 +16,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The commands by which tools observe a server, with several clients. */
@@ -170,6 +171,7 @@ class ToolCommandsTest {
     }
 
     @Test
+    @Tag("full")
     void aMonitorThatDoesNotReadIsClosed() throws Exception {
         try (RawClient monitor = new RawClient("raftkv", server.port(), 2)) {
             monitor.send(List.<byte[][]>of(new byte[][] {CommandGrammar.bytes("MONITOR")}));

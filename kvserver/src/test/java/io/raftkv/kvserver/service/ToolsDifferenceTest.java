@@ -13,10 +13,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compares with redis-server what tools and client libraries ask for. */
+@Tag("full")
 class ToolsDifferenceTest {
     /** Commands that RaftKV executes on all shards, whatever server receives them. So clients need not ask all servers. */
     private static final Set<String> ON_ALL_SHARDS = Set.of(

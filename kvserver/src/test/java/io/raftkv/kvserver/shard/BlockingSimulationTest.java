@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.raft.sim.Report;
 import io.raftkv.raft.sim.Simulator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Simulates clients that wait for elements of lists, with the faults of {@link ShardSimulationTest}. Each element is delivered once, or an
  * outcome is unknown.
  */
+@Tag("full")
 class BlockingSimulationTest {
     @Test
     void eachElementIsDeliveredOnceUnderFaults() throws Exception {

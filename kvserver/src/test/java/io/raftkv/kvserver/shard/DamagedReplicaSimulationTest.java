@@ -15,12 +15,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Simulates a replica whose data is damaged, and checks that a replica reports the difference. {@link TransferSimulationTest} checks that equal
  * replicas report none.
  */
+@Tag("full")
 class DamagedReplicaSimulationTest {
     private static final Pattern DIFFERENCE = Pattern.compile(".* differs from that of the leader at entry (\\d+);.*");
     private static final AtomicLong REPORTED = new AtomicLong();

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.raft.sim.Report;
 import io.raftkv.raft.sim.Simulator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Simulates the expiry of keys with wrong clocks and the faults of {@link ShardSimulationTest}. Requests pass through {@link ShardService}. */
+@Tag("full")
 class ExpirySimulationTest {
     @Test
     void keysExpireAtTheirDeadlinesUnderFaults() throws Exception {

@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.raft.sim.Report;
 import io.raftkv.raft.sim.Simulator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Simulates shards with crashes, partitions, slow disks and membership changes. In half of the runs leaders read by lease, while
  * processes pause and clocks are up to 5 % wrong.
  */
+@Tag("full")
 class ShardSimulationTest {
     @Test
     void redisCommandsAreLinearizableUnderFaults() throws Exception {

@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.raft.sim.Report;
 import io.raftkv.raft.sim.Simulator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Simulates transactions with WATCH, scripts and blocking commands that move values between keys, with the faults of {@link
  * ShardSimulationTest}.
  */
+@Tag("full")
 class TransferSimulationTest {
     @Test
     void nothingIsLostOrDoubledBetweenKeysUnderFaults() throws Exception {

@@ -1,8 +1,8 @@
 package io.raftkv.net.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.raftkv.testkit.Tools;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,6 +10,7 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,7 +39,9 @@ class CertificateBuilderTest {
     }
 
     @Test
+    @Tag("full")
     void openSslAcceptsThemByItsStrictRules(@TempDir Path folder) throws Exception {
+        Tools.require("OpenSSL", "openssl", "version");
         IssuedCertificate server =
                 CertificateBuilder.named("kv").hosts(List.of("kv.example")).issuedBy(authority);
         Path ca = Files.writeString(folder.resolve("ca.pem"), authority.certificatePem());
@@ -49,15 +52,10 @@ class CertificateBuilderTest {
         assertThat(openssl.waitFor()).as(output).isZero();
     }
 
-    private static Process start(Object... command) {
-        try {
-            return new ProcessBuilder(
-                            List.of(command).stream().map(Object::toString).toList())
-                    .redirectErrorStream(true)
-                    .start();
-        } catch (IOException e) {
-            assumeTrue(false, "there is no OpenSSL here");
-            throw new IllegalStateException(e);
-        }
+    private static Process start(Object... command) throws IOException {
+        return new ProcessBuilder(
+                        List.of(command).stream().map(Object::toString).toList())
+                .redirectErrorStream(true)
+                .start();
     }
 }

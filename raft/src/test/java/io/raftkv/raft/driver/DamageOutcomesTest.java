@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -107,6 +108,7 @@ class DamageOutcomesTest {
     }
 
     @Test
+    @Tag("full")
     void everyFlippedByte() throws IOException {
         int logBytes = 0;
         for (Map.Entry<String, byte[]> file : image.entrySet()) {

@@ -58,6 +58,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -570,6 +571,7 @@ class RaftNodeTest {
     }
 
     @Test
+    @Tag("full")
     void aSnapshotOfAnotherLengthReplacesAPartialOne() throws Exception {
         start(1);
         Server server = servers.get(1L);
@@ -631,6 +633,7 @@ class RaftNodeTest {
     }
 
     @Test
+    @Tag("full")
     void aGroupMovesToOtherServers() throws Exception {
         start(1, 2, 3);
         for (int i = 1; i <= 1000; i++) {

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class UnsafeRecoveryTest {
@@ -247,6 +248,7 @@ class UnsafeRecoveryTest {
     }
 
     @Test
+    @Tag("full")
     void aSecondRunCompletesAnInterruptedRecovery() throws IOException {
         int decided = 0;
         int undecided = 0;

@@ -19,6 +19,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Three servers in memory. An example for tests of programs that embed Raft. */
@@ -96,6 +97,7 @@ class MemoryClusterTest {
     }
 
     @Test
+    @Tag("full")
     void aLeaderWithoutFollowersStepsDown() throws Exception {
         RaftGroup old = leaderBut(0);
         long deaf = old.self().server();
@@ -108,6 +110,7 @@ class MemoryClusterTest {
     }
 
     @Test
+    @Tag("full")
     void aRestartFindsSnapshotAndLogOnTheDisk() throws Exception {
         RaftGroup leader = leaderBut(0);
         CompletionStage<Object> last = leader.propose(Sum.add(1));

@@ -32,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -114,6 +115,7 @@ class RaftServerTest {
     }
 
     @Test
+    @Tag("full")
     void recoversADamagedFolderFromThePeersOrRefusesIt() throws Exception {
         start(1, 2, 3);
         for (int i = 1; i <= 100; i++) {
@@ -135,6 +137,7 @@ class RaftServerTest {
     }
 
     @Test
+    @Tag("full")
     void aServerJoinsUnderARandomId() throws Exception {
         start(1, 2, 3);
         Sum.add(this::leader, 7);
@@ -297,6 +300,7 @@ class RaftServerTest {
     }
 
     @Test
+    @Tag("full")
     void failsPendingRequestsWhenItCloses() throws Exception {
         start(1, 2);
         RaftGroup leader = leader();

@@ -22,6 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -159,6 +160,7 @@ class RollbackTest {
     }
 
     @Test
+    @Tag("full")
     void normalRestartsAreNoRollbacks() throws Exception {
         for (int round = 1; round <= 3; round++) {
             start(1, 2, 3);
@@ -175,6 +177,7 @@ class RollbackTest {
 
     /** Servers 1 and 3 store a write. After server 3 has lost it, server 3 must not elect server 2, which never had it. */
     @Test
+    @Tag("full")
     void anOlderCopyElectsNoServerThatLacksAcknowledgedWrites() throws Exception {
         start(1, 2, 3);
         add(10);
@@ -206,6 +209,7 @@ class RollbackTest {
 
     /** Like the image of a virtual machine: the copy was made in the boot that the peers saw last. */
     @Test
+    @Tag("full")
     void aCopyOfTheSameBootIsDetectedAfterAnEpoch() throws Exception {
         options = options.with(o -> o.bootEpochMs = 50);
         start(1, 2, 3);

@@ -13,10 +13,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A server restarts with a heap that is much smaller than its log. */
+@Tag("full")
 class SmallHeapRestartTest {
     private static final int GROUPS = 4;
     private static final int COMMANDS = 1_500;

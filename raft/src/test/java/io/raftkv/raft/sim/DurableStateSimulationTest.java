@@ -3,12 +3,14 @@ package io.raftkv.raft.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.raft.sim.clients.SessionWorkload;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Simulates state machines that keep their state on disk ({@link io.raftkv.raft.DurableState}). Half of the servers apply
  * commands on another thread. {@link Simulator} lists the system properties.
  */
+@Tag("full")
 class DurableStateSimulationTest {
     private static final Simulator SIMULATOR =
             Simulator.of(() -> new SessionWorkload(true), DurableStateSimulationTest.class);

@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.raft.sim.clients.SessionClient;
 import io.raftkv.raft.sim.clients.SessionWorkload;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Checks that commands in sessions are executed exactly once under all faults; see {@link SessionClient}. {@link
  * Simulator} lists the system properties.
  */
+@Tag("full")
 class SessionSimulationTest {
     private static final Simulator SIMULATOR = Simulator.of(SessionWorkload::new, SessionSimulationTest.class);
 

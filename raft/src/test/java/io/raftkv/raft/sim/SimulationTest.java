@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToLongFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 
@@ -35,6 +36,7 @@ class SimulationTest {
     private static final int MIN_STRIKES = 3;
 
     @Test
+    @Tag("full")
     void allPropertiesHoldUnderFaults() throws Exception {
         Report report = SIMULATOR.run(SEEDS);
         System.out.println("simulation: " + report);
@@ -147,6 +149,7 @@ class SimulationTest {
     /** Detects a dependency on identity hash codes, which differ between processes. */
     @Test
     @DisabledIfSystemProperty(named = "sim.seed", matches = ".+")
+    @Tag("full")
     void anotherProcessGivesTheSameRun() throws Exception {
         Process other = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),

@@ -62,7 +62,7 @@ class FrameCodecTest {
         return bytes;
     }
 
-    private static List<Envelope> envelopes() {
+    static List<Envelope> envelopes() {
         List<Envelope> envelopes = new ArrayList<>();
         for (Message message : oneOfEachKind()) {
             envelopes.add(new Envelope(envelopes.size(), A, B, message));

@@ -1,12 +1,12 @@
 package io.raftkv.cli.it.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -16,13 +16,16 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>Needs Linux, root, iproute2 and nftables, and is skipped without them.
  */
+@Tag("full")
 class PartitionIT {
     @TempDir
     Path folder;
 
     @Test
     void staysLinearizableAndServesWhileHostsAreCutOff() throws Exception {
-        assumeTrue(canMakeHosts(), "skipped: needs the right to make network namespaces, iproute2 and nftables");
+        assertThat(canMakeHosts())
+                .as("iproute2, nftables and the right to make network namespaces")
+                .isTrue();
         List<String> run = List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC",

@@ -9,11 +9,13 @@ import io.raftkv.raft.sim.Simulator;
 import io.raftkv.raft.sim.example.TaskQueue.Mistake;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Shows how to simulate your own state machine, and that the simulator finds its mistakes. */
+@Tag("full")
 class TaskQueueSimulationTest {
     private static final List<Long> SEEDS =
             LongStream.rangeClosed(1, 10).boxed().toList();

@@ -16,6 +16,7 @@ import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  *   <li>{@code planted.minutes}: ends the search after this time. The next search continues there, see {@link PlantedSearch}.
  * </ul>
  */
+@Tag("full")
 class PlantedBugsTest {
     private static final String ONLY = "planted";
     private static final String SEED = "sim.seed";

@@ -34,6 +34,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -88,6 +89,7 @@ class NettyTransportTest {
     }
 
     @Test
+    @Tag("full")
     void linksWithAPeerKeyRefuseServersWithoutIt(@TempDir Path folder) throws IOException {
         PeerKey key = newKey(folder.resolve("ours.pem"));
         try (Node one = new Node("c", 1, key);
@@ -237,6 +239,7 @@ class NettyTransportTest {
      */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void opensANewLinkToASilentServer(boolean welcomes) throws IOException {
         try (Node a = new Node("c", 1);
                 ServerSocket silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {

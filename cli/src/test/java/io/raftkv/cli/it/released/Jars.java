@@ -1,0 +1,71 @@
+package io.raftkv.cli.it.released;
+
+import io.raftkv.cli.it.Build;
+import io.raftkv.testkit.Releases;
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.jar.JarFile;
+import java.util.jar.Manifest;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Finds the jars of the Java libraries, and runs programs with those of a release. */
+final class Jars {
+    private Jars() {}
+
+    /** Returns the libraries that a release has published. */
+    static List<Path> released(String commit) throws IOException {
+        return in(Releases.file(commit, "lib"));
+    }
+
+    /** Returns the jars of all modules of a build, and that of the simulator. */
+    static List<Path> own(Build build) throws IOException {
+        return Stream.concat(
+                        in(build.lib()).stream().filter(Jars::isOwn),
+                        in(build.home().resolve("raft/target")).stream()
+                                .filter(jar -> jar.toString().endsWith("-tests.jar")))
+                .toList();
+    }
+
+    /** Returns the jars of other projects that the present build needs. */
+    static List<Path> foreign() throws IOException {
+        return in(Build.PRESENT.lib()).stream().filter(jar -> !isOwn(jar)).toList();
+    }
+
+    /** Runs the {@code main} of a test class with the libraries of a release, in a process of its own. Returns its output. */
+    static String run(String commit, Class<?> program, String... arguments) throws IOException, InterruptedException {
+        String classPath = Stream.of(released(commit), foreign(), List.of(Path.of("target", "test-classes")))
+                .flatMap(List::stream)
+                .map(Path::toString)
+                .collect(Collectors.joining(File.pathSeparator));
+        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        List<String> command = new ArrayList<>(List.of(java, "-XX:TieredStopAtLevel=1", "-cp", classPath));
+        command.add(program.getName());
+        command.addAll(List.of(arguments));
+        return Build.output(Path.of("").toAbsolutePath(), command);
+    }
+
+    private static List<Path> in(Path folder) throws IOException {
+        try (Stream<Path> files = Files.list(folder)) {
+            return files.filter(file -> file.toString().endsWith(".jar"))
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    private static boolean isOwn(Path file) {
+        try (JarFile jar = new JarFile(file.toFile())) {
+            Manifest manifest = Objects.requireNonNullElseGet(jar.getManifest(), Manifest::new);
+            String module = manifest.getMainAttributes().getValue("Automatic-Module-Name");
+            return module != null && module.startsWith("io.raftkv.");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

@@ -1,0 +1,136 @@
+package io.raftkv.cli.it.released;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftkv.cli.it.Build;
+import io.raftkv.testkit.Releases;
+import japicmp.cmp.JApiCmpArchive;
+import japicmp.cmp.JarArchiveComparator;
+import japicmp.cmp.JarArchiveComparatorOptions;
+import japicmp.config.Options;
+import japicmp.model.AccessModifier;
+import japicmp.model.JApiClass;
+import japicmp.output.stdout.StdoutOutputGenerator;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import javassist.CtClass;
+import javassist.CtMember;
+import javassist.Modifier;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Compares the public Java API with that of each release, by japicmp. Programs must still link, and still compile. */
+class ReleasedApiIT {
+    /** As in docs/releases.md. */
+    private static final Set<String> PUBLIC_PACKAGES = Set.of(
+            "io.raftkv.kvclient",
+            "io.raftkv.callback",
+            "io.raftkv.client",
+            "io.raftkv.config",
+            "io.raftkv.protocol",
+            "io.raftkv.raft",
+            "io.raftkv.raft.server",
+            "io.raftkv.raft.session",
+            "io.raftkv.raft.memory",
+            "io.raftkv.resp");
+
+    /** The entry points of the simulator. Its package has further classes, which are public only for its own parts. */
+    private static final Set<String> SIMULATOR =
+            Set.of("io.raftkv.raft.sim.Simulator", "io.raftkv.raft.sim.SimFailure");
+
+    /** A class in the signature of a class file. */
+    private static final Pattern OWN_TYPE = Pattern.compile("L(io/raftkv/[\\w/$]+)");
+
+    @ParameterizedTest
+    @MethodSource(Releases.EACH)
+    void nothingIsRemovedOrChanged(String commit) throws Exception {
+        JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
+        options.setAccessModifier(AccessModifier.PROTECTED);
+        // With one class path for both sides, an old class would inherit from the new version of its superclass.
+        options.setClassPathMode(JarArchiveComparatorOptions.ClassPathMode.TWO_SEPARATE_CLASSPATHS);
+        options.setOldClassPath(classPath(Jars.released(commit)));
+        options.setNewClassPath(classPath(Jars.own(Build.PRESENT)));
+        options.getIgnoreMissingClasses()
+                .setIgnoreMissingClassRegularExpression(List.of(Pattern.compile("(?!io\\.raftkv\\.).*")));
+        List<JApiClass> compared = new JarArchiveComparator(options)
+                .compare(archives(Jars.released(commit), commit), archives(Jars.own(Build.PRESENT), "present"));
+
+        Map<String, JApiClass> api = api(compared);
+        assertThat(api).containsKeys("io.raftkv.kvclient.KvClient", "io.raftkv.raft.transport.Transport");
+        List<JApiClass> broken = new ArrayList<>(api.values());
+        broken.removeIf(type -> type.isBinaryCompatible() && type.isSourceCompatible());
+        assertThat(broken)
+                .withFailMessage(() -> "programs for " + commit + " would break:\n" + report(broken))
+                .isEmpty();
+    }
+
+    /** Returns the released classes of the public packages, and all others that their signatures expose. */
+    private static Map<String, JApiClass> api(List<JApiClass> compared) {
+        Map<String, JApiClass> released = new HashMap<>();
+        Deque<String> open = new ArrayDeque<>(SIMULATOR);
+        for (JApiClass type : compared) {
+            type.getOldClass().ifPresent(old -> {
+                released.put(old.getName(), type);
+                if (PUBLIC_PACKAGES.contains(old.getPackageName()) && isVisible(old.getModifiers())) {
+                    open.add(old.getName());
+                }
+            });
+        }
+        Map<String, JApiClass> api = new TreeMap<>();
+        while (!open.isEmpty()) {
+            String name = open.remove();
+            JApiClass type = released.get(name);
+            if (type != null && api.putIfAbsent(name, type) == null) {
+                signatures(type.getOldClass().orElseThrow())
+                        .flatMap(signature -> OWN_TYPE.matcher(signature).results())
+                        .forEach(match -> open.add(match.group(1).replace('/', '.')));
+            }
+        }
+        return api;
+    }
+
+    private static Stream<String> signatures(CtClass type) {
+        Stream<String> parents = Stream.concat(
+                        Stream.of(type.getClassFile2().getSuperclass()),
+                        Stream.of(type.getClassFile2().getInterfaces()))
+                .map(name -> "L" + name.replace('.', '/'));
+        Stream<String> members = Stream.<CtMember[]>of(type.getDeclaredBehaviors(), type.getDeclaredFields())
+                .flatMap(Stream::of)
+                .filter(member -> isVisible(member.getModifiers()))
+                .map(member -> Objects.requireNonNullElse(member.getGenericSignature(), member.getSignature()));
+        return Stream.concat(parents, members);
+    }
+
+    private static boolean isVisible(int modifiers) {
+        return Modifier.isPublic(modifiers) || Modifier.isProtected(modifiers);
+    }
+
+    private static String report(List<JApiClass> broken) {
+        Options options = Options.newDefault();
+        options.setOutputOnlyModifications(true);
+        return new StdoutOutputGenerator(options, new ArrayList<>(broken)).generate();
+    }
+
+    private static List<String> classPath(List<Path> own) throws IOException {
+        return Stream.concat(own.stream(), Jars.foreign().stream())
+                .map(Path::toString)
+                .toList();
+    }
+
+    private static List<JApiCmpArchive> archives(List<Path> jars, String version) {
+        return jars.stream()
+                .map(jar -> new JApiCmpArchive(jar.toFile(), version))
+                .toList();
+    }
+}

@@ -1,0 +1,100 @@
+package io.raftkv.cli.it.released;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftkv.cli.it.Build;
+import io.raftkv.cli.it.Processes;
+import io.raftkv.cli.it.released.SmallCluster.Kind;
+import io.raftkv.raft.Bytes;
+import io.raftkv.raft.session.SessionReply;
+import io.raftkv.testkit.FreePorts;
+import io.raftkv.testkit.Releases;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Opens what each release has stored, and compares it with what the release itself has read from it. */
+class ReleasedDataIT {
+    @TempDir
+    Path folder;
+
+    static Stream<Arguments> clusters() {
+        return Releases.commits().stream().flatMap(commit -> Kind.ALL.stream().map(kind -> Arguments.of(commit, kind)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("clusters")
+    void dataFoldersOpenWholeAndAcceptWrites(String commit, Kind kind) throws Exception {
+        Path released = unpack(commit, kind.toString());
+        try (SmallCluster cluster = new SmallCluster(Build.PRESENT, released, kind)) {
+            cluster.start();
+            assertHasLines(released.resolve("state.txt"), Contents.state(cluster));
+            assertHasLines(released.resolve("data.txt"), Contents.data(cluster));
+            try (Connection server = cluster.connect(cluster.serverPort);
+                    Connection coordinator = cluster.connect(cluster.coordinatorPort)) {
+                for (String tag : SampleData.TAGS) {
+                    assertThat(server.call("FCALL add 1 " + tag + "early:fcall").asLong())
+                            .isEqualTo(6);
+                }
+                coordinator.call("SETSLOT early 3 next FENCE 2 6");
+            }
+            cluster.assertHealthy();
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource(Releases.EACH)
+    void aBackupIsRestoredWhole(String commit) throws Exception {
+        String backup = unpack(commit, "backup").toString();
+        Path expected = unpack(commit, Kind.DEFAULT.toString()).resolve("data.txt");
+        try (SmallCluster cluster = new SmallCluster(Build.PRESENT, folder.resolve("new"), Kind.DEFAULT)) {
+            cluster.start();
+            assertSucceeds("backup", "verify", backup);
+            assertSucceeds("restore", "--coordinators", cluster.coordinator(), backup);
+            assertHasLines(expected, Contents.data(cluster));
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource(Releases.EACH)
+    void foldersOfTheLibraryOpenWhole(String commit) throws Exception {
+        int last = JournalProgram.COMMANDS;
+        String text =
+                IntStream.rangeClosed(1, last).mapToObj(number -> number + " ").collect(Collectors.joining());
+        List<Integer> ports =
+                Stream.generate(FreePorts::next).limit(JournalProgram.SERVERS).toList();
+        try (JournalProgram program = new JournalProgram(unpack(commit, "library"), ports)) {
+            assertThat(((SessionReply) program.append(last)).result())
+                    .as("the reply that the session has kept")
+                    .isEqualTo(Bytes.utf8("length " + text.length()));
+            program.append(last + 1);
+            await().untilAsserted(() -> assertThat(program.journals)
+                    .extracting(journal -> journal.text)
+                    .containsOnly(text + (last + 1) + " "));
+            assertThat(program.groups)
+                    .allSatisfy(group ->
+                            assertThat(group.status().configuration().voters()).hasSize(JournalProgram.SERVERS));
+        }
+    }
+
+    private Path unpack(String commit, String name) throws IOException {
+        return Zip.unpack(Releases.file(commit, name + ".zip"), folder.resolve(name));
+    }
+
+    private static void assertHasLines(Path expected, List<String> actual) throws IOException {
+        assertThat(expected).isNotEmptyFile().hasContent(String.join("\n", actual));
+    }
+
+    private static void assertSucceeds(String... arguments) {
+        Processes.Result result = Processes.run("", arguments);
+        assertThat(result.code()).as(result.err()).isZero();
+    }
+}

@@ -1,0 +1,31 @@
+package io.raftkv.testkit;
+
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Lists the releases whose data and programs the tests keep. See docs/releases.md.
+ *
+ * <p>Threads: any.
+ */
+public final class Releases {
+    /** For {@code @MethodSource}: a test runs once for each commit. */
+    public static final String EACH = "io.raftkv.testkit.Releases#commits";
+
+    private Releases() {}
+
+    /** Returns the released commits, the oldest first. */
+    public static List<String> commits() {
+        return List.of("303bbb09");
+    }
+
+    /** Returns the commit of the newest release. */
+    public static String newest() {
+        return commits().get(commits().size() - 1);
+    }
+
+    /** Returns a file that a release has written, in the module whose tests run. */
+    public static Path file(String commit, String name) {
+        return Path.of("src", "test", "released", commit, name).toAbsolutePath();
+    }
+}
