@@ -49,7 +49,7 @@
     <surefire.argLine>-XX:+UseSerialGC -Xmx1g -Dio.netty.leakDetection.level=paranoid -Djdk.attach.allowAttachSelf=true</surefire.argLine>
     <!-- The quick tests end before the optimizing compiler has paid for its CPU time. -->
     <surefire.compiler>-XX:TieredStopAtLevel=1</surefire.compiler>
-    <surefire.forks>2</surefire.forks>
+    <surefire.forks>3</surefire.forks>
     <!-- Tests with this tag are slow, or need another program. -->
     <excludedGroups>full</excludedGroups>
     <!-- Those share the cores with a dozen processes that they test. -->
@@ -106,7 +106,7 @@
     <profile>
       <!-- ./mvnw -Pfull verify: all tests. With -Dgroups=full, only those that ./mvnw verify leaves out. -->
       <id>full</id>
-      <properties><excludedGroups/><surefire.compiler/></properties>
+      <properties><excludedGroups/><surefire.compiler/><surefire.forks>2</surefire.forks></properties>
     </profile>
     <profile>
       <!-- ./mvnw -Dtest=NAME test: a test that is named runs, whatever its tag is. -->
@@ -265,7 +265,7 @@
           <version>3.5.4</version>
           <configuration>
             <argLine>${surefire.argLine} ${surefire.compiler}</argLine>
-            <!-- Many tests wait for elections and time-outs, so two classes at a time need little more time than one. -->
+            <!-- Many tests wait for elections and time-outs, so several classes at a time need little more time than one. -->
             <forkCount>${surefire.forks}</forkCount>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>false</redirectTestOutputToFile>
