@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalInt;
 
 /**
  * Reads one file with the settings of a {@link ConfigTable}.
@@ -28,7 +29,43 @@ final class ConfigFile<C extends Record> {
     }
 
     ConfigBuilder<C> read() {
-        ConfigNode root = parse();
+        byte[] content = {};
+        try {
+            content = Files.readAllBytes(file);
+            return settings(isYaml() ? YamlFile.read(file, content) : XmlFile.read(file, content));
+        } catch (IOException e) {
+            String text = "cannot be read: " + reason(e) + "; allowed: a readable XML or YAML file";
+            throw new ConfigException(file, 0, null, text);
+        } catch (ConfigException fault) {
+            throw explained(fault, content);
+        }
+    }
+
+    /** Returns a fault that names a character which the user cannot see, if there is one that may have caused {@code fault}. */
+    private ConfigException explained(ConfigException fault, byte[] content) {
+        List<String> lines;
+        try {
+            lines = TextFile.decode(content).lines().toList();
+        } catch (CharacterCodingException otherEncoding) {
+            return fault;
+        }
+        // A parser may notice a fault some lines later.
+        boolean isSyntax = fault.key() == null;
+        for (int number = 1; number <= lines.size(); number++) {
+            String line = lines.get(number - 1).replaceFirst("(^|\\s)#.*|<!--.*", "");
+            OptionalInt odd = line.stripTrailing()
+                    .codePoints()
+                    .filter(character -> TextFile.isInvisible(character) || isSyntax && isYaml() && character == '\t')
+                    .findFirst();
+            if (odd.isPresent() && (isSyntax || number == fault.line())) {
+                String what = "contains " + TextFile.describe(odd.getAsInt()) + "; allowed: spaces";
+                return new ConfigException(file, number, null, what);
+            }
+        }
+        return fault;
+    }
+
+    private ConfigBuilder<C> settings(ConfigNode root) {
         String wrapper = table.wrappers().get(0);
         if (root.key().isEmpty()) {
             collect(root, 0);
@@ -43,16 +80,9 @@ final class ConfigFile<C extends Record> {
         return builder;
     }
 
-    private ConfigNode parse() {
+    private boolean isYaml() {
         String name = file.toString().toLowerCase(Locale.ROOT);
-        try {
-            byte[] content = Files.readAllBytes(file);
-            boolean isYaml = name.endsWith(".yaml") || name.endsWith(".yml");
-            return isYaml ? YamlFile.read(file, content) : XmlFile.read(file, content);
-        } catch (IOException e) {
-            String text = "cannot be read: " + reason(e) + "; allowed: a readable XML or YAML file";
-            throw new ConfigException(file, 0, null, text);
-        }
+        return name.endsWith(".yaml") || name.endsWith(".yml");
     }
 
     private static String reason(IOException e) {
@@ -73,6 +103,12 @@ final class ConfigFile<C extends Record> {
         }
         for (ConfigNode child : node.children()) {
             int wrapper = table.wrappers().indexOf(child.key());
+            if (isPassword(child.key())) {
+                checkPassword(child);
+            }
+            if (child.form() == ConfigNode.Form.EMPTY_LIST) {
+                continue;
+            }
             if (wrapper >= depth) {
                 collect(child, wrapper + 1);
             } else if (!table.has(child.key())) {
@@ -80,6 +116,22 @@ final class ConfigFile<C extends Record> {
             } else {
                 found.computeIfAbsent(child.key(), key -> new ArrayList<>()).add(child);
             }
+        }
+    }
+
+    /** Returns whether a setting is a password, or the file of one. */
+    private boolean isPassword(String name) {
+        String secret = name.replaceFirst("-file$", "");
+        return table.has(name) && table.has(secret) && table.row(secret).isSecret();
+    }
+
+    /** A password that is dropped silently would leave a server open. The message must not show what was written. */
+    private void checkPassword(ConfigNode node) {
+        if (node.form() != ConfigNode.Form.TEXT) {
+            String allowed = isYaml()
+                    ? "a text in single quotes, because YAML takes characters such as ! # & [ { for syntax; '' for no password"
+                    : "a text; remove the element for no password";
+            throw wrong(node, "has no complete value; allowed: " + allowed);
         }
     }
 

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * A password in a setting. It stands in files or in the environment, never on a command line, where all users of the machine can see it.
@@ -45,8 +46,13 @@ public final class Secret {
 
     private static String firstLine(String setting, Path file) {
         try {
-            String line = Files.readString(file).lines().findFirst().orElse("");
+            String line = TextFile.decode(Files.readAllBytes(file))
+                    .lines()
+                    .findFirst()
+                    .orElse("");
             if (!line.isEmpty()) {
+                warnOfBlank(file, "begins", line.codePointAt(0));
+                warnOfBlank(file, "ends", line.codePointBefore(line.length()));
                 return line;
             }
         } catch (IOException e) {
@@ -54,6 +60,18 @@ public final class Secret {
                     setting, "cannot be read: " + file + "; allowed: a readable file in UTF-8 with the password");
         }
         throw new ConfigException(setting, file + " has an empty first line; allowed: a file with the password");
+    }
+
+    /** The blank stays: clients may have this password already. */
+    private static void warnOfBlank(Path file, String where, int character) {
+        if (Character.isWhitespace(character) || TextFile.isInvisible(character)) {
+            LoggerFactory.getLogger(Secret.class)
+                    .warn(
+                            "the password in {} {} with {}, which is a part of it",
+                            file,
+                            where,
+                            TextFile.describe(character));
+        }
     }
 
     /** Returns whether there is no password. */

@@ -1,9 +1,11 @@
 package io.raftkv.config;
 
 import java.io.ByteArrayInputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import javax.xml.stream.XMLInputFactory;
 import javax.xml.stream.XMLStreamConstants;
 import javax.xml.stream.XMLStreamException;
@@ -16,6 +18,9 @@ import javax.xml.stream.XMLStreamReader;
  * <p>Threads: one at a time.
  */
 final class XmlFile {
+    /** The byte order mark of UTF-8 or nothing, blanks, and the declaration. */
+    private static final Pattern LATE_DECLARATION = Pattern.compile("\\A(\\xef\\xbb\\xbf|)(\\s++)(<\\?xml\\s[^>]*+>)");
+
     private final Path file;
     private final XMLStreamReader reader;
 
@@ -31,12 +36,25 @@ final class XmlFile {
         factory.setProperty(XMLInputFactory.IS_COALESCING, true);
         factory.setXMLReporter((message, type, info, location) -> {});
         try {
-            XMLStreamReader reader = factory.createXMLStreamReader(new ByteArrayInputStream(content));
+            XMLStreamReader reader =
+                    factory.createXMLStreamReader(new ByteArrayInputStream(withDeclarationFirst(content)));
             return new XmlFile(file, reader).root();
         } catch (XMLStreamException e) {
             int line = e.getLocation() == null ? 0 : e.getLocation().getLineNumber();
             throw new ConfigException(file, line, null, "is not well-formed XML: " + reason(e) + "; see config/*.xml");
         }
+    }
+
+    /**
+     * Moves blanks from before the declaration behind it, so that the numbers of lines stay. XML allows nothing there, but text that is
+     * copied from an indented page has them.
+     */
+    private static byte[] withDeclarationFirst(byte[] content) {
+        // One character for each byte, because only the parser knows the encoding.
+        return LATE_DECLARATION
+                .matcher(new String(content, StandardCharsets.ISO_8859_1))
+                .replaceFirst("$1$3$2")
+                .getBytes(StandardCharsets.ISO_8859_1);
     }
 
     private ConfigNode root() throws XMLStreamException {

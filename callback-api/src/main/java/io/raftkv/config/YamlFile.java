@@ -5,12 +5,10 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
 import com.fasterxml.jackson.dataformat.yaml.YAMLParser;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,19 +17,23 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: one at a time.
  */
 final class YamlFile {
+    private static final Pattern EMPTY_QUOTES = Pattern.compile("^[^#]*(^|[:\\s])(\"\"|'')");
+    private static final Pattern ANCHOR = Pattern.compile("^\\s*([\\w-]+:\\s+)?&");
+
     private final Path file;
+    private final List<String> lines;
     private final YAMLParser parser;
 
-    private YamlFile(Path file, YAMLParser parser) {
+    private YamlFile(Path file, String text, YAMLParser parser) {
         this.file = file;
+        this.lines = text.lines().toList();
         this.parser = parser;
     }
 
     static ConfigNode read(Path file, byte[] content) throws IOException {
-        // The parser would replace invalid UTF-8 silently.
-        CharBuffer text = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(content));
-        try (YAMLParser parser = new YAMLFactory().createParser(text.toString())) {
-            return new YamlFile(file, parser).root();
+        String text = TextFile.decode(content);
+        try (YAMLParser parser = new YAMLFactory().createParser(text)) {
+            return new YamlFile(file, text, parser).root();
         } catch (JsonProcessingException e) {
             int line = e.getLocation() == null ? 0 : e.getLocation().getLineNr();
             String reason =
@@ -75,13 +77,27 @@ final class YamlFile {
         if (token == JsonToken.START_OBJECT) {
             out.add(new ConfigNode(key, line, "", entries(depth)));
         } else if (token == JsonToken.START_ARRAY) {
-            for (JsonToken item = parser.nextToken(); item != JsonToken.END_ARRAY; item = parser.nextToken()) {
+            JsonToken item = parser.nextToken();
+            if (item == JsonToken.END_ARRAY) {
+                out.add(new ConfigNode(key, line, "", ConfigNode.Form.EMPTY_LIST, List.of()));
+            }
+            for (; item != JsonToken.END_ARRAY; item = parser.nextToken()) {
                 value(key, line(), item, depth + 1, out);
             }
         } else {
             String text = token == JsonToken.VALUE_NULL ? "" : parser.getText().strip();
-            out.add(new ConfigNode(key, line, text, List.of()));
+            out.add(new ConfigNode(key, line, text, form(text), List.of()));
         }
+    }
+
+    private ConfigNode.Form form(String text) throws IOException {
+        String tag = parser.getTypeId();
+        boolean hasTag = tag != null && !tag.equals("tag:yaml.org,2002:str");
+        String source = line() >= 1 && line() <= lines.size() ? lines.get(line() - 1) : "";
+        // The parser reports neither the quotes nor the anchor of a scalar.
+        boolean isMissing = text.isEmpty() && !EMPTY_QUOTES.matcher(source).find();
+        boolean hasAnchor = ANCHOR.matcher(source).find();
+        return hasTag || hasAnchor || isMissing ? ConfigNode.Form.INCOMPLETE : ConfigNode.Form.TEXT;
     }
 
     private int line() {

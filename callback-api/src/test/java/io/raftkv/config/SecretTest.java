@@ -30,9 +30,9 @@ class SecretTest {
     }
 
     @Test
-    void anOptionalSettingMayBeAbsentOrEmpty() throws Exception {
+    void anOptionalSettingMayBeAbsentOrAnEmptyText() throws Exception {
         assertThat(TABLE.builder().build()).isEqualTo(new Config(Secret.NONE, Path.of("")));
-        Path file = Files.writeString(folder.resolve("test.yaml"), "pass:\npassFile: some/file\n");
+        Path file = Files.writeString(folder.resolve("test.yaml"), "pass: \"\"\npassFile: some/file\n");
         assertThat(TABLE.load(file)).isEqualTo(new Config(Secret.NONE, Path.of("some/file")));
     }
 

@@ -81,11 +81,29 @@ public final class LineLoop {
 
     private @Nullable List<byte[]> words(byte[] line) {
         try {
-            return ArgumentSplitter.split(line);
+            List<byte[]> words = ArgumentSplitter.split(line);
+            if (!words.isEmpty()) {
+                checkName(words.get(0));
+            }
+            return words;
         } catch (IllegalArgumentException e) {
             console.err().println("invalid command: " + e.getMessage());
             return null;
         }
+    }
+
+    /** Text that is copied from a page may contain characters that only look like spaces. */
+    private static void checkName(byte[] name) {
+        new String(name, StandardCharsets.UTF_8)
+                .codePoints()
+                .filter(character -> Character.isSpaceChar(character) && character != ' '
+                        || Character.getType(character) == Character.FORMAT)
+                .findFirst()
+                .ifPresent(character -> {
+                    throw new IllegalArgumentException(String.format(
+                            "the name contains U+%04X (%s); separate words by spaces",
+                            character, Character.getName(character)));
+                });
     }
 
     private static String lower(byte[] word) {

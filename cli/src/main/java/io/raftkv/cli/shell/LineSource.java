@@ -4,6 +4,9 @@ import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +33,7 @@ interface LineSource extends AutoCloseable {
     /** Returns the lines of a file or a pipe. They are bytes, because scripts may contain binary values. */
     static LineSource of(InputStream in) {
         BufferedInputStream buffered = new BufferedInputStream(in);
+        AtomicBoolean isFirst = new AtomicBoolean(true);
         return () -> {
             int b = buffered.read();
             if (b < 0) {
@@ -42,7 +46,15 @@ interface LineSource extends AutoCloseable {
                     throw new IOException("a line is longer than " + MAX_LINE_BYTES + " bytes");
                 }
             }
-            return line.toByteArray();
+            return isFirst.getAndSet(false) ? withoutByteOrderMark(line.toByteArray()) : line.toByteArray();
         };
+    }
+
+    private static byte[] withoutByteOrderMark(byte[] line) throws IOException {
+        String start = HexFormat.of().formatHex(line, 0, Math.min(3, line.length));
+        if (start.startsWith("fffe") || start.startsWith("feff")) {
+            throw new IOException("the input begins with the byte order mark of UTF-16; save it as UTF-8");
+        }
+        return start.equals("efbbbf") ? Arrays.copyOfRange(line, 3, line.length) : line;
     }
 }

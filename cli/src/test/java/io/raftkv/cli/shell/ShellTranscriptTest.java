@@ -69,6 +69,17 @@ class ShellTranscriptTest {
     }
 
     @Test
+    void readsAScriptAsWindowsSavesIt() {
+        assertThat(shell("\ufeffPUT a 1\r\n\t  GET\ta\r\n")).isEqualTo(new Run(0, "ok\n1\n", ""));
+    }
+
+    @Test
+    void namesACharacterThatOnlyLooksLikeASpace() {
+        assertThat(shell("PUT\u00a0a 1\n").err())
+                .isEqualTo("invalid command: the name contains U+00A0 (NO-BREAK SPACE); separate words by spaces\n");
+    }
+
+    @Test
     void runsOneCommandGivenAsArguments() {
         assertThat(Run.with("", "shell", "--coordinators", store.address(), "PUT", "k", "-v w"))
                 .isEqualTo(new Run(0, "ok\n", ""));
