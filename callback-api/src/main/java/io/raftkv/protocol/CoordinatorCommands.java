@@ -37,7 +37,7 @@ public final class CoordinatorCommands {
     private static final Map<String, CommandSpec> ROWS = new LinkedHashMap<>();
 
     static {
-        service("session.open", 3, "session", "Opens a session.", WRITE);
+        service("session.open", -3, "session", "Opens a session.", WRITE);
         service("session.resume", 4, "session", "Continues a session on this connection.");
         service("session.ping", 3, "session", "Keeps a session open.");
         service("session.close", 2, "session", "Ends a session.", WRITE);

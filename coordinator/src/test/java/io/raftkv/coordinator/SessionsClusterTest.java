@@ -85,10 +85,13 @@ class SessionsClusterTest {
         assertThat(other.ask("MEMBER.JOIN", "" + silent, "1", "host:1")).isEqualTo(RespValue.ok());
         assertThat(other.ask("ELECT", "" + silent, "4").asList().get(0).asLong())
                 .isEqualTo(1);
-        Awaitility.await().until(() -> watcher.events.size() == 3);
+        Awaitility.await().until(() -> watcher.events.size() == 4);
         assertThat(watcher.events)
                 .containsExactly(
-                        "event 1 member-join 1 host:1", "event 2 member-leave host:1", "event 3 leader-failed 4");
+                        "event 1 member-join 1 host:1",
+                        "event 2 elected 4 " + silent,
+                        "event 3 member-leave host:1",
+                        "event 4 leader-failed 4");
         assertThat(other.ask("SESSION.PING", "" + silent, "0").errorMessage()).startsWith("SESSIONEXPIRED");
         assertThat(other.ask("SESSION.PING", "" + watching, "0")).isEqualTo(RespValue.simple("PONG"));
         assertThat(other.ask("ALIVE", "default").asList()).isEmpty();

@@ -17,6 +17,7 @@ import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespHandler;
 import io.raftkv.resp.RespValue;
+import java.security.SecureRandom;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -47,6 +48,7 @@ public final class ClientCommands implements RespHandler {
     private final int defaultTimeoutMs;
     private final UserChanges userChanges;
     private final UserGate gate;
+    private final SecureRandom random = new SecureRandom();
     private final CommandTable table = new CommandTable();
     private final Map<String, Operation> operations = new LinkedHashMap<>();
 
@@ -299,10 +301,28 @@ public final class ClientCommands implements RespHandler {
         }
         try {
             Task task = operation.prepare(connection, args);
-            service.loop().execute(() -> perform(task, id, reply));
+            boolean isWrite = CoordinatorCommands.isWrite(args.text(0));
+            Task bounded = isWrite ? task : withinMemory(task, reply);
+            service.loop().execute(() -> perform(bounded, id, reply));
         } catch (Refusal refusal) {
             reply.error(refusal.text());
         }
+    }
+
+    /**
+     * Lets a read wait while the memory for clients has no room for its result, and then repeats it. So a waiting reader holds no
+     * result.
+     */
+    private Task withinMemory(Task read, Reply reply) {
+        return (id, done) -> read.run(id, result -> {
+            // The slots of one service can be larger than that memory. Such a reply counts fully as soon as it is
+            // written.
+            long bytes = Math.min(result.heapBytes(), reply.connection().maxReplyBytes());
+            if (reply.reserve(
+                    bytes, () -> service.loop().execute(() -> perform(withinMemory(read, reply), id, reply)))) {
+                done.accept(result);
+            }
+        });
     }
 
     /** Runs a task, and replies if it throws. */
@@ -322,8 +342,16 @@ public final class ClientCommands implements RespHandler {
     private Task openSession(RespConnection connection, Args args) {
         int timeoutMs = args.integer(2) == 0 ? defaultTimeoutMs : args.integer(2);
         Command.OpenSession open = new Command.OpenSession(args.text(1), timeoutMs);
-        return (id, done) -> service.requests.write(id, open, result -> {
-            done.accept(result);
+        boolean withLeader = args.size() == 4 && args.word(3).equals("WITHLEADER");
+        if (args.size() > 3 && !withLeader) {
+            throw new Refusal("ERR syntax: SESSION.OPEN service timeoutMs [WITHLEADER]");
+        }
+        long firstId = random.nextLong(Command.StartSession.MIN_ID, Command.StartSession.MAX_ID);
+        return (id, done) -> service.requests.write(id, new Command.StartSession(open, firstId), result -> {
+            done.accept(
+                    result.isError() || withLeader
+                            ? result
+                            : RespValue.array(result.asList().subList(0, 2)));
             if (!result.isError()) {
                 List<RespValue> row = result.asList();
                 subscribeAfterReply(

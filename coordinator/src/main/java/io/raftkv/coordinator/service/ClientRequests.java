@@ -82,9 +82,7 @@ final class ClientRequests {
      */
     void write(@Nullable RequestId id, Command command, Consumer<RespValue> done) {
         RequestId known = id == null ? nextOwnId() : id;
-        Bytes bytes = SessionCommand.openingCommand(
-                known.client(), known.sequence(), known.ackedBelow(), CommandCodec.encode(command));
-        submit(true, (opened, attempt) -> forward(opened, command, bytes, attempt), result -> {
+        submit(true, (opened, attempt) -> forward(opened, known, command, attempt), result -> {
             if (id == null) {
                 ownNumbers.remove(known.sequence());
             }
@@ -92,13 +90,15 @@ final class ClientRequests {
         });
     }
 
-    private void forward(RaftGroup opened, Command command, Bytes bytes, Completion attempt) {
+    private void forward(RaftGroup opened, RequestId id, Command wanted, Completion attempt) {
         int level = openedState().level();
+        Command command = wanted.forLevel(level);
         if (command.level() > level) {
             attempt.succeeded(RespValue.error("REFUSED this command needs feature level " + command.level()
                     + ", and the cluster has " + level + "; finish the upgrade first, see: raftkv ctl upgrade"));
         } else {
-            opened.forward(bytes, attempt);
+            Bytes bytes = CommandCodec.encode(command);
+            opened.forward(SessionCommand.openingCommand(id.client(), id.sequence(), id.ackedBelow(), bytes), attempt);
         }
     }
 

@@ -16,11 +16,12 @@ import java.util.function.Function;
 final class Parsers {
     private Parsers() {}
 
-    /** {@code SETSLOT service idx info [EPOCH session epoch] [FENCE generation term] [FORCE]}. */
+    /** {@code SETSLOT service idx info [EPOCH session epoch] [FENCE generation term] [FORCE] [SESSION session]}. */
     static Command setSlot(Args args) {
         Command.EpochClaim claim = null;
         Fence fence = null;
         boolean force = false;
+        Long session = null;
         for (int i = 4; i < args.size(); i++) {
             String option = args.word(i);
             if (option.equals("FORCE")) {
@@ -28,15 +29,19 @@ final class Parsers {
             } else if (option.equals("EPOCH") && i + 2 < args.size()) {
                 claim = new Command.EpochClaim(args.number(i + 1), args.integer(i + 2));
                 i += 2;
+            } else if (option.equals("SESSION") && i + 1 < args.size()) {
+                session = args.number(i + 1);
+                i++;
             } else if (option.equals("FENCE") && i + 2 < args.size()) {
                 fence = fence(args.number(i + 1), args.number(i + 2));
                 i += 2;
             } else {
                 throw new Refusal(
-                        "ERR syntax: SETSLOT service idx info [EPOCH session epoch] [FENCE generation term] [FORCE]");
+                        "ERR syntax: SETSLOT service idx info [EPOCH session epoch] [FENCE generation term] [FORCE] [SESSION session]");
             }
         }
-        return new Command.SetSlot(args.text(1), args.integer(2), args.bytes(3), claim, fence, force);
+        Command.SetSlot write = new Command.SetSlot(args.text(1), args.integer(2), args.bytes(3), claim, fence, force);
+        return session == null ? write : new Command.SetSlotInSession(session, write);
     }
 
     private static Fence fence(long generation, long term) {

@@ -27,8 +27,17 @@ public sealed interface Command {
         return FeatureLevel.FIRST;
     }
 
+    /** Returns what takes the place of this command in a cluster of a level. Most commands have no older form. */
+    default Command forLevel(int clusterLevel) {
+        return this;
+    }
+
     /** Has one method for each command, so that a missing case does not compile. */
     interface Handler<T> {
+        T startSession(StartSession command);
+
+        T setSlotInSession(SetSlotInSession command);
+
         T openSession(OpenSession command);
 
         T closeSession(CloseSession command);
@@ -376,6 +385,47 @@ public sealed interface Command {
         @Override
         public <T> T dispatch(Handler<T> handler) {
             return handler.deleteUsers(this);
+        }
+    }
+
+    /**
+     * Opens a session as {@link OpenSession} does. The result also has the epoch and the leader of the service.
+     *
+     * @param firstId random. The ids of sessions continue here unless they are random already. So a client of an earlier cluster at the
+     *     same addresses finds no session with its id.
+     */
+    record StartSession(OpenSession open, long firstId) implements Command {
+        /** Counted ids stay below this. */
+        public static final long MIN_ID = 1L << 40;
+        /** Programs that read JSON keep such numbers exactly, also after many further sessions. */
+        public static final long MAX_ID = 1L << 52;
+
+        @Override
+        public int level() {
+            return Service.LEVEL;
+        }
+
+        @Override
+        public Command forLevel(int clusterLevel) {
+            return clusterLevel < level() ? open : this;
+        }
+
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.startSession(this);
+        }
+    }
+
+    /** Writes a slot unless the session of the writer has ended. */
+    record SetSlotInSession(long session, SetSlot write) implements Command {
+        @Override
+        public int level() {
+            return Service.LEVEL;
+        }
+
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.setSlotInSession(this);
         }
     }
 }

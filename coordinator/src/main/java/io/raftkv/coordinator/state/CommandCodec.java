@@ -35,6 +35,8 @@ public final class CommandCodec {
     private static final int REFUSE = 24;
     private static final int SET_USER = 30;
     private static final int DELETE_USERS = 31;
+    private static final int START_SESSION = 40;
+    private static final int SET_SLOT_IN_SESSION = 41;
 
     private CommandCodec() {}
 
@@ -63,19 +65,14 @@ public final class CommandCodec {
 
     private static Command decode(int tag, WireReader in) {
         return switch (tag) {
-            case OPEN_SESSION -> new Command.OpenSession(in.text(), in.i32());
+            case OPEN_SESSION -> openSession(in);
+            case START_SESSION -> new Command.StartSession(openSession(in), in.i64());
             case CLOSE_SESSION -> new Command.CloseSession(in.i64());
             case EXPIRE_SESSIONS -> new Command.ExpireSessions(in.list(WireReader::i64));
             case JOIN_MEMBER -> new Command.JoinMember(in.i64(), in.i32(), in.bytes());
             case ELECT -> new Command.Elect(in.i64(), in.i32());
-            case SET_SLOT ->
-                new Command.SetSlot(
-                        in.text(),
-                        in.i32(),
-                        in.bytes(),
-                        in.optional(i -> new Command.EpochClaim(i.i64(), i.i32())),
-                        in.optional(RecordCodec::fence),
-                        in.bool());
+            case SET_SLOT -> setSlot(in);
+            case SET_SLOT_IN_SESSION -> new Command.SetSlotInSession(in.i64(), setSlot(in));
             case JOIN_GROUPS -> new Command.JoinGroups(RecordCodec.groups(in));
             case LEAVE_GROUPS -> new Command.LeaveGroups(in.list(WireReader::i32));
             case MOVE_SHARD -> new Command.MoveShard(in.i32(), in.i32());
@@ -95,11 +92,34 @@ public final class CommandCodec {
         };
     }
 
+    private static Command.OpenSession openSession(WireReader in) {
+        return new Command.OpenSession(in.text(), in.i32());
+    }
+
+    private static Command.SetSlot setSlot(WireReader in) {
+        return new Command.SetSlot(
+                in.text(),
+                in.i32(),
+                in.bytes(),
+                in.optional(i -> new Command.EpochClaim(i.i64(), i.i32())),
+                in.optional(RecordCodec::fence),
+                in.bool());
+    }
+
     private record Encoder(WireWriter out) implements Command.Handler<WireWriter> {
 
         @Override
         public WireWriter openSession(Command.OpenSession command) {
             return out.u8(OPEN_SESSION).text(command.service()).i32(command.timeoutMs());
+        }
+
+        @Override
+        public WireWriter startSession(Command.StartSession command) {
+            Command.OpenSession open = command.open();
+            return out.u8(START_SESSION)
+                    .text(open.service())
+                    .i32(open.timeoutMs())
+                    .i64(command.firstId());
         }
 
         @Override
@@ -127,8 +147,16 @@ public final class CommandCodec {
 
         @Override
         public WireWriter setSlot(Command.SetSlot command) {
-            return out.u8(SET_SLOT)
-                    .text(command.service())
+            return fields(out.u8(SET_SLOT), command);
+        }
+
+        @Override
+        public WireWriter setSlotInSession(Command.SetSlotInSession command) {
+            return fields(out.u8(SET_SLOT_IN_SESSION).i64(command.session()), command.write());
+        }
+
+        private static WireWriter fields(WireWriter begun, Command.SetSlot command) {
+            return begun.text(command.service())
                     .i32(command.index())
                     .bytes(command.text())
                     .optional(command.claim(), (o, claim) -> o.i64(claim.session())

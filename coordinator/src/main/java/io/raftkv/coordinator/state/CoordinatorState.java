@@ -17,6 +17,8 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -187,7 +189,9 @@ public final class CoordinatorState implements StateMachine {
 
     /** Returns the addresses of the members of a service, by index. */
     public RespValue alive(String service) {
-        return RespValue.array(members(service, session -> RespValue.bulk(address(session))));
+        List<RespValue> addresses = members(service, session -> RespValue.bulk(address(session)));
+        // After a quick restart, the old and the new session of a member have the same address.
+        return RespValue.array(data.level < Service.LEVEL ? addresses : List.copyOf(new LinkedHashSet<>(addresses)));
     }
 
     /** Returns a row for each member of a service. */
@@ -339,7 +343,7 @@ public final class CoordinatorState implements StateMachine {
         private Service service(String name) {
             Service found = data.services.get(name);
             if (found == null) {
-                if (data.services.size() >= Limits.MAX_SERVICES) {
+                if (!hasRoomFor(name)) {
                     throw Refusal.refused("there can be " + Limits.MAX_SERVICES + " services");
                 }
                 found = new Service();
@@ -347,6 +351,19 @@ public final class CoordinatorState implements StateMachine {
             }
             changedServices.add(name);
             return found;
+        }
+
+        /** Returns whether there may be a further service. Frees the names that are not in use if that is necessary. */
+        private boolean hasRoomFor(String name) {
+            if (data.services.size() >= Limits.MAX_SERVICES && data.level >= Service.LEVEL) {
+                Set<String> inUse = new HashSet<>();
+                data.sessions.values().forEach(session -> inUse.add(session.service()));
+                data.services.entrySet().removeIf(old -> old.getValue().isBlank() && !inUse.contains(old.getKey()));
+                if (name.equals(ShardRouting.SERVICE)) {
+                    return true; // Other services must not keep the KV servers from starting.
+                }
+            }
+            return data.services.size() < Limits.MAX_SERVICES;
         }
 
         private ServiceSession session(long id) {
@@ -370,6 +387,20 @@ public final class CoordinatorState implements StateMachine {
         }
 
         @Override
+        public RespValue startSession(Command.StartSession command) {
+            if (data.nextSession < Command.StartSession.MIN_ID) {
+                data.nextSession = Math.max(data.nextSession, command.firstId());
+            }
+            List<RespValue> opened = openSession(command.open()).asList();
+            Service service = service(command.open().service());
+            return RespValue.array(
+                    opened.get(0),
+                    opened.get(1),
+                    RespValue.integer(service.epoch()),
+                    RespValue.integer(service.leader()));
+        }
+
+        @Override
         public RespValue closeSession(Command.CloseSession command) {
             end(command.session());
             return RespValue.ok();
@@ -384,7 +415,21 @@ public final class CoordinatorState implements StateMachine {
         private void end(long id) {
             ServiceSession session = data.sessions.remove(id);
             if (session != null) {
+                leave(session);
                 service(session.service()).sessionEnded(session);
+            }
+        }
+
+        /**
+         * Reports that a session no longer has its address, unless another session has the same. Otherwise a member that has restarted
+         * would be reported as gone when its old session times out.
+         */
+        private void leave(ServiceSession session) {
+            ServiceSession.Member member = session.member();
+            if (member != null
+                    && (data.level < Service.LEVEL
+                            || data.sessions.values().stream().noneMatch(session::sharesAddressWith))) {
+                service(session.service()).memberLeft(session.id(), member.address());
             }
         }
 
@@ -393,15 +438,18 @@ public final class CoordinatorState implements StateMachine {
             ServiceSession session = session(command.session());
             Bytes address = Names.memberAddress(session.service(), command.address());
             ServiceSession.Member member = new ServiceSession.Member(command.index(), address.compact());
-            service(session.service()).memberJoined(session, member);
-            data.sessions.put(session.id(), session.withMember(member));
+            if (!member.equals(session.member())) {
+                leave(session);
+                service(session.service()).memberJoined(session, member);
+                data.sessions.put(session.id(), session.withMember(member));
+            }
             return RespValue.ok();
         }
 
         @Override
         public RespValue elect(Command.Elect command) {
             ServiceSession session = session(command.session());
-            return service(session.service()).elect(session.id(), command.epoch());
+            return service(session.service()).elect(session.id(), command.epoch(), data.level);
         }
 
         @Override
@@ -411,6 +459,12 @@ public final class CoordinatorState implements StateMachine {
                     .mapToLong(Service::textBytes)
                     .sum();
             return service.setSlot(command, bytes);
+        }
+
+        @Override
+        public RespValue setSlotInSession(Command.SetSlotInSession command) {
+            session(command.session());
+            return setSlot(command.write());
         }
 
         @Override

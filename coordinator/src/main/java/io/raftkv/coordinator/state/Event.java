@@ -22,7 +22,8 @@ public record Event(long seq, Kind kind, List<Bytes> args, long only, long excep
         SLOT("slot"),
         MAP("map"),
         LEVEL("level"),
-        USERS("users");
+        USERS("users"),
+        ELECTED("elected");
 
         private static final Kind[] VALUES = values();
         private final String word;

@@ -6,15 +6,20 @@ import io.raftkv.protocol.Fence;
 import io.raftkv.raft.Bytes;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The slots, the leader and the events of a service. A service is never removed, because its epochs must never be issued again.
+ * The slots, the leader and the events of a service. A service that has had a leader is never removed, because its epochs
+ * must never be issued again.
  *
  * <p>Threads: the group's event loop.
  */
 final class Service {
+    /** The feature level from which a win is an event, an address stays while any session has it, and unused names are freed. */
+    static final int LEVEL = 4;
+
     private final List<@Nullable Slot> slots = new ArrayList<>();
     private EventHistory events = new EventHistory();
     private long textBytes;
@@ -29,6 +34,16 @@ final class Service {
         return epoch;
     }
 
+    /** Returns the session that leads, or 0. */
+    long leader() {
+        return leader;
+    }
+
+    /** Returns whether only sessions could tell this service from a new one. */
+    boolean isBlank() {
+        return epoch == 0 && slots.isEmpty();
+    }
+
     boolean isLedBy(long session) {
         return leader != 0 && leader == session;
     }
@@ -36,14 +51,18 @@ final class Service {
     /**
      * Applies a claim to lead. The higher epoch wins.
      *
+     * @param level of the cluster
      * @return whether the claim won, the current epoch, and the session that leads, or 0
      */
-    RespValue elect(long session, int claimed) {
+    RespValue elect(long session, int claimed, int level) {
         boolean won = claimed > epoch;
         if (won) {
             if (claimed - (long) epoch > Limits.MAX_EPOCH_RISE) {
                 throw Refusal.refused("epoch " + claimed + " is more than " + Limits.MAX_EPOCH_RISE + " above " + epoch
                         + ", the current epoch; claim " + (epoch + 1));
+            }
+            if (level >= LEVEL) {
+                events.add(Event.Kind.ELECTED, List.of(number(claimed), number(session)), 0, session);
             }
             if (leader != 0 && leader != session) {
                 events.add(Event.Kind.DEPOSED, List.of(number(epoch)), leader, 0);
@@ -60,12 +79,13 @@ final class Service {
         leader = 0;
     }
 
-    /** Adds the events for the end of a session. */
+    /** Adds the event for an address that {@code session} no longer has. */
+    void memberLeft(long session, Bytes address) {
+        events.add(Event.Kind.MEMBER_LEAVE, List.of(address), 0, session);
+    }
+
+    /** Ends the leadership of a session that has ended. */
     void sessionEnded(ServiceSession session) {
-        ServiceSession.Member member = session.member();
-        if (member != null) {
-            events.add(Event.Kind.MEMBER_LEAVE, List.of(member.address()), 0, session.id());
-        }
         if (isLedBy(session.id())) {
             leader = 0;
             events.add(Event.Kind.LEADER_FAILED, List.of(number(epoch)), 0, session.id());
@@ -73,13 +93,6 @@ final class Service {
     }
 
     void memberJoined(ServiceSession session, ServiceSession.Member joined) {
-        ServiceSession.Member before = session.member();
-        if (joined.equals(before)) {
-            return;
-        }
-        if (before != null) {
-            events.add(Event.Kind.MEMBER_LEAVE, List.of(before.address()), 0, session.id());
-        }
         events.add(Event.Kind.MEMBER_JOIN, List.of(number(joined.index()), joined.address()), 0, session.id());
     }
 
@@ -94,7 +107,7 @@ final class Service {
         Slot before = index < slots.size() ? slots.get(index) : null;
         checkEpoch(command);
         Fence fence = checkFence(command, before);
-        int more = command.text().length() - (before == null ? 0 : before.text().length());
+        int more = command.text().length() - (before == null ? 0 : before.text().length);
         if (more > 0 && allBytes + more > Limits.MAX_TEXT_BYTES) {
             throw Refusal.refused("the slots of all services would hold " + (allBytes + more) + " bytes; the limit is "
                     + Limits.MAX_TEXT_BYTES);
@@ -102,10 +115,11 @@ final class Service {
         while (slots.size() <= index) {
             slots.add(null);
         }
-        slots.set(index, new Slot(command.text().compact(), fence));
+        byte[] text = command.text().toArray();
+        slots.set(index, new Slot(text, fence));
         textBytes += more;
-        if (before == null || !before.text().equals(command.text())) {
-            events.add(Event.Kind.SLOT, List.of(number(index), command.text().compact()), 0, 0);
+        if (before == null || !Arrays.equals(before.text(), text)) {
+            events.add(Event.Kind.SLOT, List.of(number(index), Bytes.wrap(text)), 0, 0);
         }
         return RespValue.ok();
     }
@@ -148,8 +162,7 @@ final class Service {
     RespValue slots() {
         List<RespValue> texts = new ArrayList<>(slots.size());
         for (Slot slot : slots) {
-            texts.add(
-                    slot == null ? RespValue.nil() : RespValue.bulk(slot.text().toArray()));
+            texts.add(slot == null ? RespValue.nil() : RespValue.bulk(slot.text()));
         }
         return RespValue.array(texts);
     }
@@ -182,7 +195,7 @@ final class Service {
         for (int i = 0; i < count; i++) {
             Slot slot = in.optional(Slot::read);
             service.slots.add(slot);
-            service.textBytes += slot == null ? 0 : slot.text().length();
+            service.textBytes += slot == null ? 0 : slot.text().length;
         }
         service.events = EventHistory.read(in);
         return service;

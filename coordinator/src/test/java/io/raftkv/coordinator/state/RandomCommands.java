@@ -17,7 +17,7 @@ public final class RandomCommands {
         String service = "s" + random.nextInt(3);
         long session = 1L + random.nextInt(60);
         int gid = 1 + random.nextInt(5);
-        return switch (random.nextInt(26)) {
+        return switch (random.nextInt(28)) {
             case 0, 1 -> new Command.OpenSession(service, 200 + random.nextInt(1_000));
             case 2 -> new Command.CloseSession(session);
             case 3 -> new Command.ExpireSessions(List.of(session, session + 1));
@@ -40,6 +40,8 @@ public final class RandomCommands {
             case 21 -> new Command.RaiseLevel();
             case 22, 23 -> new Command.SetUser(user(random), line(random), "on #" + random.nextInt(2));
             case 24 -> new Command.DeleteUsers(List.of(user(random), user(random)));
+            case 25 -> new Command.StartSession(new Command.OpenSession(service, 200), 1 + random.nextInt(30));
+            case 26 -> new Command.SetSlotInSession(session, randomSlot(random, service, session));
             default -> placeShard(random, shards);
         };
     }
@@ -62,7 +64,7 @@ public final class RandomCommands {
                 1 + random.nextInt(9), "host:" + (1 + random.nextInt(9)), random.nextInt(3), 1 + random.nextInt(2));
     }
 
-    private static Command randomSlot(RandomGenerator random, String service, long session) {
+    private static Command.SetSlot randomSlot(RandomGenerator random, String service, long session) {
         return new Command.SetSlot(
                 service,
                 random.nextInt(20),
