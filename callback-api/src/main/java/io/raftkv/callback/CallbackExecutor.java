@@ -1,5 +1,9 @@
 package io.raftkv.callback;
 
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -25,13 +29,18 @@ final class CallbackExecutor {
     static final int MAX_WAITING = 4_096;
 
     private final RaftCallBack callBack;
-    private final LinkedBlockingQueue<Runnable> queue = new LinkedBlockingQueue<>();
+    /** Guarded by this. The executor has a task for each, which takes the first one. */
+    private final Deque<Call> waiting = new ArrayDeque<>();
+
     private final ThreadPoolExecutor executor;
     private volatile @Nullable Thread thread;
 
+    /** @param isNotice whether it reports the leadership or the connection of this client */
+    private record Call(Consumer<RaftCallBack> action, boolean isNotice) {}
+
     CallbackExecutor(RaftCallBack callBack) {
         this.callBack = callBack;
-        this.executor = new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, queue, this::newThread);
+        this.executor = new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), this::newThread);
     }
 
     private Thread newThread(Runnable work) {
@@ -42,20 +51,57 @@ final class CallbackExecutor {
     }
 
     /** Returns whether {@link #MAX_WAITING} callbacks wait. */
-    boolean isFull() {
-        return queue.size() >= MAX_WAITING;
+    synchronized boolean isFull() {
+        return waiting.size() >= MAX_WAITING;
     }
 
-    /** Appends a callback to the queue. Does nothing after {@link #close}. */
+    /** Appends an event of the service. */
     void post(Consumer<RaftCallBack> call) {
+        add(new Call(call, false));
+    }
+
+    /** Appends a notice about this client, such as the result of a claim. */
+    void postNotice(Consumer<RaftCallBack> call) {
+        add(new Call(call, true));
+    }
+
+    /**
+     * Lets a warning overtake all waiting events, because a successor may lead before they are done. Earlier notices stay before it.
+     * Otherwise a win would be reported after its end.
+     */
+    synchronized void postWarning(Consumer<RaftCallBack> call) {
+        postNotice(call);
+        List<Call> noticesFirst = waiting.stream()
+                .sorted(Comparator.comparing(next -> !next.isNotice))
+                .toList();
+        waiting.clear();
+        waiting.addAll(noticesFirst);
+    }
+
+    /** Replaces all waiting callbacks. */
+    synchronized void postLast(Consumer<RaftCallBack> call) {
+        waiting.clear();
+        postNotice(call);
+    }
+
+    /** Does nothing after {@link #close}. */
+    private synchronized void add(Call call) {
         if (!executor.isShutdown()) {
-            executor.execute(() -> run(call));
+            waiting.add(call);
+            executor.execute(this::runNext);
         }
     }
 
-    private void run(Consumer<RaftCallBack> call) {
+    private synchronized @Nullable Call next() {
+        return waiting.poll();
+    }
+
+    private void runNext() {
+        Call next = next();
         try {
-            call.accept(callBack);
+            if (next != null) {
+                next.action.accept(callBack);
+            }
         } catch (RuntimeException e) {
             log.error(
                     "a callback of {} threw an exception; the next one follows",
@@ -68,8 +114,10 @@ final class CallbackExecutor {
      * Removes all waiting callbacks. Waits up to 5 seconds for a running callback, unless that callback is the caller.
      */
     void close() {
-        executor.shutdown();
-        queue.clear();
+        synchronized (this) {
+            executor.shutdown();
+            waiting.clear();
+        }
         if (Thread.currentThread() == thread) {
             return;
         }

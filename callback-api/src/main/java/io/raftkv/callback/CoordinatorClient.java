@@ -237,7 +237,11 @@ public final class CoordinatorClient implements AutoCloseable {
      * @throws CoordinatorException with the code FENCED if the slot has a larger fence
      */
     public void setSlot(String service, int idx, String info, Fence fence) {
-        set(service, idx, info, "FENCE", Long.toString(fence.generation()), Long.toString(fence.term()));
+        set(service, idx, info, options(fence));
+    }
+
+    static String[] options(Fence fence) {
+        return new String[] {"FENCE", Long.toString(fence.generation()), Long.toString(fence.term())};
     }
 
     /** Sets a slot. The condition consists of the last arguments of the command SETSLOT. */

@@ -54,7 +54,7 @@ final class CoordinatorConnection {
     private final Deque<CoordinatorRequest> waiting = new ArrayDeque<>();
 
     private @Nullable EventSession session;
-    /** The reported nodes, then the configured ones. */
+    /** The configured nodes, then the reported ones. A client behind a proxy cannot reach the latter. */
     private List<HostPort> nodes;
     /** The index of the node for the next connection. */
     private int next;
@@ -149,8 +149,7 @@ final class CoordinatorConnection {
     private void connect() {
         Link made = new Link(nodes.get(next));
         link = made;
-        RespClient.Options own = options.withOnPush(push -> pushed(made, push))
-                .withOnClose(() -> end(made, made.node + " closed the connection"));
+        RespClient.Options own = options.withOnPush(push -> pushed(made, push)).withOnClose(() -> closed(made));
         RespClient.connect(engine.loop(), made.node.host(), made.node.port(), own)
                 .whenComplete((client, failure) -> {
                     if (failure != null) {
@@ -221,7 +220,7 @@ final class CoordinatorConnection {
     }
 
     private void learn(List<RespValue> addresses) {
-        Set<HostPort> all = new LinkedHashSet<>();
+        Set<HostPort> all = new LinkedHashSet<>(configured);
         for (RespValue address : addresses) {
             try {
                 all.add(HostPort.parse(address.asText()));
@@ -229,10 +228,21 @@ final class CoordinatorConnection {
                 log.warn("ignored the coordinator address {}: {}", address, e.getMessage());
             }
         }
-        all.addAll(configured);
         HostPort here = link == null ? nodes.get(next) : link.node;
         nodes = List.copyOf(all);
         next = Math.max(0, nodes.indexOf(here));
+    }
+
+    /**
+     * After a reset of a working connection, all configured nodes are tried before any reported one, also the same node again. Silent
+     * addresses could otherwise take the whole time-out of the session.
+     */
+    private void closed(Link ended) {
+        boolean wasInUse = link == ended && ended.isReady;
+        end(ended, ended.node + " closed the connection");
+        if (wasInUse && configured.contains(ended.node) && !configured.contains(nodes.get(next))) {
+            next = 0;
+        }
     }
 
     private void end(Link ended, String why) {
@@ -246,7 +256,7 @@ final class CoordinatorConnection {
         log.debug("lost the connection to the coordinator: {}", why);
         lastFailure = why;
         if (ended.isReady && session != null) {
-            session.suspended();
+            session.reportConnection();
         }
         next = (next + 1) % nodes.size();
         isPausing = true;

@@ -44,10 +44,12 @@ final class EventDecoder {
                 session.leads(epoch, 0);
                 callbacks.post(user -> user.onLeaderFailed(epoch));
             }
+            case "elected" -> session.leads(args.get(0).asInt(), args.get(1).asLong());
             case "deposed" -> {
                 int epoch = args.get(0).asInt();
                 claims.deposed(epoch);
-                callbacks.post(user -> user.onDeposed(epoch));
+                session.leads(epoch, 0);
+                callbacks.postWarning(user -> user.onDeposed(epoch));
             }
             case "slot" -> {
                 int idx = args.get(0).asInt();

@@ -2,10 +2,12 @@ package io.raftkv.callback;
 
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -14,10 +16,10 @@ import org.slf4j.LoggerFactory;
  * A session with the coordinator. The client opens it once, and resumes it on every later connection. It sends heartbeats, and
  * passes each event to the callbacks exactly once.
  *
- * <p>Only the coordinator ends a session. While no node can be reached, the session may have ended unnoticed, and the client
- * reports {@code onConnectionSuspended}. Fences and epochs protect the slots meanwhile.
+ * <p>Only the coordinator ends a session. Without a connection or without a recent reply to a heartbeat, the session may
+ * end unnoticed, and the client reports {@code onConnectionSuspended}. Fences and epochs protect the slots meanwhile.
  *
- * <p>Threads: the client's event loop, except {@link #open}, {@link #id}, {@link #elect} and {@link #close}, which any thread may
+ * <p>Threads: the client's event loop, except {@link #open}, {@link #id}, {@link #guarded}, {@link #elect} and {@link #close}, which any thread may
  * call.
  */
 final class EventSession {
@@ -30,6 +32,12 @@ final class EventSession {
      * the session expires. A smaller number would not help, because no node replies during an election.
      */
     private static final int MAX_MISSED_HEARTBEATS = 3;
+
+    /**
+     * The part of the time-out after which the client warns, counted from the sending of the last heartbeat that has a reply. The
+     * coordinator counts from a later moment. The check runs with each heartbeat, so the warning comes at 0.9 at the latest.
+     */
+    private static final double WARNING_SHARE = 0.7;
 
     private enum State {
         OPENING,
@@ -55,6 +63,11 @@ final class EventSession {
     /** Whether {@code onConnectionSuspended} was the last report about the connection. */
     private boolean suspended;
 
+    /** When the last heartbeat was sent that the leader of the coordinator has confirmed. */
+    private long confirmedNanos = System.nanoTime();
+    /** Whether the coordinator can check this session when it executes a write. It can from feature level 4 on. */
+    private volatile boolean guardsWrites;
+
     private int missedHeartbeats;
     private @Nullable ScheduledFuture<?> heartbeat;
 
@@ -71,18 +84,24 @@ final class EventSession {
     /** Opens this session. Completes on the loop as soon as the session has a connection. */
     CompletableFuture<Void> open() {
         openDeadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(config.requestTimeoutMs());
-        dispatcher
-                .submit(
-                        config.requestTimeoutMs(),
-                        "SESSION.OPEN",
-                        config.service(),
-                        Integer.toString(config.sessionTimeoutMs()))
+        requestOpening("WITHLEADER")
+                // Nodes below feature level 4 refuse this option.
+                .exceptionallyCompose(failure -> failure instanceof CoordinatorException refusal && refusal.is("ERR")
+                        ? requestOpening()
+                        : CompletableFuture.failedFuture(failure))
                 .thenAccept(this::begin)
                 .exceptionally(failure -> {
                     opened.completeExceptionally(failure.getCause() == null ? failure : failure.getCause());
                     return null;
                 });
         return opened;
+    }
+
+    private CompletableFuture<RespValue> requestOpening(String... options) {
+        List<String> command =
+                new ArrayList<>(List.of("SESSION.OPEN", config.service(), Integer.toString(config.sessionTimeoutMs())));
+        command.addAll(List.of(options));
+        return dispatcher.submit(config.requestTimeoutMs(), command.toArray(String[]::new));
     }
 
     /** Returns the id that the coordinator gave to this session; 0 before it is open. */
@@ -100,6 +119,17 @@ final class EventSession {
         } else if (id == 0) {
             throw new IllegalStateException("the session is not open yet; wait for connect to return");
         }
+    }
+
+    /**
+     * Returns the options of {@code SETSLOT}, with one that makes the write fail if this session has ended unnoticed.
+     *
+     * @throws CoordinatorException if this session is known to have ended
+     */
+    String[] guarded(String... options) {
+        check();
+        Stream<String> guard = guardsWrites ? Stream.of("SESSION", Long.toString(id)) : Stream.empty();
+        return Stream.concat(Stream.of(options), guard).toArray(String[]::new);
     }
 
     /** Returns the last leadership that this session received. */
@@ -126,9 +156,10 @@ final class EventSession {
     }
 
     private void close(int timeoutMs, CompletableFuture<Void> done) {
-        boolean alive = isAlive();
+        // The coordinator may still have a session that this client has given up, with its leadership.
+        boolean mayExist = id != 0 && state != State.CLOSED;
         end(State.CLOSED);
-        if (!alive) {
+        if (!mayExist) {
             done.complete(null);
             return;
         }
@@ -145,6 +176,10 @@ final class EventSession {
         List<Long> numbers = CoordinatorClient.read(reply, items -> items.asList(RespValue::asLong));
         id = numbers.get(0);
         lastEvent = numbers.get(1);
+        if (numbers.size() >= 4) {
+            guardsWrites = true;
+            leads(Math.toIntExact(numbers.get(2)), numbers.get(3));
+        }
         long restNanos = openDeadlineNanos - System.nanoTime();
         dispatcher.engine().after((int) TimeUnit.NANOSECONDS.toMillis(restNanos), this::expireOpening);
         // If the request was retried, the connection may have changed since the session was opened.
@@ -159,16 +194,23 @@ final class EventSession {
 
     /** Asks a node to send this session's events over a connection. {@link #resumed} follows. */
     CompletableFuture<RespValue> resume(RespClient connection) {
-        return connection.send("SESSION.RESUME", config.service(), Long.toString(id), Long.toString(lastEvent));
+        return sendAsHeartbeat(
+                connection, "SESSION.RESUME", config.service(), Long.toString(id), Long.toString(lastEvent));
+    }
+
+    private CompletableFuture<RespValue> sendAsHeartbeat(RespClient connection, String... command) {
+        long sentNanos = System.nanoTime();
+        return connection.send(command).thenApply(reply -> {
+            if (!reply.isError() && sentNanos - confirmedNanos > 0) {
+                confirmedNanos = sentNanos;
+            }
+            return reply;
+        });
     }
 
     /** This session has a connection. */
     void resumed() {
         missedHeartbeats = 0;
-        if (suspended) {
-            suspended = false;
-            callbacks.post(RaftCallBack::onConnectionResumed);
-        }
         if (state == State.OPENING) {
             state = State.OPEN;
             long periodMs = Math.max(1, config.sessionTimeoutMs() / HEARTBEATS_PER_TIMEOUT);
@@ -183,15 +225,24 @@ final class EventSession {
         sendHeartbeat();
     }
 
-    /** This session has lost its connection. */
-    void suspended() {
-        if (state == State.OPEN && !suspended) {
-            suspended = true;
-            callbacks.post(RaftCallBack::onConnectionSuspended);
+    /** Reports to the callbacks if this session has come into danger, or is safe again. */
+    void reportConnection() {
+        long silentMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - confirmedNanos);
+        boolean isInDanger =
+                dispatcher.connection().client() == null || silentMs > WARNING_SHARE * config.sessionTimeoutMs();
+        if (state != State.OPEN || isInDanger == suspended) {
+            return;
+        }
+        suspended = isInDanger;
+        if (isInDanger) {
+            callbacks.postWarning(RaftCallBack::onConnectionSuspended);
+        } else {
+            callbacks.postNotice(RaftCallBack::onConnectionResumed);
         }
     }
 
     private void sendHeartbeat() {
+        reportConnection();
         RespClient connection = dispatcher.connection().client();
         if (connection == null) {
             return;
@@ -201,8 +252,7 @@ final class EventSession {
             return;
         }
         missedHeartbeats++;
-        connection
-                .send("SESSION.PING", Long.toString(id), Long.toString(lastEvent))
+        sendAsHeartbeat(connection, "SESSION.PING", Long.toString(id), Long.toString(lastEvent))
                 .whenComplete((reply, failure) -> heartbeatReplied(connection, reply));
     }
 
@@ -213,6 +263,7 @@ final class EventSession {
         missedHeartbeats = 0;
         if (!(reply instanceof RespValue.Error error)) {
             dispatcher.connection().succeeded();
+            reportConnection();
         } else if (error.code().equals(CoordinatorException.SESSION_EXPIRED)) {
             lose(error.message());
         } else {
@@ -248,8 +299,9 @@ final class EventSession {
     }
 
     /** Reports the result of the oldest claim. */
-    void elected(boolean won) {
-        callbacks.post(won ? user -> user.onBecomeLeader(client) : user -> user.onSelectLeaderFailed(client));
+    void elected(int epoch, boolean won) {
+        callbacks.postNotice(
+                won ? user -> user.onBecomeLeader(client, epoch) : user -> user.onSelectLeaderFailed(client));
     }
 
     /** Handles the end of this session by the coordinator or by an error. */
@@ -261,7 +313,7 @@ final class EventSession {
         log.warn("lost session {} of service {}: {}; connect a new client", id, config.service(), text);
         end(State.LOST);
         opened.completeExceptionally(new CoordinatorException(CoordinatorException.SESSION_EXPIRED, text, false));
-        callbacks.post(user -> user.onSessionLost(text));
+        callbacks.postLast(user -> user.onSessionLost(text));
     }
 
     private boolean isAlive() {
@@ -270,6 +322,9 @@ final class EventSession {
 
     private void end(State last) {
         state = last;
+        if (leadership.session() == id) {
+            leads(leadership.epoch(), 0);
+        }
         dispatcher.connection().unbind();
         claims.end();
         if (heartbeat != null) {

@@ -56,7 +56,7 @@ final class LeaderClaims {
         if (current != null && epoch == deposedEpoch) {
             request = null;
             session.leads(epoch, session.id());
-            session.elected(true);
+            session.elected(epoch, true);
             current.cancel(false);
             sendNext();
         }
@@ -83,7 +83,7 @@ final class LeaderClaims {
         } else if (failure instanceof CoordinatorException e && e.is(CoordinatorException.CLOSED)) {
             log.debug("the client was closed before the reply to the claim of epoch {}", epoch);
         } else {
-            session.elected(won(reply, failure));
+            session.elected(epoch, won(reply, failure));
             sendNext();
         }
     }

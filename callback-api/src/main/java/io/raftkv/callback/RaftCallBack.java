@@ -7,10 +7,17 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * class Worker implements RaftCallBack {
- *     public void onBecomeLeader(RaftClientImp client) {
- *         client.setSlot(0, "10.0.0.7:9000", client.leadership().epoch());
+ *     final RaftClient client = new RaftClient(this);
+ *
+ *     public void onBecomeLeader(RaftClientImp leader) {
+ *         leader.setSlot(0, "10.0.0.7:9000", leader.leadership().epoch());
  *     }
- *     public void onSelectLeaderFailed(RaftClientImp client) {}
+ *     public void onSelectLeaderFailed(RaftClientImp loser) {
+ *         Leadership now = loser.leadership();
+ *         if (now.isVacant()) {
+ *             loser.electLeader(now.epoch() + 1); // Epochs of earlier starts are used up.
+ *         }
+ *     }
  *     public void onLeaderFailed(int epoch) { client.electLeader(epoch + 1); }
  *     public void onMemberJoin(int idx, String address) {}
  *     public void onMemberLeave(String address) {}
@@ -25,6 +32,10 @@ import org.jspecify.annotations.Nullable;
  * including its blocking methods. A slow callback delays the later ones. When {@value CallbackExecutor#MAX_WAITING} callbacks wait,
  * the client gives up its session. A {@code RuntimeException} is logged, and the next callback follows.
  *
+ * <p><b>Losses come first.</b> {@link #onDeposed} and {@link #onConnectionSuspended} overtake all waiting events of the service. They keep
+ * their order with each other, with {@link #onConnectionResumed} and with the results of claims. {@link #onSessionLost} replaces all
+ * callbacks that wait.
+ *
  * <p><b>Callbacks report the past.</b> A client that has just become leader may already have been paused, declared dead and
  * replaced. So a leader must not rely on {@link #onBecomeLeader} for actions that only one process may take. It writes with {@link
  * RaftClientImp#setSlot(int, String, int)}, which the coordinator only accepts from the leader of that epoch.
@@ -38,6 +49,17 @@ public interface RaftCallBack {
      * @param raftClientImp the client that claimed the leadership
      */
     void onBecomeLeader(RaftClientImp raftClientImp);
+
+    /**
+     * Like {@link #onBecomeLeader(RaftClientImp)}, which it calls by default. Override it to receive the epoch of the claim, for example as
+     * a fencing token for other stores.
+     *
+     * @param raftClientImp the client that claimed the leadership
+     * @param epoch the epoch that has won
+     */
+    default void onBecomeLeader(RaftClientImp raftClientImp, int epoch) {
+        onBecomeLeader(raftClientImp);
+    }
 
     /**
      * This client's {@code electLeader} has lost: an equal or larger epoch was in force, or the coordinator refused the claim and
@@ -65,7 +87,8 @@ public interface RaftCallBack {
     void onMemberJoin(int idx, String address);
 
     /**
-     * Another member has left: it closed its client, or its session ended.
+     * Another member has left: it closed its client, or its session ended. There is no call while another session has the same address,
+     * as after a quick restart.
      *
      * @param address the address that the member passed to {@link RaftClient#join}
      */
@@ -75,7 +98,7 @@ public interface RaftCallBack {
      * A slot has changed. The writer may be this client.
      *
      * @param idx the index of the slot
-     * @param info the new text, or null if the slot was emptied
+     * @param info the new text. No call empties a slot, so it is not null with the present coordinator.
      */
     default void onSlotChanged(int idx, @Nullable String info) {}
 
@@ -108,12 +131,12 @@ public interface RaftCallBack {
     default void onDeposed(int epoch) {}
 
     /**
-     * The connection was lost, and the client is connecting to another node. The session may end unnoticed meanwhile. A leader
-     * should pause what only a leader may do.
+     * The connection was lost, or the coordinator has confirmed no recent heartbeat. The session may end unnoticed from now on. This
+     * call is due before the coordinator can end it. A leader should pause what only a leader may do.
      */
     default void onConnectionSuspended() {}
 
-    /** The client has a connection again, with the same session. Missed events follow. */
+    /** The coordinator has confirmed the same session again. Missed events follow. */
     default void onConnectionResumed() {}
 
     /**

@@ -2,6 +2,7 @@ package io.raftkv.callback;
 
 import io.netty.channel.EventLoopGroup;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -15,10 +16,15 @@ import org.jspecify.annotations.Nullable;
  * try (RaftClient client = new RaftClient(callBack)) {
  *     client.connect(ClientConfig.load(Path.of("clients.xml")));
  *     client.join(0, "127.0.0.1:9000");
- *     client.electLeader(1);
+ *     client.electLeader(1); // The callbacks claim later epochs, see RaftCallBack.
  *     ...
  * }
  * }</pre>
+ *
+ * <p>A program may leave out {@link #connect} and {@link #join}. Then the first request connects, and the first {@link #setSlot(int,
+ * String)} joins with its index and its text as address. The settings come from the XML or YAML file that the system property {@code
+ * raftkv.config} names. Without it, the coordinators are those of the environment variable {@code RAFTKV_COORDINATORS}, or else those of
+ * {@code FastTest/start.sh}.
  *
  * <p>The client has a session with the coordinator. If the connection breaks, the client connects to another node and continues the
  * session; no event is lost. The session ends when the client is closed, or when the coordinator has received no heartbeat for 2
@@ -36,7 +42,14 @@ public final class RaftClient extends RaftClientImp implements AutoCloseable {
     private @Nullable CallbackExecutor callbacks;
     private boolean closed;
 
-    /** Creates a client. {@link #connect} opens its session. */
+    /** Held while a request connects, so that the requests of other threads wait for the session. */
+    private final Object firstRequest = new Object();
+    /** If so, no request connects by itself, also after a failure: it could reach another cluster. */
+    private volatile boolean hasCalledConnect;
+
+    private volatile boolean hasJoined;
+
+    /** Creates a client. {@link #connect} or the first request opens its session. */
     public RaftClient(RaftCallBack callBack) {
         this.callBack = Objects.requireNonNull(callBack, "callBack");
     }
@@ -50,6 +63,7 @@ public final class RaftClient extends RaftClientImp implements AutoCloseable {
      * @throws IllegalStateException if the client is connected or closed
      */
     public void connect(ClientConfig config) {
+        hasCalledConnect = true;
         connect(CoordinatorClient.open(config));
     }
 
@@ -59,7 +73,40 @@ public final class RaftClient extends RaftClientImp implements AutoCloseable {
      * @param shared NIO loops. The client does not close them.
      */
     public void connect(ClientConfig config, EventLoopGroup shared) {
+        hasCalledConnect = true;
         connect(CoordinatorClient.open(config, shared));
+    }
+
+    @Override
+    Link connected() {
+        if (!hasCalledConnect) {
+            synchronized (firstRequest) {
+                if (linkOrNull() == null) {
+                    connect(CoordinatorClient.open(defaultConfig()));
+                }
+            }
+        }
+        return link();
+    }
+
+    private static ClientConfig defaultConfig() {
+        String file = System.getProperty("raftkv.config", "");
+        String addresses = Objects.requireNonNullElse(System.getenv("RAFTKV_COORDINATORS"), "");
+        if (!file.isEmpty()) {
+            return ClientConfig.load(Path.of(file));
+        }
+        return ClientConfig.of(addresses.isBlank() ? ":50000,:50001,:50002" : addresses);
+    }
+
+    @Override
+    void slotWritten(int idx, String info) {
+        if (!hasCalledConnect && !hasJoined && isAddress(info)) {
+            join(idx, info);
+        }
+    }
+
+    private static boolean isAddress(String text) {
+        return !text.isEmpty() && text.getBytes(StandardCharsets.UTF_8).length <= MAX_ADDRESS_BYTES;
     }
 
     private void connect(CoordinatorClient coordinator) {
@@ -97,14 +144,15 @@ public final class RaftClient extends RaftClientImp implements AutoCloseable {
         if (idx < 0) {
             throw new IllegalArgumentException("index " + idx + " is negative; allowed: from 0 up");
         }
-        int bytes = address.getBytes(StandardCharsets.UTF_8).length;
-        if (bytes == 0 || bytes > MAX_ADDRESS_BYTES) {
+        if (!isAddress(address)) {
+            int bytes = address.getBytes(StandardCharsets.UTF_8).length;
             throw new IllegalArgumentException(
                     "the address has " + bytes + " bytes in UTF-8; allowed: 1 to " + MAX_ADDRESS_BYTES);
         }
-        Link made = link();
+        Link made = connected();
         made.session().check();
         made.coordinator().execute("MEMBER.JOIN", Long.toString(made.session().id()), Integer.toString(idx), address);
+        hasJoined = true;
     }
 
     /**

@@ -403,6 +403,6 @@ class CoordinatorClientTest {
         Thread.currentThread().interrupt();
         assertThat(failure(() -> client.setSlot("s", 0, "a", false)).code()).isEqualTo("INTERRUPTED");
         assertThat(Thread.interrupted()).isTrue();
-        assertThatIllegalStateException().isThrownBy(() -> new RaftClient(new Recorder()).getCurrentSlot());
+        assertThatIllegalStateException().isThrownBy(() -> new RaftClient(new Recorder()).leadership());
     }
 }

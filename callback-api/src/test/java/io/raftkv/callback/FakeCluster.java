@@ -13,8 +13,10 @@ import io.raftkv.resp.RespServer;
 import io.raftkv.resp.RespValue;
 import java.net.BindException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -41,7 +43,9 @@ final class FakeCluster implements AutoCloseable {
         /** The request is executed, and the connection breaks before the reply is sent. */
         LOSE_REPLY,
         /** The request is not executed, and no reply is sent. */
-        IGNORE
+        IGNORE,
+        /** The request is executed, and the reply waits for {@link #releaseReply}. */
+        HOLD_REPLY
     }
 
     private record Event(long seq, long only, long except, List<RespValue> items) {}
@@ -64,6 +68,7 @@ final class FakeCluster implements AutoCloseable {
     private final List<Event> events = new ArrayList<>();
     private final List<@Nullable String> slots = new ArrayList<>();
     private final Map<String, Integer> executions = new LinkedHashMap<>();
+    private final Deque<Runnable> held = new ArrayDeque<>();
     private final List<String> log = new ArrayList<>();
     private Function<String, Fate> script = command -> Fate.ANSWER;
     private Function<String, @Nullable RespValue> replacements = command -> null;
@@ -209,6 +214,15 @@ final class FakeCluster implements AutoCloseable {
         return new ArrayList<>(log);
     }
 
+    /** Sends the oldest reply that is held. Returns false if there is none. */
+    synchronized boolean releaseReply() {
+        Runnable oldest = held.poll();
+        if (oldest != null) {
+            oldest.run();
+        }
+        return oldest != null;
+    }
+
     synchronized int pings(long session) {
         return sessions.get(session).pings;
     }
@@ -281,6 +295,10 @@ final class FakeCluster implements AutoCloseable {
         }
         if (fate == Fate.LOSE_REPLY) {
             lose(connection, reply);
+            return;
+        }
+        if (fate == Fate.HOLD_REPLY) {
+            held.add(() -> reply.send(result));
             return;
         }
         reply.send(result);

@@ -415,15 +415,16 @@ class RaftClientTest {
                 .isThrownBy(() -> client.connect(cluster.config()))
                 .withMessage("the client is connected already");
         RaftClient fresh = new RaftClient(new Recorder());
-        assertThatIllegalStateException()
-                .isThrownBy(() -> fresh.electLeader(1))
-                .withMessage("the client is not connected; call connect first");
         cluster.refuse(command -> command.equals("SESSION.OPEN") ? "NOLEADER no majority (1 of 3)" : null);
         // At some deadlines, an attempt has no reply yet.
         await().untilAsserted(() -> assertThatThrownBy(
                         () -> fresh.connect(cluster.config().withRequestTimeoutMs(500)))
                 .isInstanceOf(CoordinatorException.class)
                 .hasMessageContaining("no majority (1 of 3)"));
+        assertThatIllegalStateException()
+                .as("it must not turn to the default cluster")
+                .isThrownBy(() -> fresh.electLeader(1))
+                .withMessage("the client is not connected; call connect first");
         cluster.refuse(command -> null);
         fresh.connect(cluster.config());
         assertThat(fresh.sessionId()).isPositive();

@@ -26,9 +26,6 @@ public final class LeaderService implements RaftCallBack, AutoCloseable {
     private final RaftClient client = new RaftClient(this);
     private final CountDownLatch ended = new CountDownLatch(1);
 
-    /** The last epoch that was claimed; one claim at a time. */
-    private volatile int claimed;
-
     LeaderService(int index, String address, PrintStream out) {
         this.index = index;
         this.address = address;
@@ -71,7 +68,7 @@ public final class LeaderService implements RaftCallBack, AutoCloseable {
     void start(ClientConfig config) {
         client.connect(config);
         client.join(index, address);
-        claim(1);
+        client.electLeader(1);
     }
 
     /** Leaves the service at once. */
@@ -80,18 +77,18 @@ public final class LeaderService implements RaftCallBack, AutoCloseable {
         client.close();
     }
 
-    private void claim(int epoch) {
-        claimed = epoch;
-        client.electLeader(epoch);
+    @Override
+    public void onBecomeLeader(RaftClientImp raftClient) {
+        // The method with the epoch takes the place of this one.
     }
 
     @Override
-    public void onBecomeLeader(RaftClientImp raftClient) {
-        out.println("onBecomeLeader: I lead in epoch " + claimed);
+    public void onBecomeLeader(RaftClientImp raftClient, int epoch) {
+        out.println("onBecomeLeader: I lead in epoch " + epoch);
         try {
             // The epoch protects the slot: if this process was paused after its election, another leader may have
             // written there.
-            raftClient.setSlot(LEADER_SLOT, address, claimed);
+            raftClient.setSlot(LEADER_SLOT, address, epoch);
         } catch (CoordinatorException e) {
             out.println("the slot was not set: " + e.getMessage());
         }
@@ -100,16 +97,16 @@ public final class LeaderService implements RaftCallBack, AutoCloseable {
     @Override
     public void onSelectLeaderFailed(RaftClientImp raftClient) {
         Leadership now = raftClient.leadership();
-        out.println("onSelectLeaderFailed: epoch " + claimed + " is not above " + now.epoch());
+        out.println("onSelectLeaderFailed: the service has epoch " + now.epoch());
         if (now.isVacant()) {
-            claim(now.epoch() + 1);
+            client.electLeader(now.epoch() + 1);
         }
     }
 
     @Override
     public void onLeaderFailed(int epoch) {
         out.println("onLeaderFailed: the leader of epoch " + epoch + " left");
-        claim(epoch + 1);
+        client.electLeader(epoch + 1);
     }
 
     @Override
@@ -134,7 +131,7 @@ public final class LeaderService implements RaftCallBack, AutoCloseable {
 
     @Override
     public void onConnectionSuspended() {
-        out.println("onConnectionSuspended: looking for another coordinator node");
+        out.println("onConnectionSuspended: the session is in danger; a leader should pause");
     }
 
     @Override

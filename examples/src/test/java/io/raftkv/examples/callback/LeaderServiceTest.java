@@ -5,6 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
+import io.raftkv.callback.Leadership;
+import io.raftkv.callback.RaftClient;
 import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
 import io.raftkv.coordinator.Coordinator;
@@ -12,6 +14,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -78,14 +81,14 @@ class LeaderServiceTest {
                 CoordinatorClient client = CoordinatorClient.open(config)) {
             a.prints("onBecomeLeader: I lead in epoch 1", "onSlotChanged: slot 0 is 127.0.0.1:9000");
             try (Instance b = new Instance(config, 1, "127.0.0.1:9001")) {
-                b.prints("onSelectLeaderFailed: epoch 1 is not above 1");
+                b.prints("onSelectLeaderFailed: the service has epoch 1");
                 a.prints(
                         "onBecomeLeader: I lead in epoch 1",
                         "onSlotChanged: slot 0 is 127.0.0.1:9000",
                         "onMemberJoin: 127.0.0.1:9001 with index 1");
                 a.leave();
                 b.prints(
-                        "onSelectLeaderFailed: epoch 1 is not above 1",
+                        "onSelectLeaderFailed: the service has epoch 1",
                         "onMemberLeave: 127.0.0.1:9000",
                         "onLeaderFailed: the leader of epoch 1 left",
                         "onBecomeLeader: I lead in epoch 2",
@@ -95,11 +98,39 @@ class LeaderServiceTest {
             }
             try (Instance c = new Instance(config, 0, "127.0.0.1:9000")) {
                 c.prints(
-                        "onSelectLeaderFailed: epoch 1 is not above 2",
+                        "onSelectLeaderFailed: the service has epoch 2",
                         "onBecomeLeader: I lead in epoch 3",
                         "onSlotChanged: slot 0 is 127.0.0.1:9000");
             }
         }
+    }
+
+    @Test
+    void workersElectALeaderAtEachStart() throws Exception {
+        try (Coordinator coordinator = startCoordinator()) {
+            Path settings = Files.writeString(
+                    folder.resolve("client.yaml"), "ip: " + coordinator.address() + "\nsessionTimeoutMs: 60000");
+            System.setProperty("raftkv.config", settings.toString());
+            for (int epoch = 1; epoch <= 2; epoch++) {
+                Worker worker = new Worker();
+                try (RaftClient client = worker.client) {
+                    worker.start(0, "127.0.0.1:9000");
+                    Leadership own = new Leadership(epoch, client.sessionId());
+                    await().until(() -> client.leadership().equals(own));
+                }
+            }
+        } finally {
+            System.clearProperty("raftkv.config");
+        }
+    }
+
+    @Test
+    void theManualShowsTheCodeOfTheWorker() throws IOException {
+        String page = Files.readString(Path.of("../docs/callback-api.md"));
+        int start = page.indexOf("```java") + "```java".length();
+        assertThat(Path.of("src/main/java/io/raftkv/examples/callback/Worker.java"))
+                .content()
+                .containsIgnoringWhitespaces(page.substring(start, page.indexOf("```", start)));
     }
 
     @Test
