@@ -63,6 +63,11 @@ public abstract class ForwardedReply implements Reply {
     }
 
     @Override
+    public boolean reserveNow(long bytes) {
+        return reply.reserveNow(bytes);
+    }
+
+    @Override
     public void expect(long bytes) {
         reply.expect(bytes);
     }

@@ -195,6 +195,20 @@ final class PendingReply implements Reply {
     }
 
     @Override
+    public boolean reserveNow(long size) {
+        if (size <= reserved || connection.memory().isSmall(size)) {
+            return true;
+        }
+        // As for the next reply of a connection: the largest reply must fit beside small ones.
+        if (connection.memory().tryReserve(size - reserved, true)) {
+            reserved = size;
+            return true;
+        }
+        connection.runOnLoop(connection.memory()::awaitServer);
+        return false;
+    }
+
+    @Override
     public void expect(long size) {
         connection.replies().grow(this, size);
     }

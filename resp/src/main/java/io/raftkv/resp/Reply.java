@@ -47,6 +47,14 @@ public interface Reply {
     }
 
     /**
+     * Reserves memory as {@link #reserve} does, but never waits. For connections whose later replies must not be delayed. The caller
+     * replies with a short error if there is no room. Threads: any.
+     */
+    default boolean reserveNow(long bytes) {
+        return true;
+    }
+
+    /**
      * Counts {@code bytes} towards the memory of the connection until the reply is written. For commands whose reply
      * size is not known before they are executed. Threads: the connection's loop, within {@link RespHandler#command}.
      */

@@ -114,6 +114,8 @@ final class ReplyMemory {
 
     /** Releases the memory of a reply that was written or dropped. */
     void release(long bytes) {
+        // A written reply is flushed later. Meanwhile its memory must not be given to the replies of other connections.
+        countUnsent();
         reserved.addAndGet(-bytes);
         server.add(-bytes);
     }
@@ -152,7 +154,8 @@ final class ReplyMemory {
         return false;
     }
 
-    private void awaitServer() {
+    /** Notes that this connection needs memory. Only then does the server close connections that hold memory without progress. */
+    void awaitServer() {
         if (!isAwaitingServer) {
             isAwaitingServer = true;
             server.await(() -> channel.eventLoop().execute(() -> {
@@ -246,19 +249,20 @@ final class ReplyMemory {
 
     /** Counts the output that the socket has not accepted yet, and again when it has. Called after each flush. */
     void flushed() {
-        long unsent = Math.max(0, unsent() - sharedBytes);
-        if (ended) {
-            return;
-        }
-        if (unsent != counted) {
-            server.add(unsent - counted);
-            counted = unsent;
-        }
-        if (unsent > 0 && !drainIsWatched) {
+        countUnsent();
+        if (counted > 0 && !drainIsWatched) {
             drainIsWatched = true;
             // Netty completes a write before it subtracts its size, so the count is correct only in the next task.
             channel.writeAndFlush(Unpooled.EMPTY_BUFFER)
                     .addListener(sent -> channel.eventLoop().execute(this::drained));
+        }
+    }
+
+    private void countUnsent() {
+        long unsent = Math.max(0, unsent() - sharedBytes);
+        if (!ended && unsent != counted) {
+            server.add(unsent - counted);
+            counted = unsent;
         }
     }
 
