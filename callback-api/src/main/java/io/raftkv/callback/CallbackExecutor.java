@@ -35,7 +35,7 @@ final class CallbackExecutor {
     private final ThreadPoolExecutor executor;
     private volatile @Nullable Thread thread;
 
-    /** @param isNotice whether it reports the leadership or the connection of this client */
+    /** @param isNotice whether it reports a leadership, or the connection of this client */
     private record Call(Consumer<RaftCallBack> action, boolean isNotice) {}
 
     CallbackExecutor(RaftCallBack callBack) {
@@ -60,7 +60,7 @@ final class CallbackExecutor {
         add(new Call(call, false));
     }
 
-    /** Appends a notice about this client, such as the result of a claim. */
+    /** Appends a notice about a leadership or the connection, such as the result of a claim. */
     void postNotice(Consumer<RaftCallBack> call) {
         add(new Call(call, true));
     }

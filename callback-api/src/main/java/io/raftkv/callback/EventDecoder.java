@@ -42,7 +42,7 @@ final class EventDecoder {
             case "leader-failed" -> {
                 int epoch = args.get(0).asInt();
                 session.leads(epoch, 0);
-                callbacks.post(user -> user.onLeaderFailed(epoch));
+                callbacks.postNotice(user -> user.onLeaderFailed(epoch));
             }
             case "elected" -> session.leads(args.get(0).asInt(), args.get(1).asLong());
             case "deposed" -> {

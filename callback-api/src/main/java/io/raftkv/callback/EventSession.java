@@ -159,6 +159,8 @@ final class EventSession {
         // The coordinator may still have a session that this client has given up, with its leadership.
         boolean mayExist = id != 0 && state != State.CLOSED;
         end(State.CLOSED);
+        opened.completeExceptionally(
+                new CoordinatorException(CoordinatorException.CLOSED, "the client was closed", false));
         if (!mayExist) {
             done.complete(null);
             return;

@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  * including its blocking methods. A slow callback delays the later ones. When {@value CallbackExecutor#MAX_WAITING} callbacks wait,
  * the client gives up its session. A {@code RuntimeException} is logged, and the next callback follows.
  *
- * <p><b>Losses come first.</b> {@link #onDeposed} and {@link #onConnectionSuspended} overtake all waiting events of the service. They keep
- * their order with each other, with {@link #onConnectionResumed} and with the results of claims. {@link #onSessionLost} replaces all
+ * <p><b>Losses come first.</b> {@link #onDeposed} and {@link #onConnectionSuspended} overtake the waiting events of members and
+ * slots. All callbacks about leadership and about the connection do so with them, and keep their order. {@link #onSessionLost} replaces all
  * callbacks that wait.
  *
  * <p><b>Callbacks report the past.</b> A client that has just become leader may already have been paused, declared dead and

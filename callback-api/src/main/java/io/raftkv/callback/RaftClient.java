@@ -42,7 +42,7 @@ public final class RaftClient extends RaftClientImp implements AutoCloseable {
     private @Nullable CallbackExecutor callbacks;
     private boolean closed;
 
-    /** Held while a request connects, so that the requests of other threads wait for the session. */
+    /** Held while a request connects or joins, so that the requests of other threads wait for that. */
     private final Object firstRequest = new Object();
     /** If so, no request connects by itself, also after a failure: it could reach another cluster. */
     private volatile boolean hasCalledConnect;
@@ -55,7 +55,7 @@ public final class RaftClient extends RaftClientImp implements AutoCloseable {
     }
 
     /**
-     * Opens the session. Callbacks report events that occur from then on.
+     * Opens the session. Callbacks report events that occur from then on. A session that an earlier request has opened ends.
      *
      * @throws CoordinatorException if there is no session within 10 seconds ({@link ClientConfig#requestTimeoutMs()}). The code is
      *     UNREACHABLE after one second if no node of the coordinator accepts a connection. The client may be connected again after
@@ -63,7 +63,7 @@ public final class RaftClient extends RaftClientImp implements AutoCloseable {
      * @throws IllegalStateException if the client is connected or closed
      */
     public void connect(ClientConfig config) {
-        hasCalledConnect = true;
+        endImplicitSession();
         connect(CoordinatorClient.open(config));
     }
 
@@ -73,15 +73,26 @@ public final class RaftClient extends RaftClientImp implements AutoCloseable {
      * @param shared NIO loops. The client does not close them.
      */
     public void connect(ClientConfig config, EventLoopGroup shared) {
-        hasCalledConnect = true;
+        endImplicitSession();
         connect(CoordinatorClient.open(config, shared));
+    }
+
+    /** Another thread may have sent a request before the program has connected. The settings of the program count. */
+    private void endImplicitSession() {
+        synchronized (firstRequest) {
+            if (hasCalledConnect) {
+                return;
+            }
+            hasCalledConnect = true;
+        }
+        end();
     }
 
     @Override
     Link connected() {
         if (!hasCalledConnect) {
             synchronized (firstRequest) {
-                if (linkOrNull() == null) {
+                if (!hasCalledConnect && linkOrNull() == null) {
                     connect(CoordinatorClient.open(defaultConfig()));
                 }
             }
@@ -100,8 +111,13 @@ public final class RaftClient extends RaftClientImp implements AutoCloseable {
 
     @Override
     void slotWritten(int idx, String info) {
-        if (!hasCalledConnect && !hasJoined && isAddress(info)) {
-            join(idx, info);
+        if (hasCalledConnect || hasJoined || !isAddress(info)) {
+            return;
+        }
+        synchronized (firstRequest) {
+            if (!hasJoined) {
+                join(idx, info);
+            }
         }
     }
 

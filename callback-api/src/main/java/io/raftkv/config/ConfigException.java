@@ -66,6 +66,11 @@ public final class ConfigException extends RuntimeException {
         return new ConfigException(place.toString(), number, key, what);
     }
 
+    /** Returns the same fault with a further remark. */
+    ConfigException with(String remark) {
+        return new ConfigException(file, line, key, what + "; " + remark);
+    }
+
     /** Returns the same fault under another name, such as the option that set the value. */
     public ConfigException as(String name) {
         return new ConfigException(file, line, name, what);

@@ -41,7 +41,7 @@ final class ConfigFile<C extends Record> {
         }
     }
 
-    /** Returns a fault that names a character which the user cannot see, if there is one that may have caused {@code fault}. */
+    /** Adds to a fault the first character that the user cannot see, if there is one that may have caused it. */
     private ConfigException explained(ConfigException fault, byte[] content) {
         List<String> lines;
         try {
@@ -52,14 +52,13 @@ final class ConfigFile<C extends Record> {
         // A parser may notice a fault some lines later.
         boolean isSyntax = fault.key() == null;
         for (int number = 1; number <= lines.size(); number++) {
-            String line = lines.get(number - 1).replaceFirst("(^|\\s)#.*|<!--.*", "");
+            String line = lines.get(number - 1).replaceAll("'[^']*'|\"[^\"]*\"|(^|\\s)#.*|<!--.*", "");
             OptionalInt odd = line.stripTrailing()
                     .codePoints()
                     .filter(character -> TextFile.isInvisible(character) || isSyntax && isYaml() && character == '\t')
                     .findFirst();
             if (odd.isPresent() && (isSyntax || number == fault.line())) {
-                String what = "contains " + TextFile.describe(odd.getAsInt()) + "; allowed: spaces";
-                return new ConfigException(file, number, null, what);
+                return fault.with("line " + number + " contains " + TextFile.describe(odd.getAsInt()));
             }
         }
         return fault;

@@ -20,7 +20,7 @@ record ConfigNode(String key, int line, String text, Form form, List<ConfigNode>
     enum Form {
         /** The text is all that was written. If it is empty, it stood in quotes. */
         TEXT,
-        /** There is no value, or a tag or an anchor has taken a part of it. */
+        /** There is no value, or a tag, an anchor or a list has taken a part of it. */
         INCOMPLETE,
         /** A list without items, which counts as no entry. */
         EMPTY_LIST

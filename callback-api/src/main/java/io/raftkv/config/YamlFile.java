@@ -97,7 +97,8 @@ final class YamlFile {
         // The parser reports neither the quotes nor the anchor of a scalar.
         boolean isMissing = text.isEmpty() && !EMPTY_QUOTES.matcher(source).find();
         boolean hasAnchor = ANCHOR.matcher(source).find();
-        return hasTag || hasAnchor || isMissing ? ConfigNode.Form.INCOMPLETE : ConfigNode.Form.TEXT;
+        boolean isInList = parser.getParsingContext().inArray();
+        return hasTag || hasAnchor || isMissing || isInList ? ConfigNode.Form.INCOMPLETE : ConfigNode.Form.TEXT;
     }
 
     private int line() {

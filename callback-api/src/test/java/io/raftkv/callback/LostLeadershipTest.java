@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 import io.raftkv.callback.FakeCluster.Fate;
 import io.raftkv.protocol.Fence;
 import io.raftkv.resp.RespValue;
+import io.raftkv.testkit.Patience;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -73,12 +75,14 @@ class LostLeadershipTest {
         try (RaftClient successor = new RaftClient(new Recorder())) {
             successor.connect(cluster.config());
             fallBehind(2);
+            cluster.event(RespValue.bulk("leader-failed"), RespValue.bulk("0"));
             client.electLeader(1);
             await().until(() -> client.leadership().session() == client.sessionId());
             successor.electLeader(2);
             await().until(() -> client.leadership().session() != client.sessionId());
             client.getCurrentAlive(); // Its reply follows the handling of the event.
             slowCallback.release();
+            assertThat(told.next()).isEqualTo("leader-failed 0");
             assertThat(told.next()).isEqualTo("become-leader");
             assertThat(told.next()).isEqualTo("deposed 1");
             assertThat(told.next()).isEqualTo("slot 0 text 0");
@@ -126,6 +130,15 @@ class LostLeadershipTest {
         assertThat(told.next()).isEqualTo("suspended");
         assertThat(told.next()).isEqualTo("resumed");
         assertThat(cluster.nodeOf(client.sessionId())).isZero();
+    }
+
+    @Test
+    void closingEndsAConnectThatWaits() throws Exception {
+        cluster.script(command -> command.equals("SESSION.RESUME") ? Fate.IGNORE : Fate.ANSWER);
+        CompletableFuture<Void> connecting = CompletableFuture.runAsync(() -> client.connect(cluster.config()));
+        await().until(() -> cluster.log().stream().anyMatch(command -> command.startsWith("SESSION.RESUME")));
+        client.close();
+        assertThatThrownBy(() -> Patience.get(connecting)).hasMessageContaining("CLOSED");
     }
 
     @Test

@@ -66,7 +66,7 @@ class SampleFilesTest {
                 "repeated element in XML and a list in YAML. In YAML the settings stand at the top level. Unknown settings"
                         + " are errors.",
                 "Relative folders start at the working directory of the process.",
-                "In YAML, put passwords in single quotes. A password that is named without a value is an error; `''` means none.",
+                "A password that is named without a value is an error, and spaces around it are dropped. In YAML, put it in single quotes; `''` means none.",
                 "",
                 "Each setting of the coordinator and of the server is also an option of `raftkv coordinator` and `raftkv"
                         + " server`: see `--help`.",

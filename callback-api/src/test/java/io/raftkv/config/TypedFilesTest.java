@@ -51,6 +51,7 @@ class TypedFilesTest {
                 " !Kx7pw rest",
                 " &Kx7pw rest",
                 " [Kx7pw, b]",
+                " [Kx7pw]",
                 " {Kx7pw}",
                 " *Kx7pw",
                 " # was \"\""
@@ -108,17 +109,17 @@ class TypedFilesTest {
 
     @Test
     void aCharacterThatCannotBeSeenIsNamed() {
-        assertThatThrownBy(() -> yaml(YAML + "member:\n\t- :1\n"))
-                .hasMessageEndingWith("c.yaml:4: contains a tab; allowed: spaces");
+        assertThatThrownBy(() -> yaml(YAML + "member:\n\t- :1\n")).hasMessageEndingWith("; line 4 contains a tab");
         assertThatThrownBy(() -> yaml(YAML.replace(": ", ":\u00a0")))
-                .hasMessageEndingWith("c.yaml:1: contains U+00A0 (NO-BREAK SPACE); allowed: spaces");
+                .hasMessageEndingWith("; line 1 contains U+00A0 (NO-BREAK SPACE)");
         assertThatThrownBy(() -> load("c.xml", XML.replace(">3<", ">3\u200b<"), UTF_8))
-                .hasMessageEndingWith("c.xml:4: contains U+200B (ZERO WIDTH SPACE); allowed: spaces");
+                .hasMessageEndingWith("; line 4 contains U+200B (ZERO WIDTH SPACE)");
     }
 
     @Test
-    void suchACharacterInACommentHidesNoOtherFault() {
+    void suchACharacterInACommentOrInQuotesHidesNoOtherFault() {
         assertThatThrownBy(() -> yaml("# a\u00a0comment\n" + YAML + "shards: many\n"))
                 .hasMessageContaining("c.yaml:4: shards");
+        assertThatThrownBy(() -> yaml("requirepass: 'a\u00a0b'\nmember: [\n")).hasMessageNotContaining("U+00A0");
     }
 }

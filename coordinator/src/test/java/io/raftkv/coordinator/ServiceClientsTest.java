@@ -16,7 +16,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -93,14 +95,43 @@ class ServiceClientsTest {
         return member;
     }
 
-    @Test
-    void aProgramNeedsNeitherConnectNorJoin() throws IOException {
+    private void nameTheFile() throws IOException {
         Path file = Files.writeString(
                 folder.resolve("clients.xml"), """
                 <?xml version="1.0" encoding="UTF-8"?>
                 <hosts><host><ip>%s</ip></host><sessionTimeoutMs>60000</sessionTimeoutMs></hosts>
                 """.formatted(cluster.address(0)).indent(3));
         System.setProperty("raftkv.config", file.toString());
+    }
+
+    @Test
+    void connectReplacesTheSessionOfAnEarlyRequest() throws IOException {
+        nameTheFile();
+        Member member = new Member();
+        member.client.setSlot(0, "in the default service");
+        member.client.connect(cluster.clientConfig().withService("orders"));
+        assertThat(member.client.getCurrentSlot()).isEmpty();
+        assertThat(member.client.coordinator().alive("default")).isEmpty();
+    }
+
+    @Test
+    void ofSeveralThreadsOneJoins() throws IOException {
+        nameTheFile();
+        Member watcher = connected();
+        Member member = new Member();
+        IntStream.range(0, 8)
+                .mapToObj(idx -> CompletableFuture.runAsync(
+                        () -> member.client.setSlot(idx, "host:1"), task -> new Thread(task).start()))
+                .toList()
+                .forEach(CompletableFuture::join);
+        watcher.client.electLeader(1);
+        await().until(() -> watcher.told.contains("leader"));
+        assertThat(watcher.told).hasSize(2);
+    }
+
+    @Test
+    void aProgramNeedsNeitherConnectNorJoin() throws IOException {
+        nameTheFile();
         Member first = new Member();
         Member second = new Member();
         first.client.setSlot(0, "host:1");

@@ -2,12 +2,14 @@ package io.raftkv.cli.it;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
@@ -55,10 +57,28 @@ class ManyReadersIT {
     private static String readAll(int port) throws IOException {
         try (Socket socket = new Socket("127.0.0.1", port)) {
             socket.setSoTimeout(120_000);
-            socket.getOutputStream().write("SLOTS large\r\nPING\r\n".getBytes(US_ASCII));
+            await().atMost(Duration.ofMinutes(3))
+                    .pollInterval(Duration.ofMillis(100))
+                    .until(() -> {
+                        socket.getOutputStream().write("SLOTS large\r\n".getBytes(US_ASCII));
+                        String first = line(socket);
+                        assertThat(first).matches("-BUSY .*|\\*" + SLOTS);
+                        return first.startsWith("*");
+                    });
             long item = ("$" + TEXT.length() + "\r\n" + TEXT + "\r\n").length();
-            socket.getInputStream().skipNBytes(("*" + SLOTS + "\r\n").length() + SLOTS * item);
-            return new String(socket.getInputStream().readNBytes("+PONG".length()), US_ASCII);
+            socket.getInputStream().skipNBytes(SLOTS * item);
+            socket.getOutputStream().write("PING\r\n".getBytes(US_ASCII));
+            return line(socket);
         }
+    }
+
+    private static String line(Socket socket) throws IOException {
+        StringBuilder line = new StringBuilder();
+        for (int next = socket.getInputStream().read();
+                next >= 0 && next != '\n';
+                next = socket.getInputStream().read()) {
+            line.append((char) next);
+        }
+        return line.toString().strip();
     }
 }

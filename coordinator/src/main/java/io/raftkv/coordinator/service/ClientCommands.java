@@ -42,6 +42,9 @@ public final class ClientCommands implements RespHandler {
     /** The commands that a node serves even if it is not a member. */
     private static final Set<String> SERVED_BY_ANY = Set.of("coord.info", "coord.metrics", "coord.watch", "info");
 
+    private static final RespValue NO_ROOM =
+            RespValue.error("BUSY other large replies fill the memory of this node; retry in 100 ms");
+
     private static final Logger LOG = LoggerFactory.getLogger(ClientCommands.class);
 
     private final ClientService service;
@@ -310,18 +313,15 @@ public final class ClientCommands implements RespHandler {
     }
 
     /**
-     * Lets a read wait while the memory for clients has no room for its result, and then repeats it. So a waiting reader holds no
-     * result.
+     * Refuses a read while the memory for clients has no room for its result. It must not wait: the replies to the heartbeats of its
+     * connection would wait behind it.
      */
-    private Task withinMemory(Task read, Reply reply) {
+    private static Task withinMemory(Task read, Reply reply) {
         return (id, done) -> read.run(id, result -> {
             // The slots of one service can be larger than that memory. Such a reply counts fully as soon as it is
             // written.
             long bytes = Math.min(result.heapBytes(), reply.connection().maxReplyBytes());
-            if (reply.reserve(
-                    bytes, () -> service.loop().execute(() -> perform(withinMemory(read, reply), id, reply)))) {
-                done.accept(result);
-            }
+            done.accept(reply.reserveNow(bytes) ? result : NO_ROOM);
         });
     }
 

@@ -426,9 +426,11 @@ public final class CoordinatorState implements StateMachine {
          */
         private void leave(ServiceSession session) {
             ServiceSession.Member member = session.member();
-            if (member != null
-                    && (data.level < Service.LEVEL
-                            || data.sessions.values().stream().noneMatch(session::sharesAddressWith))) {
+            if (member == null) {
+                return;
+            }
+            boolean isShared = data.removeAddress(session.service(), member.address());
+            if (!isShared || data.level < Service.LEVEL) {
                 service(session.service()).memberLeft(session.id(), member.address());
             }
         }
@@ -441,7 +443,9 @@ public final class CoordinatorState implements StateMachine {
             if (!member.equals(session.member())) {
                 leave(session);
                 service(session.service()).memberJoined(session, member);
-                data.sessions.put(session.id(), session.withMember(member));
+                ServiceSession joined = session.withMember(member);
+                data.sessions.put(session.id(), joined);
+                data.addAddress(joined);
             }
             return RespValue.ok();
         }

@@ -20,15 +20,6 @@ public record ServiceSession(
         return new ServiceSession(id, service, timeoutMs, joined);
     }
 
-    /** Returns whether another session is a member of the same service, with the same address. */
-    boolean sharesAddressWith(ServiceSession other) {
-        return member != null
-                && other.member != null
-                && other.id != id
-                && member.address.equals(other.member.address)
-                && service.equals(other.service);
-    }
-
     static void write(WireWriter out, ServiceSession session) {
         out.i64(session.id).text(session.service).i32(session.timeoutMs);
         out.optional(session.member, (o, m) -> o.i32(m.index).bytes(m.address));

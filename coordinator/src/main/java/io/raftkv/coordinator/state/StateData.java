@@ -4,6 +4,8 @@ import io.raftkv.coordinator.wire.WireException;
 import io.raftkv.coordinator.wire.WireReader;
 import io.raftkv.coordinator.wire.WireWriter;
 import io.raftkv.protocol.UserLines;
+import io.raftkv.raft.Bytes;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -23,6 +25,9 @@ final class StateData {
 
     final TreeMap<Long, ServiceSession> sessions = new TreeMap<>();
     final TreeMap<String, Service> services = new TreeMap<>();
+    /** The number of sessions with each address. It follows from the sessions, so neither copies nor snapshots contain it. */
+    private final Map<MemberAddress, Integer> addresses = new HashMap<>();
+
     ShardRegistry shards;
     CoordinatorMembers members;
     UserLines users = UserLines.NONE;
@@ -36,6 +41,23 @@ final class StateData {
         this.shards = shards;
         this.members = members;
         this.level = members.lowestLevel();
+    }
+
+    private record MemberAddress(String service, Bytes address) {}
+
+    /** Counts the address of a session, if it has one. */
+    void addAddress(ServiceSession session) {
+        if (session.member() != null) {
+            addresses.merge(
+                    new MemberAddress(session.service(), session.member().address()), 1, Integer::sum);
+        }
+    }
+
+    /** Reverses {@link #addAddress}. Returns whether another session of the service still has the address. */
+    boolean removeAddress(String service, Bytes address) {
+        return addresses.computeIfPresent(
+                        new MemberAddress(service, address), (key, count) -> count == 1 ? null : count - 1)
+                != null;
     }
 
     /** Returns a copy, which shares only immutable objects. */
@@ -93,6 +115,7 @@ final class StateData {
         data.level = level;
         data.levelChangedMs = levelChangedMs;
         data.sessions.putAll(sessions);
+        sessions.values().forEach(data::addAddress);
         data.services.putAll(services);
         return data;
     }

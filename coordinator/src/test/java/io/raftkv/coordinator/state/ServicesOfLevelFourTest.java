@@ -49,6 +49,7 @@ class ServicesOfLevelFourTest {
         long old = member("s", "host:1");
         long restarted = member("s", "host:1");
         assertThat(StateFixture.texts(fixture.state.alive("s"))).containsExactly("host:1");
+        fixture.load(fixture.snapshot());
         fixture.ok(new Command.ExpireSessions(List.of(old)));
         assertThat(fixture.events("s", watcher, 0)).containsExactly("member-join 0 host:1", "member-join 0 host:1");
         fixture.ok(new Command.CloseSession(restarted));
