@@ -31,8 +31,9 @@ install() { # packages
         read -r answer || answer=n
         case $answer in '' | [Yy]*) ;; *) fail "nothing was installed" ;; esac
     fi
-    $sudo env DEBIAN_FRONTEND=noninteractive apt-get update -qq >&2
-    $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" >&2
+    $sudo env DEBIAN_FRONTEND=noninteractive apt-get update -qq >&2 || fail "apt-get update has failed"
+    $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" >&2 ||
+        fail "apt-get could not install $*"
 }
 
 missing=

@@ -15,7 +15,8 @@ Lines from a pipe on standard input are run as commands. The exit code is that o
   --data DIR              keep data and logs in this folder; the next start with the same folder continues the same
                           cluster (default: a temporary folder that is removed at the end)
   --no-shell              print "ready" on standard output and wait for a signal
-  --patience SECONDS      give up if the start makes no progress for this time (default 120)
+  --patience SECONDS      stop waiting if the start makes no progress for this time (default 120). A new cluster
+                          is then stopped. That of an earlier start stays up, so that it can be repaired
   --help                  this text
 
 Options for a new cluster:
@@ -217,6 +218,11 @@ install_jdk() {
         as_root=sudo
     fi
     say "there is no JDK 17 or newer: installing the newest package openjdk-N-jdk-headless by ${as_root:+sudo }apt-get"
+    if [ -t 0 ]; then
+        printf 'install it? [Y/n] ' >&2
+        read -r answer || answer=n
+        case $answer in '' | [Yy]*) ;; *) fail "nothing was installed" ;; esac
+    fi
     $as_root apt-get update -qq </dev/null >&2 || say "apt-get update failed; going on with the lists that are there"
     for version in 25 21 17; do
         if apt-cache show "openjdk-$version-jdk-headless" >/dev/null 2>&1; then
@@ -261,8 +267,21 @@ build() {
     log=$here/target/start.log
     mkdir -p "$here/target" || fail "cannot write to $here"
     say "building; the output of Maven is in $log"
-    (cd "$here" && JAVA_HOME=$jdk ./mvnw -B -Pstart -pl cli -am package) </dev/null | show_build "$log"
-    if ! grep -q 'BUILD SUCCESS' "$log"; then
+    pipe=$here/target/start.pipe
+    rm -f "$pipe"
+    mkfifo "$pipe" || fail "cannot write to $here/target"
+    show_build "$log" <"$pipe" &
+    # mvnw asks on a terminal before it installs Maven. Other input is for the shell.
+    if [ -t 0 ]; then exec 3<&0; else exec 3</dev/null; fi
+    # In the background, because a signal to this script must not wait until the build ends.
+    (cd "$here" && JAVA_HOME=$jdk exec ./mvnw -B -Pstart -pl cli -am package) <&3 >"$pipe" &
+    helper=$!
+    wait "$helper"
+    built=$?
+    helper=
+    wait
+    rm -f "$pipe"
+    if [ "$built" -ne 0 ]; then
         grep 'ERROR' "$log" | head -n 20 >&2
         fail "the build failed"
     fi
@@ -455,8 +474,8 @@ report() {
     tail -n 1 "$logs/setup.err" | sed 's/^(error) //; s/^invalid command: //' | grep . || echo "no process replies yet"
 }
 
-# Waits until the helper has said so, and shows the progress. Returns 1 if there was none for the time of --patience. The helper, or a
-# process that ends, may fail before that.
+# Waits until the helper has said so, and shows the progress. Returns 1 if there was none for the time of --patience, or if
+# all servers have ended. The helper, or a process that ends, may fail before that.
 await() { # the word that begins the line
     reached=
     shown=
@@ -473,6 +492,7 @@ await() { # the word that begins the line
             helper=
             fail "$(report)"
         fi
+        [ "$1" != ready ] || [ -z "$to_start" ] || case $pids in *:server-*) ;; *) return 1 ;; esac
         now=$(date +%s)
         if [ $((now - checked)) -ge 3 ]; then
             checked=$now
@@ -555,18 +575,18 @@ for address in $(sed -n 's/^missing //p' "$logs/setup.out"); do
     say "server $address is not started: there is no $data/server-${address##*:}. Start it with the folder that it had:"
     say "    bin/raftkv server --listen $address --data FOLDER"
 done
-if ! await ready; then
+if await ready; then
+    say "ready: ${line#ready }"
+    [ -z "$server_ports$to_start" ] || say "try: $redis_cli -c -p $first_server set hello world"
+    [ -z "$server_ports$to_start" ] || [ "$plain_port" = 0 ] ||
+        say "try: $redis_cli -p $plain_port set hello world, as an application without cluster support"
+else
     [ "$existing" = 1 ] || give_up
-    # The cluster was incomplete before, and must run to be repaired.
-    line="ready only in part: $(report)"
+    say "the cluster is incomplete, and stays up so that it can be repaired: $(report | sed 's/^[^;]*; //')"
     kill "$helper"
 fi
 wait "$helper" 2>/dev/null
 helper=
-say "ready: ${line#ready }"
-[ -z "$server_ports$to_start" ] || say "try: $redis_cli -c -p $first_server set hello world"
-[ -z "$server_ports$to_start" ] || [ "$plain_port" = 0 ] ||
-    say "try: $redis_cli -p $plain_port set hello world, as an application without cluster support"
 if [ "$secure" = 1 ]; then
     say "try: bin/raftkv ctl --config $client status"
 else
