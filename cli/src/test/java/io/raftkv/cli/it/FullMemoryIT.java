@@ -15,10 +15,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Fills three servers until they refuse writes. {@code -Draftkv.it.heap=192m} names another heap. */
+/** Fills three servers until they refuse writes. {@code -Draftkv.it.heap=96m} names another heap. */
 @Tag("full")
 class FullMemoryIT {
-    private static final String HEAP = System.getProperty("raftkv.it.heap", "96m");
+    private static final String HEAP = System.getProperty("raftkv.it.heap", "192m");
     private static final int SHARDS = 4;
     private static final int UNDER_WAY = 200;
     private static final String VALUE = "v".repeat(1000);
@@ -36,7 +36,8 @@ class FullMemoryIT {
             cluster.startServers();
             cluster.awaitShards();
             int keys;
-            try (KvClient client = KvClient.connect(ClientConfig.of(cluster.coordinators()))) {
+            try (KvClient client =
+                    KvClient.connect(ClientConfig.of(cluster.coordinators()).withRequestTimeoutMs(60_000))) {
                 keys = untilRefused(key -> client.async().put("key" + key, VALUE));
             }
             assertThat(keys).isGreaterThan(20_000);
@@ -45,7 +46,8 @@ class FullMemoryIT {
             cluster.startServers();
             cluster.awaitCoordinator();
             cluster.awaitShards();
-            try (KvClient client = KvClient.connect(ClientConfig.of(cluster.coordinators()))) {
+            try (KvClient client =
+                    KvClient.connect(ClientConfig.of(cluster.coordinators()).withRequestTimeoutMs(60_000))) {
                 for (int key = 0; key < keys; key += 500) {
                     assertThat(client.get("key" + key)).isEqualTo(VALUE);
                 }

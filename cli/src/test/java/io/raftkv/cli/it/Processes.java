@@ -215,7 +215,7 @@ public final class Processes implements AutoCloseable {
     void signal(int port, String name) throws Exception {
         Process process = running.get(port);
         assertThat(process).as("a process at port %d", port).isNotNull();
-        Process kill = new ProcessBuilder("kill", "-" + name, String.valueOf(process.pid())).start();
+        Process kill = new ProcessBuilder("sh", "-c", "kill -" + name + " " + process.pid()).start();
         assertThat(kill.waitFor()).isZero();
     }
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Coordinators and KV servers on hosts that stop replying. On one host a lost process refuses connections at once; a host that
  * is cut off sends nothing at all, which only this test shows.
  *
- * <p>Needs Linux, root, iproute2 and nftables, and is skipped without them.
+ * <p>Needs Linux, root, iproute2 and nftables, and fails without them.
  */
 @Tag("full")
 class PartitionIT {

@@ -1,5 +1,7 @@
 package io.raftkv.cli.it.released;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.raftkv.cli.it.Build;
 import io.raftkv.resp.RespValue;
 import io.raftkv.testkit.Patience;
@@ -30,6 +32,9 @@ final class Interfaces {
 
     private static final Pattern VARIABLE = Pattern.compile("(?m)^# (RAFTKV_\\w+) ");
     private static final Pattern METRIC = Pattern.compile("(?m)^# TYPE (raftkv_\\w+ \\w+)$");
+
+    private static final Pattern SAMPLE = Pattern.compile("(?m)^(raftkv_\\w+)\\{(.*)\\} ");
+    private static final Pattern LABEL = Pattern.compile("(\\w+)=\"");
 
     /** Scripts and styles of the dashboard are missing: only its own page names them. */
     private static final List<String> REQUESTS = List.of(
@@ -113,6 +118,9 @@ final class Interfaces {
 
     private void addCommands(String role, SmallCluster cluster, int port) throws Exception {
         try (Connection connection = cluster.connect(port)) {
+            assertThat(connection.ask("SELECT x").isError())
+                    .as("an error, for its metric")
+                    .isTrue();
             for (RespValue command : connection.call("COMMAND").asList()) {
                 List<RespValue> row = command.asList();
                 Stream.concat(Stream.of(command), row.get(row.size() - 1).asList().stream())
@@ -143,11 +151,16 @@ final class Interfaces {
                     lines.add("route " + role + " " + request + " " + response.statusCode() + " " + type);
                 }
                 if (words[1].equals("/metrics")) {
-                    matches(METRIC, new String(body.readAllBytes(), StandardCharsets.UTF_8))
-                            .forEach(metric -> lines.add("metric " + role + " " + metric.group(1)));
+                    addMetrics(role, new String(body.readAllBytes(), StandardCharsets.UTF_8));
                 }
             }
         }
+    }
+
+    private void addMetrics(String role, String page) {
+        matches(METRIC, page).forEach(metric -> lines.add("metric " + role + " " + metric.group(1)));
+        matches(SAMPLE, page).forEach(sample -> matches(LABEL, sample.group(2))
+                .forEach(label -> lines.add("label " + role + " " + sample.group(1) + " " + label.group(1))));
     }
 
     private static Stream<MatchResult> matches(Pattern pattern, String text) {

@@ -5,18 +5,28 @@ import io.raftkv.testkit.Releases;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 import java.util.jar.Manifest;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Finds the jars of the Java libraries, and runs programs with those of a release. */
 final class Jars {
+    /** A module of this project in a pom, without the scope {@code test}. */
+    private static final Pattern DEPENDENCY =
+            Pattern.compile("<groupId>io.raftkv</groupId>\\s*<artifactId>([\\w-]+)</artifactId>\\s*</dependency>");
+
     private Jars() {}
 
     /** Returns the libraries that a release has published. */
@@ -60,10 +70,47 @@ final class Jars {
     }
 
     private static boolean isOwn(Path file) {
+        return moduleName(file).startsWith("io.raftkv.");
+    }
+
+    /** Returns the jar with those jars of this project that Maven adds for its users. */
+    static List<Path> withDependencies(Path file, List<Path> all) throws IOException {
+        List<Path> found = new ArrayList<>(List.of(file));
+        try (JarFile jar = new JarFile(file.toFile())) {
+            JarEntry pom = jar.stream()
+                    .filter(entry -> entry.getName().endsWith("/pom.xml"))
+                    .findFirst()
+                    .orElseThrow();
+            String text = new String(jar.getInputStream(pom).readAllBytes(), StandardCharsets.UTF_8);
+            for (MatchResult dependency : DEPENDENCY.matcher(text).results().toList()) {
+                for (Path other : all) {
+                    if (other.getFileName().toString().matches(dependency.group(1) + "-\\d.*(?<!-tests)\\.jar")) {
+                        found.addAll(withDependencies(other, all));
+                    }
+                }
+            }
+        }
+        return found;
+    }
+
+    /** Returns the names of all classes in some jars. */
+    static Set<String> classes(List<Path> files) throws IOException {
+        Set<String> names = new HashSet<>();
+        for (Path file : files) {
+            try (JarFile jar = new JarFile(file.toFile())) {
+                jar.stream()
+                        .forEach(entry ->
+                                names.add(entry.getName().replace(".class", "").replace('/', '.')));
+            }
+        }
+        return names;
+    }
+
+    /** Returns the name of the Java module of a jar, or an empty text. */
+    static String moduleName(Path file) {
         try (JarFile jar = new JarFile(file.toFile())) {
             Manifest manifest = Objects.requireNonNullElseGet(jar.getManifest(), Manifest::new);
-            String module = manifest.getMainAttributes().getValue("Automatic-Module-Name");
-            return module != null && module.startsWith("io.raftkv.");
+            return Objects.requireNonNullElse(manifest.getMainAttributes().getValue("Automatic-Module-Name"), "");
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

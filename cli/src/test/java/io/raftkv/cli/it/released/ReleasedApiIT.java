@@ -73,6 +73,24 @@ class ReleasedApiIT {
         assertThat(broken)
                 .withFailMessage(() -> "programs for " + commit + " would break:\n" + report(broken))
                 .isEmpty();
+        for (Path jar : Jars.released(commit)) {
+            assertStillProvides(jar, api.keySet());
+        }
+    }
+
+    /** A class may move to another artifact only if the users of the old one receive that too. */
+    private static void assertStillProvides(Path released, Set<String> api) throws IOException {
+        List<Path> present = Jars.own(Build.PRESENT);
+        String module = Jars.moduleName(released);
+        Path successor = present.stream()
+                .filter(jar -> Jars.moduleName(jar).equals(module))
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("no jar has the Java module " + module));
+        Set<String> provided = Jars.classes(Jars.withDependencies(successor, present));
+        assertThat(Jars.classes(List.of(released)).stream()
+                        .filter(name -> api.contains(name) && !provided.contains(name)))
+                .as("classes that the users of %s have lost", module)
+                .isEmpty();
     }
 
     /** Returns the released classes of the public packages, and all others that their signatures expose. */

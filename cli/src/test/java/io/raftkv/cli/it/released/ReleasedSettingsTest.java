@@ -47,7 +47,7 @@ class ReleasedSettingsTest {
                 assertThat(now.isRequired()).as("%s is required", row.name).isFalse();
             }
             // Limits and times may be tuned.
-            if (!List.of("whole number", "memory").contains(row.type) && !row.byDefault.equals("required")) {
+            if (!row.name.matches("max.*|.*(Ms|PerSecond|Threads)") && !row.byDefault.equals("required")) {
                 assertThat(now.defaultText()).as("the default of %s", row.name).isEqualTo(row.byDefault);
             }
         });
