@@ -13,20 +13,13 @@ import io.raftkv.resp.RespValue;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
-import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,7 +33,6 @@ public final class CoordinatorState implements StateMachine {
     private final int leaseMs;
     private final int ownLevel;
     private final Observer observer;
-    private final Applier applier = new Applier();
     private StateData data;
 
     /** Receives changes, after the command or snapshot has been applied. Threads: the group's event loop. */
@@ -97,7 +89,7 @@ public final class CoordinatorState implements StateMachine {
     @Override
     public RespValue apply(EntryInfo entry, Bytes bytes) {
         Command command = CommandCodec.decode(bytes, ownLevel);
-        applier.timeMs = entry.clusterTimeMs();
+        CommandApplier applier = new CommandApplier(data, leaseMs, entry.clusterTimeMs());
         RespValue result;
         try {
             result = command.dispatch(applier);
@@ -111,7 +103,7 @@ public final class CoordinatorState implements StateMachine {
                     "ERR internal error (" + e.getClass().getSimpleName() + "); see the coordinator's log");
         }
         checkLevel(data.level);
-        applier.notifyObserver();
+        applier.report(observer);
         return result;
     }
 
@@ -159,12 +151,7 @@ public final class CoordinatorState implements StateMachine {
 
     /** Returns the levels of the cluster and its processes. */
     public FeatureLevels levels() {
-        SortedMap<String, Integer> nodes = new TreeMap<>();
-        data.members.all().forEach(node -> nodes.put(node.address(), node.level()));
-        Set<String> connected = data.sessions.values().stream()
-                .map(session -> Bytes.wrap(address(session)).toUtf8())
-                .collect(Collectors.toSet());
-        return new FeatureLevels(data.level, nodes, data.shards.levels(connected), data.levelChangedMs);
+        return data.levels();
     }
 
     /** Returns the users of the cluster. */
@@ -315,326 +302,5 @@ public final class CoordinatorState implements StateMachine {
             observer.membersChanged();
             observer.usersChanged(read.users);
         };
-    }
-
-    /** Executes commands. Each method throws a {@link Refusal} before it changes anything. */
-    private final class Applier implements Command.Handler<RespValue> {
-        private final List<String> changedServices = new ArrayList<>();
-        private boolean rosterHasChanged;
-        private boolean usersHaveChanged;
-        /** Cluster time of the command. */
-        long timeMs;
-
-        void notifyObserver() {
-            // Iterates over a copy, because an observer may call any method except apply.
-            List<String> services = List.copyOf(changedServices);
-            changedServices.clear();
-            services.forEach(observer::eventsAdded);
-            if (rosterHasChanged) {
-                rosterHasChanged = false;
-                observer.membersChanged();
-            }
-            if (usersHaveChanged) {
-                usersHaveChanged = false;
-                observer.usersChanged(data.users);
-            }
-        }
-
-        private Service service(String name) {
-            Service found = data.services.get(name);
-            if (found == null) {
-                if (!hasRoomFor(name)) {
-                    throw Refusal.refused("there can be " + Limits.MAX_SERVICES + " services");
-                }
-                found = new Service();
-                data.services.put(name, found);
-            }
-            changedServices.add(name);
-            return found;
-        }
-
-        /** Returns whether there may be a further service. Frees the names that are not in use if that is necessary. */
-        private boolean hasRoomFor(String name) {
-            if (data.services.size() >= Limits.MAX_SERVICES && data.level >= Service.LEVEL) {
-                Set<String> inUse = new HashSet<>();
-                data.sessions.values().forEach(session -> inUse.add(session.service()));
-                data.services.entrySet().removeIf(old -> old.getValue().isBlank() && !inUse.contains(old.getKey()));
-                if (name.equals(ShardRouting.SERVICE)) {
-                    return true; // Other services must not keep the KV servers from starting.
-                }
-            }
-            return data.services.size() < Limits.MAX_SERVICES;
-        }
-
-        private ServiceSession session(long id) {
-            ServiceSession session = data.sessions.get(id);
-            if (session == null) {
-                throw Refusal.sessionExpired(id);
-            }
-            return session;
-        }
-
-        @Override
-        public RespValue openSession(Command.OpenSession command) {
-            if (data.sessions.size() >= Limits.MAX_SESSIONS) {
-                throw Refusal.busy("there are " + Limits.MAX_SESSIONS + " sessions; retry later");
-            }
-            Service service = service(command.service());
-            long id = data.nextSession++;
-            data.sessions.put(id, new ServiceSession(id, command.service(), command.timeoutMs(), null));
-            return RespValue.array(
-                    RespValue.integer(id), RespValue.integer(service.events().lastSeq()));
-        }
-
-        @Override
-        public RespValue startSession(Command.StartSession command) {
-            if (data.nextSession < Command.StartSession.MIN_ID) {
-                data.nextSession = Math.max(data.nextSession, command.firstId());
-            }
-            List<RespValue> opened = openSession(command.open()).asList();
-            Service service = service(command.open().service());
-            return RespValue.array(
-                    opened.get(0),
-                    opened.get(1),
-                    RespValue.integer(service.epoch()),
-                    RespValue.integer(service.leader()));
-        }
-
-        @Override
-        public RespValue closeSession(Command.CloseSession command) {
-            end(command.session());
-            return RespValue.ok();
-        }
-
-        @Override
-        public RespValue expireSessions(Command.ExpireSessions command) {
-            command.sessions().forEach(this::end);
-            return RespValue.ok();
-        }
-
-        private void end(long id) {
-            ServiceSession session = data.sessions.remove(id);
-            if (session != null) {
-                leave(session);
-                service(session.service()).sessionEnded(session);
-            }
-        }
-
-        /**
-         * Reports that a session no longer has its address, unless another session has the same. Otherwise a member that has restarted
-         * would be reported as gone when its old session times out.
-         */
-        private void leave(ServiceSession session) {
-            ServiceSession.Member member = session.member();
-            if (member == null) {
-                return;
-            }
-            boolean isShared = data.removeAddress(session.service(), member.address());
-            if (!isShared || data.level < Service.LEVEL) {
-                service(session.service()).memberLeft(session.id(), member.address());
-            }
-        }
-
-        @Override
-        public RespValue joinMember(Command.JoinMember command) {
-            ServiceSession session = session(command.session());
-            Bytes address = Names.memberAddress(session.service(), command.address());
-            ServiceSession.Member member = new ServiceSession.Member(command.index(), address.compact());
-            if (!member.equals(session.member())) {
-                leave(session);
-                service(session.service()).memberJoined(session, member);
-                ServiceSession joined = session.withMember(member);
-                data.sessions.put(session.id(), joined);
-                data.addAddress(joined);
-            }
-            return RespValue.ok();
-        }
-
-        @Override
-        public RespValue elect(Command.Elect command) {
-            ServiceSession session = session(command.session());
-            return service(session.service()).elect(session.id(), command.epoch(), data.level);
-        }
-
-        @Override
-        public RespValue setSlot(Command.SetSlot command) {
-            Service service = service(command.service());
-            long bytes = data.services.values().stream()
-                    .mapToLong(Service::textBytes)
-                    .sum();
-            return service.setSlot(command, bytes);
-        }
-
-        @Override
-        public RespValue setSlotInSession(Command.SetSlotInSession command) {
-            session(command.session());
-            return setSlot(command.write());
-        }
-
-        @Override
-        public RespValue joinGroups(Command.JoinGroups command) {
-            data.shards.join(command);
-            return mapChanged();
-        }
-
-        @Override
-        public RespValue leaveGroups(Command.LeaveGroups command) {
-            data.shards.leave(command);
-            return mapChanged();
-        }
-
-        @Override
-        public RespValue moveShard(Command.MoveShard command) {
-            data.shards.move(command);
-            return mapChanged();
-        }
-
-        private RespValue mapChanged() {
-            return inform(Event.Kind.MAP, data.shards.current().version());
-        }
-
-        /** Adds an event to all services. */
-        private RespValue inform(Event.Kind kind, long number) {
-            data.services.forEach((name, service) -> {
-                service.events().add(kind, List.of(Service.number(number)), 0, 0);
-                changedServices.add(name);
-            });
-            return RespValue.integer(number);
-        }
-
-        @Override
-        public RespValue bindServer(Command.BindServer command) {
-            refuseBelowLevel(command.address(), command.featureLevel());
-            data.shards.bind(command);
-            if (data.shards.setLevel(command.server(), command.featureLevel())) {
-                data.levelChangedMs = timeMs;
-            }
-            return RespValue.ok();
-        }
-
-        private void refuseBelowLevel(String process, int level) {
-            if (level < data.level) {
-                throw Refusal.refused(FeatureLevel.tooLow(process, level, data.level));
-            }
-        }
-
-        @Override
-        public RespValue raiseLevel(Command.RaiseLevel command) {
-            FeatureLevels levels = levels();
-            List<String> older = levels.older();
-            if (!older.isEmpty()) {
-                throw Refusal.refused("the upgrade cannot be finished: " + String.join(", ", older)
-                        + " still run an older release; restart them with the new release, or remove them");
-            }
-            if (!levels.isUnfinished()) {
-                return RespValue.integer(data.level);
-            }
-            data.level = levels.newest();
-            return inform(Event.Kind.LEVEL, data.level);
-        }
-
-        @Override
-        public RespValue activate(Command.Activate command) {
-            return data.shards.activate(command, leaseMs).toReply();
-        }
-
-        @Override
-        public RespValue placeShard(Command.PlaceShard command) {
-            data.shards.place(command.placement());
-            return RespValue.ok();
-        }
-
-        @Override
-        public RespValue replaceServer(Command.ReplaceServer command) {
-            data.shards.replace(command);
-            return mapChanged();
-        }
-
-        @Override
-        public RespValue changeNodes(Command.ChangeNodes command) {
-            Node joins = command.joins();
-            if (joins != null) {
-                refuseBelowLevel(joins.toString(), joins.level());
-            }
-            long version = data.members.change(command);
-            if (joins != null) {
-                data.levelChangedMs = timeMs;
-            }
-            rosterHasChanged = true;
-            return RespValue.integer(version);
-        }
-
-        @Override
-        public RespValue refuse(Command.Refuse command) {
-            throw new Refusal(command.error());
-        }
-
-        @Override
-        public RespValue completeNodeChange(Command.CompleteNodeChange command) {
-            data.members.complete(command);
-            rosterHasChanged = true;
-            return RespValue.ok();
-        }
-
-        @Override
-        public RespValue updateNode(Command.UpdateNode command) {
-            refuseBelowLevel(command.node().toString(), command.node().level());
-            Node before = data.members.node(command.node().id());
-            data.members.update(command.node());
-            if (before != null && before.level() != command.node().level()) {
-                data.levelChangedMs = timeMs;
-            }
-            rosterHasChanged = true;
-            return RespValue.ok();
-        }
-
-        @Override
-        public RespValue recoverNodes(Command.RecoverNodes command) {
-            data.members.recover(command.nodes());
-            rosterHasChanged = true;
-            List.copyOf(data.sessions.keySet()).forEach(this::end);
-            data.nextSession += Limits.RECOVERY_GAP;
-            List.copyOf(data.services.keySet()).forEach(name -> service(name).skipEpochs());
-            data.shards.skipVersions();
-            mapChanged();
-            if (data.level >= UserLines.LEVEL) {
-                changeUsers(data.users.skipVersions(Limits.RECOVERY_GAP));
-            }
-            return RespValue.ok();
-        }
-
-        @Override
-        public RespValue setUser(Command.SetUser command) {
-            UserLines users = data.users;
-            if (!Objects.equals(users.lines().get(command.name()), command.expected())) {
-                throw new Refusal(Refusal.CHANGED + " user " + command.name() + " was changed at the same time; retry");
-            }
-            UserLines changed = users.with(command.name(), command.line());
-            long bytes = changed.lines().entrySet().stream()
-                    .mapToLong(user -> user.getKey().length() + user.getValue().length())
-                    .sum();
-            if (changed.lines().size() > Limits.MAX_USERS || bytes > Limits.MAX_USER_BYTES) {
-                throw Refusal.refused("there can be " + Limits.MAX_USERS + " users with "
-                        + (Limits.MAX_USER_BYTES >> 20) + " MiB of rules; delete users, or give them fewer rules");
-            }
-            changeUsers(changed);
-            return RespValue.ok();
-        }
-
-        @Override
-        public RespValue deleteUsers(Command.DeleteUsers command) {
-            UserLines changed = data.users.without(command.names());
-            int deleted = data.users.lines().size() - changed.lines().size();
-            if (deleted > 0) {
-                changeUsers(changed);
-            }
-            return RespValue.integer(deleted);
-        }
-
-        private void changeUsers(UserLines changed) {
-            data.users = changed;
-            usersHaveChanged = true;
-            inform(Event.Kind.USERS, changed.version());
-        }
     }
 }

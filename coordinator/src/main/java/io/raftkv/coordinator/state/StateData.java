@@ -3,11 +3,15 @@ package io.raftkv.coordinator.state;
 import io.raftkv.coordinator.wire.WireException;
 import io.raftkv.coordinator.wire.WireReader;
 import io.raftkv.coordinator.wire.WireWriter;
+import io.raftkv.protocol.FeatureLevels;
 import io.raftkv.protocol.UserLines;
 import io.raftkv.raft.Bytes;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * The whole replicated state, and its form in snapshots.
@@ -58,6 +62,18 @@ final class StateData {
         return addresses.computeIfPresent(
                         new MemberAddress(service, address), (key, count) -> count == 1 ? null : count - 1)
                 != null;
+    }
+
+    /** Returns the levels of the cluster and its processes. */
+    FeatureLevels levels() {
+        SortedMap<String, Integer> nodes = new TreeMap<>();
+        members.all().forEach(node -> nodes.put(node.address(), node.level()));
+        Set<String> connected = sessions.values().stream()
+                .map(session -> session.member() == null
+                        ? ""
+                        : session.member().address().toUtf8())
+                .collect(Collectors.toSet());
+        return new FeatureLevels(level, nodes, shards.levels(connected), levelChangedMs);
     }
 
     /** Returns a copy, which shares only immutable objects. */
