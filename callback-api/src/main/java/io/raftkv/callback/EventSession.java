@@ -85,7 +85,7 @@ final class EventSession {
     CompletableFuture<Void> open() {
         openDeadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(config.requestTimeoutMs());
         requestOpening("WITHLEADER")
-                // Nodes below feature level 4 refuse this option.
+                // Nodes of older releases refuse this option.
                 .exceptionallyCompose(failure -> failure instanceof CoordinatorException refusal && refusal.is("ERR")
                         ? requestOpening()
                         : CompletableFuture.failedFuture(failure))

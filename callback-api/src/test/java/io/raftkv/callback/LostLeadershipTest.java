@@ -75,16 +75,17 @@ class LostLeadershipTest {
         try (RaftClient successor = new RaftClient(new Recorder())) {
             successor.connect(cluster.config());
             fallBehind(2);
-            cluster.event(RespValue.bulk("leader-failed"), RespValue.bulk("0"));
-            client.electLeader(1);
+            cluster.event(RespValue.bulk("leader-failed"), RespValue.bulk("1"));
+            await().until(() -> client.leadership().epoch() == 1);
+            client.electLeader(2);
             await().until(() -> client.leadership().session() == client.sessionId());
-            successor.electLeader(2);
+            successor.electLeader(3);
             await().until(() -> client.leadership().session() != client.sessionId());
             client.getCurrentAlive(); // Its reply follows the handling of the event.
             slowCallback.release();
-            assertThat(told.next()).isEqualTo("leader-failed 0");
+            assertThat(told.next()).isEqualTo("leader-failed 1");
             assertThat(told.next()).isEqualTo("become-leader");
-            assertThat(told.next()).isEqualTo("deposed 1");
+            assertThat(told.next()).isEqualTo("deposed 2");
             assertThat(told.next()).isEqualTo("slot 0 text 0");
             assertThat(told.next()).isEqualTo("slot 0 text 1");
         }

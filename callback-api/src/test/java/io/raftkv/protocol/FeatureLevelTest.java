@@ -15,7 +15,7 @@ class FeatureLevelTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"0", "-1", "4", "01", "one", " 1"})
+    @ValueSource(strings = {"0", "-1", "" + (FeatureLevel.NEWEST + 1), "01", "one", " 1"})
     void levelsThatThisBuildDoesNotHaveAreInvalid(String text) {
         assertThat(FeatureLevel.parse(text)).isZero();
     }
