@@ -6,8 +6,8 @@ import io.raftkv.protocol.ShardRouting;
 import io.raftkv.protocol.UserLines;
 import io.raftkv.raft.Bytes;
 import io.raftkv.resp.RespValue;
-import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -23,7 +23,9 @@ final class CommandApplier implements Command.Handler<RespValue> {
     /** Cluster time of the command. */
     private final long timeMs;
 
-    private final List<String> changedServices = new ArrayList<>();
+    /** Each is reported once, because a report visits all connections of the node. */
+    private final Set<String> changedServices = new LinkedHashSet<>();
+
     private boolean rosterHasChanged;
     private boolean usersHaveChanged;
 
