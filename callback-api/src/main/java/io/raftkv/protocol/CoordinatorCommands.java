@@ -38,15 +38,39 @@ public final class CoordinatorCommands {
 
     static {
         service("session.open", -3, "session", "Opens a session.", WRITE);
-        service("session.resume", 4, "session", "Continues a session on this connection.");
+        service("session.resume", -4, "session", "Continues a session on this connection.");
         service("session.ping", 3, "session", "Keeps a session open.");
         service("session.close", 2, "session", "Ends a session.", WRITE);
         service("member.join", 4, "session", "Makes a session a member of its service.", WRITE);
+        service("member.leave", 2, "session", "Ends the membership of a session.", WRITE);
+        service("queue.join", 6, "session", "Waits for the leadership of an election, or for a lock.", WRITE);
+        service("queue.leave", 3, "session", "Gives up a leadership or lock, or the wait for it.", WRITE);
         service("elect", 3, "session", "Claims to lead a service.", WRITE);
         service("setslot", -4, "service", "Writes a slot.", WRITE);
         row("slots", 2, "service", "Returns all slots of a service.", STATE_OF_SERVICE, READ);
         row("alive", 2, "service", "Returns the addresses of a service's members.", STATE_OF_SERVICE, READ);
         row("members", 2, "service", "Returns the members of a service.", STATE_OF_SERVICE, READ);
+        service("slot.put", -4, "service", "Writes a slot, with conditions and an owner.", WRITE);
+        service("slot.del", -3, "service", "Empties a slot.", WRITE);
+        row("slot.get", 3, "service", "Returns a slot with its version.", STATE_OF_SERVICE, READ);
+        row("slot.list", -2, "service", "Returns the last event and the slots of a service.", STATE_OF_SERVICE, READ);
+        row(
+                "member.list",
+                2,
+                "service",
+                "Returns the last event and the members of a service.",
+                STATE_OF_SERVICE,
+                READ);
+        row(
+                "leader.list",
+                2,
+                "service",
+                "Returns the last event and the leaders of a service.",
+                STATE_OF_SERVICE,
+                READ);
+        row("lock.list", 2, "service", "Returns the holders of a service's locks.", STATE_OF_SERVICE, READ);
+        row("service.list", 1, "service", "Returns all services.", STATE_OF_SERVICE, READ);
+        cluster("service.remove", 2, "service", "Removes a service that has no session.");
         state("query", -1, "shards", "Returns the shard map, or an earlier one.");
         row(
                 "routing",

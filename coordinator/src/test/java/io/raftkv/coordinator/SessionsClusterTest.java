@@ -89,7 +89,7 @@ class SessionsClusterTest {
         assertThat(watcher.events)
                 .containsExactly(
                         "event 1 member-join 1 host:1",
-                        "event 2 elected 4 " + silent,
+                        "event 2 elected 4 " + silent + " host:1",
                         "event 3 member-leave host:1",
                         "event 4 leader-failed 4");
         assertThat(other.ask("SESSION.PING", "" + silent, "0").errorMessage()).startsWith("SESSIONEXPIRED");

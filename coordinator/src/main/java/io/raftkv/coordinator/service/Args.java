@@ -52,6 +52,14 @@ final class Args {
         }
     }
 
+    long atLeast(int i, long least) {
+        long value = number(i);
+        if (value < least) {
+            throw new Refusal("ERR argument " + i + " must be at least " + least + ", not " + value);
+        }
+        return value;
+    }
+
     long hex(int i) {
         try {
             return Long.parseUnsignedLong(text(i), 16);

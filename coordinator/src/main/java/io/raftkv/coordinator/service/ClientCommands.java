@@ -4,6 +4,7 @@ import io.raftkv.access.AclCommands;
 import io.raftkv.access.ProcessSecurity;
 import io.raftkv.access.User;
 import io.raftkv.access.UserGate;
+import io.raftkv.coordinator.service.EventSubscriptions.Subscriber;
 import io.raftkv.coordinator.state.Command;
 import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.coordinator.state.Refusal;
@@ -126,13 +127,10 @@ public final class ClientCommands implements RespHandler {
             args.number(2);
             return (id, done) -> service.heartbeats.add(session, done);
         });
-        ofSession("session.close", (c, args) -> {
-            long session = args.number(1);
-            return (id, done) -> service.requests.write(id, new Command.CloseSession(session), result -> {
-                service.events.sessionClosed(session);
-                done.accept(result);
-            });
-        });
+        ofSession("session.close", writing(args -> new Command.CloseSession(args.number(1))));
+        ofSession("member.leave", writing(args -> new Command.LeaveMember(args.number(1))));
+        ofSession("queue.join", writing(Parsers::joinQueue));
+        ofSession("queue.leave", writing(args -> new Command.LeaveQueue(args.number(1), args.number(2))));
         ofSession(
                 "member.join", writing(args -> new Command.JoinMember(args.number(1), args.integer(2), args.bytes(3))));
         ofSession("elect", writing(args -> new Command.Elect(args.number(1), args.integer(2))));
@@ -143,6 +141,18 @@ public final class ClientCommands implements RespHandler {
         read("slots", args -> named(args, CoordinatorState::slots));
         read("alive", args -> named(args, CoordinatorState::alive));
         read("members", args -> named(args, CoordinatorState::members));
+        ofService("slot.put", writing(Parsers::putSlot));
+        ofService("slot.del", writing(Parsers::deleteSlot));
+        read("slot.get", args -> {
+            int index = Parsers.slotIndex(args);
+            return named(args, (state, name) -> state.lists().slot(name, index));
+        });
+        read("slot.list", Parsers::listSlots);
+        read("member.list", args -> named(args, (state, name) -> state.lists().members(name)));
+        read("leader.list", args -> named(args, (state, name) -> state.lists().leaders(name)));
+        read("lock.list", args -> named(args, (state, name) -> state.lists().locks(name)));
+        read("service.list", args -> state -> state.lists().services());
+        write("service.remove", args -> new Command.RemoveService(args.text(1)));
     }
 
     private void shards() {
@@ -342,24 +352,20 @@ public final class ClientCommands implements RespHandler {
     private Task openSession(RespConnection connection, Args args) {
         int timeoutMs = args.integer(2) == 0 ? defaultTimeoutMs : args.integer(2);
         Command.OpenSession open = new Command.OpenSession(args.text(1), timeoutMs);
-        boolean withLeader = args.size() == 4 && args.word(3).equals("WITHLEADER");
-        if (args.size() > 3 && !withLeader) {
-            throw new Refusal("ERR syntax: SESSION.OPEN service timeoutMs [WITHLEADER]");
+        String option = args.size() > 3 ? args.word(3) : "";
+        if (args.size() > 4 || !Set.of("", "WITHLEADER", "LISTS").contains(option)) {
+            throw new Refusal("ERR syntax: SESSION.OPEN service timeoutMs [WITHLEADER|LISTS]");
         }
         long firstId = random.nextLong(Command.StartSession.MIN_ID, Command.StartSession.MAX_ID);
         return (id, done) -> service.requests.write(id, new Command.StartSession(open, firstId), result -> {
-            done.accept(
-                    result.isError() || withLeader
-                            ? result
-                            : RespValue.array(result.asList().subList(0, 2)));
-            if (!result.isError()) {
-                List<RespValue> row = result.asList();
-                subscribeAfterReply(
-                        connection,
-                        open.service(),
-                        row.get(0).asLong(),
-                        row.get(1).asLong());
+            if (result.isError()) {
+                done.accept(result);
+                return;
             }
+            List<RespValue> row = result.asList();
+            done.accept(option.isEmpty() ? RespValue.array(row.subList(0, 2)) : result);
+            Subscriber subscriber = new Subscriber(open.service(), row.get(0).asLong(), option.equals("LISTS"));
+            subscribeAfterReply(connection, subscriber, row.get(1).asLong());
         });
     }
 
@@ -367,27 +373,32 @@ public final class ClientCommands implements RespHandler {
         if (connection.protocol() != 3) {
             throw new Refusal("ERR events are RESP3 pushes; send HELLO 3 first");
         }
-        String name = args.text(1);
-        long session = args.number(2);
+        boolean keepsLists = args.size() == 5 && args.word(4).equals("LISTS");
+        if (args.size() > 4 && !keepsLists) {
+            throw new Refusal("ERR syntax: SESSION.RESUME service session lastEvent [LISTS]");
+        }
+        Subscriber subscriber = new Subscriber(args.text(1), args.number(2), keepsLists);
         long lastSeenSeq = args.number(3);
-        return (id, done) -> service.heartbeats.add(session, pong -> {
+        long needsAfter = keepsLists ? Long.MAX_VALUE : lastSeenSeq;
+        return (id, done) -> service.heartbeats.add(subscriber.session(), pong -> {
             if (pong.isError()) {
                 done.accept(pong);
                 return;
             }
-            service.requests.read(state -> state.resumable(name, session, lastSeenSeq), result -> {
-                done.accept(result);
-                if (!result.isError()) {
-                    subscribeAfterReply(connection, name, session, lastSeenSeq);
-                }
-            });
+            service.requests.read(
+                    state -> state.resumable(subscriber.service(), subscriber.session(), needsAfter), result -> {
+                        done.accept(result);
+                        if (!result.isError()) {
+                            subscribeAfterReply(connection, subscriber, lastSeenSeq);
+                        }
+                    });
         });
     }
 
     /** Subscribes after the reply, which contains the id of the session. */
-    private void subscribeAfterReply(RespConnection connection, String name, long session, long seq) {
+    private void subscribeAfterReply(RespConnection connection, Subscriber subscriber, long seq) {
         connection.eventLoop().execute(() -> service.loop()
-                .execute(() -> service.events.add(connection, name, session, seq)));
+                .execute(() -> service.events.add(connection, subscriber, seq)));
     }
 
     @Override

@@ -42,6 +42,7 @@ public final class ClientService implements AutoCloseable {
 
     private final EventLoop loop;
     private final long self;
+    private final long random;
     private final DiscoveredPeers peers;
     private final Sender sender;
     private final NodeChangePlanner nodeChanges;
@@ -72,6 +73,7 @@ public final class ClientService implements AutoCloseable {
     public ClientService(EventLoop loop, long self, long random, DiscoveredPeers peers, Sender sender) {
         this.loop = loop;
         this.self = self;
+        this.random = random;
         this.peers = peers;
         this.sender = sender;
         requests = new ClientRequests(loop, random, peers::whyNoLeader);
@@ -95,17 +97,21 @@ public final class ClientService implements AutoCloseable {
         SessionExpirer sessions = new SessionExpirer(group, state);
         MembersReconciler members = new MembersReconciler(group, state, peers);
         UpgradeFinisher upgrades = new UpgradeFinisher(group, state);
-        LeaderRequests leaderRequests = new LeaderRequests(group, sender, new LeaderRequests.Handler() {
-            @Override
-            public RespValue heartbeats(List<Long> ids) {
-                return sessions.addHeartbeats(ids);
-            }
+        LeaderRequests leaderRequests = new LeaderRequests(
+                group,
+                sender,
+                new LeaderRequests.Handler() {
+                    @Override
+                    public RespValue heartbeats(List<Long> ids) {
+                        return sessions.addHeartbeats(ids);
+                    }
 
-            @Override
-            public RespValue nodes() {
-                return new NodeReport(group.status(), state.coordinatorMembers(), peers).toReply();
-            }
-        });
+                    @Override
+                    public RespValue nodes() {
+                        return new NodeReport(group.status(), state.coordinatorMembers(), peers).toReply();
+                    }
+                },
+                random);
         SessionExpiry requestClients = SessionExpiry.start(group, machine, REQUEST_CLIENT_TTL_MS);
         opened = new Opened(state, requestClients, sessions, members, upgrades, leaderRequests);
         events.open(state);

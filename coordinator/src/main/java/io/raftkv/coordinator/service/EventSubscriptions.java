@@ -2,14 +2,14 @@ package io.raftkv.coordinator.service;
 
 import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.coordinator.state.Event;
-import io.raftkv.raft.Bytes;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,6 +17,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Pushes the events of services to the connections of their sessions. A connection gets each event once and in order, from the
  * last event that its client has received. Events come from the state of this node, so a node that lags pushes them late.
+ *
+ * <p>A client that keeps lists also gets the events that it has caused. If events that it needs are no longer kept, it gets the event
+ * {@code gap} and reads its lists again.
  *
  * <p>Threads: the group's loop.
  */
@@ -26,21 +29,26 @@ final class EventSubscriptions {
     /** Null until there are sessions. */
     private @Nullable CoordinatorState state;
 
-    private final Map<Long, Subscription> byConnection = new LinkedHashMap<>();
+    private final Map<Long, Subscription> byConnection = new HashMap<>();
+    private final Map<String, Map<Long, Subscription>> byServiceAndSession = new HashMap<>();
+
+    /** Names a session, and the events that its client wants. */
+    record Subscriber(String service, long session, boolean keepsLists) {}
 
     private static final class Subscription {
         final RespConnection connection;
-        final String service;
-        final long session;
+        final Subscriber subscriber;
         long pushedSeq;
 
-        Subscription(RespConnection connection, String service, long session, long pushedSeq) {
+        Subscription(RespConnection connection, Subscriber subscriber, long pushedSeq) {
             this.connection = connection;
-            this.service = service;
-            this.session = session;
+            this.subscriber = subscriber;
             this.pushedSeq = pushedSeq;
         }
     }
+
+    /** An event with its message, which all connections share. */
+    private record Message(Event event, RespValue.Push push) {}
 
     void open(CoordinatorState opened) {
         state = opened;
@@ -50,71 +58,88 @@ final class EventSubscriptions {
      * Pushes the events after {@code lastSeenSeq} to this connection. Earlier connections of the session receive no
      * more events.
      */
-    void add(RespConnection connection, String service, long session, long lastSeenSeq) {
+    void add(RespConnection connection, Subscriber subscriber, long lastSeenSeq) {
         if (connection.protocol() != 3) {
             return;
         }
         Subscription before = byConnection.get(connection.id());
         // On the same connection, events up to pushedSeq were sent already.
-        long from = before != null && before.session == session ? Math.max(before.pushedSeq, lastSeenSeq) : lastSeenSeq;
-        sessionClosed(session);
-        Subscription subscription = new Subscription(connection, service, session, from);
+        long from = before != null && before.subscriber.equals(subscriber)
+                ? Math.max(before.pushedSeq, lastSeenSeq)
+                : lastSeenSeq;
+        remove(connection.id());
+        Subscription subscription = new Subscription(connection, subscriber, from);
         byConnection.put(connection.id(), subscription);
-        push(subscription);
+        Subscription elsewhere = byServiceAndSession
+                .computeIfAbsent(subscriber.service, name -> new LinkedHashMap<>())
+                .put(subscriber.session, subscription);
+        if (elsewhere != null) {
+            byConnection.remove(elsewhere.connection.id());
+        }
+        push(subscriber.service, List.of(subscription));
     }
 
     void remove(long connection) {
-        byConnection.remove(connection);
-    }
-
-    void sessionClosed(long session) {
-        byConnection.values().removeIf(subscription -> subscription.session == session);
+        Subscription removed = byConnection.remove(connection);
+        if (removed != null) {
+            byServiceAndSession.computeIfPresent(removed.subscriber.service, (name, sessions) -> {
+                sessions.remove(removed.subscriber.session);
+                return sessions.isEmpty() ? null : sessions;
+            });
+        }
     }
 
     /** Pushes the new events of a service. */
     void eventsAdded(String service) {
-        for (Subscription subscription : new ArrayList<>(byConnection.values())) {
-            if (subscription.service.equals(service)) {
-                push(subscription);
-            }
+        Map<Long, Subscription> sessions = byServiceAndSession.get(service);
+        if (sessions != null) {
+            push(service, List.copyOf(sessions.values()));
         }
     }
 
-    private void push(Subscription subscription) {
+    private void push(String service, List<Subscription> subscriptions) {
         CoordinatorState current = Objects.requireNonNull(state, "a session has events before there are sessions");
-        if (current.hasEnded(subscription.session)) {
-            // The reply to the next heartbeat reports it to the client.
-            byConnection.remove(subscription.connection.id());
-            return;
-        }
-        List<Event> events = current.eventsAfter(subscription.service, subscription.pushedSeq);
-        if (events == null) {
-            // This node has installed a snapshot that is newer than its event history. The client reconnects and
-            // resumes its session.
-            LOG.info(
-                    "session {}: closing its connection, because events after number {} are no longer kept; its client must open a new session",
-                    subscription.session,
-                    subscription.pushedSeq);
-            byConnection.remove(subscription.connection.id());
-            subscription.connection.close();
-            return;
-        }
-        for (Event event : events) {
-            subscription.pushedSeq = event.seq();
-            if (event.concerns(subscription.session)) {
-                subscription.connection.push(message(event));
+        long lastSeq = current.lists().lastEvent(service);
+        // Most connections have received the same events.
+        Map<Long, Optional<List<Message>>> after = new HashMap<>();
+        for (Subscription subscription : subscriptions) {
+            if (current.hasEnded(subscription.subscriber.session)) {
+                remove(subscription.connection.id()); // The reply to the next heartbeat reports it to the client.
+            } else if (subscription.pushedSeq < lastSeq) {
+                after.computeIfAbsent(subscription.pushedSeq, seq -> messages(current.eventsAfter(service, seq)))
+                        .ifPresentOrElse(messages -> send(subscription, messages), () -> skip(subscription, lastSeq));
+                subscription.pushedSeq = lastSeq;
             }
         }
     }
 
-    private static RespValue.Push message(Event event) {
-        List<RespValue> items = new ArrayList<>();
-        items.add(RespValue.bulk("event"));
-        items.add(RespValue.integer(event.seq()));
-        items.add(RespValue.bulk(event.kind().word()));
-        for (Bytes arg : event.args()) {
-            items.add(RespValue.bulk(arg.toArray()));
+    private static Optional<List<Message>> messages(@Nullable List<Event> events) {
+        return Optional.ofNullable(events).map(kept -> kept.stream()
+                .map(event -> new Message(event, event.toPush()))
+                .toList());
+    }
+
+    private static void send(Subscription to, List<Message> messages) {
+        long session = to.subscriber.session;
+        for (Message message : messages) {
+            if (message.event.concerns(session) || (to.subscriber.keepsLists && message.event.except() == session)) {
+                to.connection.push(message.push);
+            }
         }
-        return RespValue.push(items);
+    }
+
+    /** The client was away for too long, or this node has installed a snapshot that is newer than its event history. */
+    private void skip(Subscription late, long lastSeq) {
+        if (late.subscriber.keepsLists) {
+            late.connection.push(RespValue.push(
+                    List.of(RespValue.bulk("event"), RespValue.integer(lastSeq), RespValue.bulk("gap"))));
+            return;
+        }
+        LOG.info(
+                "session {}: closing its connection, because events after number {} are no longer kept; its client must open a new session",
+                late.subscriber.session,
+                late.pushedSeq);
+        remove(late.connection.id());
+        late.connection.close();
     }
 }

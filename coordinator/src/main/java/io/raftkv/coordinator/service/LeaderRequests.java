@@ -54,9 +54,11 @@ final class LeaderRequests {
     private final ClientService.Sender sender;
     private final Handler handler;
     private final Map<Long, Completion> pending = new HashMap<>();
+    /** Begins at random, so that a late reply to an earlier run of this node confirms no heartbeat. */
     private long lastNumber;
 
-    LeaderRequests(RaftGroup group, ClientService.Sender sender, Handler handler) {
+    LeaderRequests(RaftGroup group, ClientService.Sender sender, Handler handler, long random) {
+        lastNumber = random;
         this.group = group;
         this.sender = sender;
         this.handler = handler;

@@ -2,15 +2,19 @@ package io.raftkv.coordinator.service;
 
 import io.raftkv.coordinator.state.Command;
 import io.raftkv.coordinator.state.CoordinatorState;
+import io.raftkv.coordinator.state.Limits;
 import io.raftkv.coordinator.state.Refusal;
+import io.raftkv.coordinator.state.Role;
 import io.raftkv.protocol.Fence;
 import io.raftkv.protocol.Placement;
+import io.raftkv.raft.Bytes;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Parses the arguments of the commands that have options or lists. */
 final class Parsers {
@@ -42,6 +46,68 @@ final class Parsers {
         }
         Command.SetSlot write = new Command.SetSlot(args.text(1), args.integer(2), args.bytes(3), claim, fence, force);
         return session == null ? write : new Command.SetSlotInSession(session, write);
+    }
+
+    /** {@code SLOT.PUT service idx|FREE text [IFVERSION version] [OWNER session] [TOKEN token] [FORCE]}. */
+    static Command putSlot(Args args) {
+        int index = args.word(2).equals("FREE") ? Command.ChangeSlot.FIRST_FREE : slotIndex(args);
+        return changeSlot(args, index, args.bytes(3));
+    }
+
+    /** {@code SLOT.DEL service idx [IFVERSION version] [TOKEN token] [FORCE]}. */
+    static Command deleteSlot(Args args) {
+        return changeSlot(args, slotIndex(args), null);
+    }
+
+    /** Returns the second argument. */
+    static int slotIndex(Args args) {
+        long index = args.number(2);
+        if (index < 0 || index > Limits.MAX_SLOT_INDEX) {
+            throw new Refusal("ERR slot index must be 0.." + Limits.MAX_SLOT_INDEX + ", not " + index);
+        }
+        return (int) index;
+    }
+
+    private static Command changeSlot(Args args, int index, @Nullable Bytes text) {
+        long version = Command.ChangeSlot.ANY_VERSION;
+        long owner = 0;
+        long token = 0;
+        boolean force = false;
+        for (int i = text == null ? 3 : 4; i < args.size(); i++) {
+            String option = args.word(i);
+            boolean hasValue = i + 1 < args.size();
+            if (option.equals("FORCE")) {
+                force = true;
+            } else if (option.equals("IFVERSION") && hasValue) {
+                version = args.atLeast(++i, 0);
+            } else if (option.equals("OWNER") && hasValue && text != null) {
+                owner = args.atLeast(++i, 1);
+            } else if (option.equals("TOKEN") && hasValue) {
+                token = args.atLeast(++i, 1);
+            } else {
+                throw new Refusal("ERR syntax: "
+                        + (text == null ? "SLOT.DEL service idx" : "SLOT.PUT service idx|FREE text [OWNER session]")
+                        + " [IFVERSION version] [TOKEN token] [FORCE]");
+            }
+        }
+        return new Command.ChangeSlot(args.text(1), index, text, version, owner, token, force);
+    }
+
+    /** {@code SLOT.LIST service [count]}. */
+    static Function<CoordinatorState, RespValue> listSlots(Args args) {
+        atMost(args, 3);
+        String service = args.text(1);
+        int count = (int) Math.min(Integer.MAX_VALUE, args.size() > 2 ? args.atLeast(2, 0) : Long.MAX_VALUE);
+        return state -> state.lists().slots(service, count);
+    }
+
+    /** {@code QUEUE.JOIN session claim ELECTION|LOCK name label}. */
+    static Command joinQueue(Args args) {
+        boolean isElection = args.word(3).equals("ELECTION");
+        if (!isElection && !args.word(3).equals("LOCK")) {
+            throw new Refusal("ERR syntax: QUEUE.JOIN session claim ELECTION|LOCK name label");
+        }
+        return new Command.JoinQueue(args.number(1), args.number(2), new Role(isElection, args.text(4)), args.bytes(5));
     }
 
     private static Fence fence(long generation, long term) {
@@ -121,7 +187,8 @@ final class Parsers {
 
     private static void atMost(Args args, int size) {
         if (args.size() > size) {
-            throw new Refusal("ERR syntax: " + args.word(0) + " takes at most " + (size - 1) + " argument");
+            throw new Refusal("ERR syntax: " + args.word(0) + " takes at most " + (size - 1)
+                    + (size == 2 ? " argument" : " arguments"));
         }
     }
 }

@@ -13,8 +13,10 @@ import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -26,6 +28,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A new leader has received no heartbeats yet, and gives each session a full time-out. So does a leader whose process was
  * paused, because the heartbeats of that time may still be in its queues.
+ *
+ * <p>A client counts on a full time-out from each heartbeat that is confirmed. So no heartbeat is confirmed once the end of its session
+ * is proposed.
  *
  * <p>Threads: the group's loop.
  */
@@ -39,6 +44,9 @@ final class SessionExpirer {
     private final RaftGroup group;
     private final CoordinatorState state;
     private final Map<Long, Long> lastHeartbeatNanos = new HashMap<>();
+    /** Sessions whose end this node has proposed. A later leader may still commit it. */
+    private final Set<Long> ending = new HashSet<>();
+
     private boolean leading;
     private boolean expiring;
     private long lastTickNanos;
@@ -50,7 +58,11 @@ final class SessionExpirer {
 
     /** @param now whether this node leads and has applied all earlier commands */
     void leading(boolean now) {
+        boolean wasLeading = leading;
         leading = now;
+        if (now && !wasLeading) {
+            ending.clear();
+        }
         lastHeartbeatNanos.clear();
     }
 
@@ -59,7 +71,7 @@ final class SessionExpirer {
         long now = group.loop().nowNanos();
         List<RespValue> ended = new ArrayList<>();
         for (long session : sessions) {
-            if (state.session(session) == null) {
+            if (state.session(session) == null || ending.contains(session)) {
                 ended.add(RespValue.integer(session));
             } else {
                 lastHeartbeatNanos.put(session, now);
@@ -82,11 +94,12 @@ final class SessionExpirer {
         List<Long> silent = new ArrayList<>();
         for (ServiceSession session : state.sessions()) {
             long lastHeartbeat = lastHeartbeatNanos.computeIfAbsent(session.id(), id -> now);
-            if (now - lastHeartbeat > session.timeoutMs() * 1_000_000L) {
+            if (now - lastHeartbeat > session.timeoutMs() * 1_000_000L || ending.contains(session.id())) {
                 silent.add(session.id());
             }
         }
         lastHeartbeatNanos.keySet().removeIf(id -> state.session(id) == null);
+        ending.removeIf(id -> state.session(id) == null);
         if (!silent.isEmpty() && !expiring) {
             expire(silent);
         }
@@ -94,6 +107,7 @@ final class SessionExpirer {
 
     private void expire(List<Long> silent) {
         expiring = true;
+        ending.addAll(silent);
         String text = silent.stream().map(this::describe).collect(Collectors.joining(", "));
         LOG.info("ending {}: no heartbeat within the time-out", text);
         Bytes end = SessionCommand.plain(CommandCodec.encode(new Command.ExpireSessions(silent)));

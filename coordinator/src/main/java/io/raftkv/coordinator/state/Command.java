@@ -38,6 +38,16 @@ public sealed interface Command {
 
         T setSlotInSession(SetSlotInSession command);
 
+        T changeSlot(ChangeSlot command);
+
+        T leaveMember(LeaveMember command);
+
+        T joinQueue(JoinQueue command);
+
+        T leaveQueue(LeaveQueue command);
+
+        T removeService(RemoveService command);
+
         T openSession(OpenSession command);
 
         T closeSession(CloseSession command);
@@ -147,12 +157,7 @@ public sealed interface Command {
             boolean force) implements Command {
         public SetSlot {
             Names.checkService(service);
-            if (index < 0 || index > Limits.MAX_SLOT_INDEX) {
-                throw Refusal.error("slot index must be 0.." + Limits.MAX_SLOT_INDEX + ", not " + index);
-            }
-            if (text.length() > Limits.MAX_SLOT_BYTES) {
-                throw Refusal.error("a slot holds up to " + Limits.MAX_SLOT_BYTES + " bytes, not " + text.length());
-            }
+            Names.checkSlot(index, text);
         }
 
         @Override
@@ -388,22 +393,25 @@ public sealed interface Command {
         }
     }
 
+    /** A command that needs {@link Service#LEVEL}. */
+    sealed interface OfLevelFour extends Command {
+        @Override
+        default int level() {
+            return Service.LEVEL;
+        }
+    }
+
     /**
      * Opens a session as {@link OpenSession} does. The result also has the epoch and the leader of the service.
      *
      * @param firstId random. The ids of sessions continue here unless they are random already. So a client of an earlier cluster at the
      *     same addresses finds no session with its id.
      */
-    record StartSession(OpenSession open, long firstId) implements Command {
+    record StartSession(OpenSession open, long firstId) implements OfLevelFour {
         /** Counted ids stay below this. */
         public static final long MIN_ID = 1L << 40;
         /** Programs that read JSON keep such numbers exactly, also after many further sessions. */
         public static final long MAX_ID = 1L << 52;
-
-        @Override
-        public int level() {
-            return Service.LEVEL;
-        }
 
         @Override
         public Command forLevel(int clusterLevel) {
@@ -417,15 +425,84 @@ public sealed interface Command {
     }
 
     /** Writes a slot unless the session of the writer has ended. */
-    record SetSlotInSession(long session, SetSlot write) implements Command {
+    record SetSlotInSession(long session, SetSlot write) implements OfLevelFour {
         @Override
-        public int level() {
-            return Service.LEVEL;
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.setSlotInSession(this);
+        }
+    }
+
+    /**
+     * Writes or empties a slot. The result is its index, text, version and owner.
+     *
+     * @param index may be {@link #FIRST_FREE}
+     * @param text null empties the slot
+     * @param version that the slot must have, 0 if it must be empty, or {@link #ANY_VERSION}
+     * @param owner the session with which the slot ends from now on; 0 leaves that as it is
+     * @param token of a claim that must hold its role, or 0
+     * @param force whether to change a slot that has a fence
+     */
+    record ChangeSlot(
+            String service, int index, @Nullable Bytes text, long version, long owner, long token, boolean force)
+            implements OfLevelFour {
+        public static final int FIRST_FREE = -1;
+        public static final long ANY_VERSION = -1;
+
+        public ChangeSlot {
+            Names.checkService(service);
+            Names.checkSlot(index == FIRST_FREE && text != null ? 0 : index, text);
         }
 
         @Override
         public <T> T dispatch(Handler<T> handler) {
-            return handler.setSlotInSession(this);
+            return handler.changeSlot(this);
+        }
+    }
+
+    /** Ends the membership of a session, which stays open. */
+    record LeaveMember(long session) implements OfLevelFour {
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.leaveMember(this);
+        }
+    }
+
+    /**
+     * Appends a claim to the queue of a role, unless it is there. The result is its token, and whether it holds the role.
+     *
+     * @param claim names the claim within its session
+     * @param label describes the claimant to others
+     */
+    record JoinQueue(long session, long claim, Role role, Bytes label) implements OfLevelFour {
+        public JoinQueue {
+            if (label.length() > Limits.MAX_ROLE_BYTES) {
+                throw Refusal.error("a label has up to " + Limits.MAX_ROLE_BYTES + " bytes, not " + label.length());
+            }
+        }
+
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.joinQueue(this);
+        }
+    }
+
+    /** Removes a claim from its queue, if it is there. */
+    record LeaveQueue(long session, long claim) implements OfLevelFour {
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.leaveQueue(this);
+        }
+    }
+
+    /** Removes a service without sessions, with its slots and its epoch. */
+    record RemoveService(String service) implements OfLevelFour {
+        public RemoveService {
+            Names.checkService(service);
+        }
+
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.removeService(this);
         }
     }
 }

@@ -7,10 +7,12 @@ import io.raftkv.protocol.UserLines;
 import io.raftkv.raft.Bytes;
 import io.raftkv.resp.RespValue;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.ToLongFunction;
 
 /**
  * Executes one command. Each method throws a {@link Refusal} before it changes anything that a client can see.
@@ -23,8 +25,8 @@ final class CommandApplier implements Command.Handler<RespValue> {
     /** Cluster time of the command. */
     private final long timeMs;
 
-    /** Each is reported once, because a report visits all connections of the node. */
-    private final Set<String> changedServices = new LinkedHashSet<>();
+    /** Each is reported once, because a report visits all of its connections. */
+    private final Map<String, Service> changedServices = new LinkedHashMap<>();
 
     private boolean rosterHasChanged;
     private boolean usersHaveChanged;
@@ -36,9 +38,12 @@ final class CommandApplier implements Command.Handler<RespValue> {
         this.timeMs = timeMs;
     }
 
-    /** Reports what the command has changed. */
-    void report(CoordinatorState.Observer observer) {
-        changedServices.forEach(observer::eventsAdded);
+    /** Ends the command, and reports what it has changed. */
+    void finish(CoordinatorState.Observer observer) {
+        if (data.level < Service.LEVEL) {
+            changedServices.values().forEach(service -> service.events().trim());
+        }
+        changedServices.keySet().forEach(observer::eventsAdded);
         if (rosterHasChanged) {
             observer.membersChanged();
         }
@@ -53,10 +58,13 @@ final class CommandApplier implements Command.Handler<RespValue> {
             if (!hasRoomFor(name)) {
                 throw Refusal.refused("there can be " + Limits.MAX_SERVICES + " services");
             }
-            found = new Service();
+            found = new Service(data.lastRemovedEvent);
             data.services.put(name, found);
         }
-        changedServices.add(name);
+        if (changedServices.put(name, found) == null) {
+            // Before the command and not after it: connected clients get all its events, however many there are.
+            found.events().trim();
+        }
         return found;
     }
 
@@ -65,12 +73,41 @@ final class CommandApplier implements Command.Handler<RespValue> {
         if (data.services.size() >= Limits.MAX_SERVICES && data.level >= Service.LEVEL) {
             Set<String> inUse = new HashSet<>();
             data.sessions.values().forEach(session -> inUse.add(session.service()));
-            data.services.entrySet().removeIf(old -> old.getValue().isBlank() && !inUse.contains(old.getKey()));
+            data.services.entrySet().stream()
+                    .filter(old -> old.getValue().isBlank() && !inUse.contains(old.getKey()))
+                    .map(Map.Entry::getKey)
+                    .toList()
+                    .forEach(this::remove);
             if (name.equals(ShardRouting.SERVICE)) {
                 return true; // Other services must not keep the KV servers from starting.
             }
         }
         return data.services.size() < Limits.MAX_SERVICES;
+    }
+
+    private void remove(String name) {
+        Service removed = Objects.requireNonNull(data.services.remove(name));
+        data.lastRemovedEvent = Math.max(data.lastRemovedEvent, removed.events().lastSeq());
+    }
+
+    @Override
+    public RespValue removeService(Command.RemoveService command) {
+        String name = command.service();
+        if (name.equals(ShardRouting.SERVICE)) {
+            throw Refusal.refused("service " + name + " belongs to the KV servers");
+        }
+        if (!data.services.containsKey(name)) {
+            throw Refusal.error("there is no service " + name);
+        }
+        long sessions = data.sessions.values().stream()
+                .filter(session -> session.service().equals(name))
+                .count();
+        if (sessions > 0) {
+            throw Refusal.refused(
+                    "service " + name + " is in use; stop its programs first (sessions: " + sessions + ")");
+        }
+        remove(name);
+        return RespValue.ok();
     }
 
     private ServiceSession session(long id) {
@@ -155,17 +192,63 @@ final class CommandApplier implements Command.Handler<RespValue> {
     }
 
     @Override
+    public RespValue leaveMember(Command.LeaveMember command) {
+        ServiceSession session = session(command.session());
+        leave(session);
+        data.sessions.put(session.id(), session.withMember(null));
+        return RespValue.ok();
+    }
+
+    @Override
+    public RespValue joinQueue(Command.JoinQueue command) {
+        Service service = service(session(command.session()).service());
+        return service.roles.join(command, total(each -> each.roles.bytes()), this::nextToken);
+    }
+
+    /** Tokens follow the cluster time in microseconds. So they also rise if a new cluster takes the place of a lost one. */
+    private long nextToken() {
+        data.lastToken = Math.max(data.lastToken + 1, timeMs * 1_000);
+        return data.lastToken;
+    }
+
+    @Override
+    public RespValue leaveQueue(Command.LeaveQueue command) {
+        service(session(command.session()).service()).roles.leave(command.session(), command.claim());
+        return RespValue.ok();
+    }
+
+    @Override
     public RespValue elect(Command.Elect command) {
         ServiceSession session = session(command.session());
-        return service(session.service()).elect(session.id(), command.epoch(), data.level);
+        return service(session.service()).elect(session, command.epoch(), data.level);
     }
 
     @Override
     public RespValue setSlot(Command.SetSlot command) {
         Service service = service(command.service());
-        long bytes =
-                data.services.values().stream().mapToLong(Service::textBytes).sum();
-        return service.setSlot(command, bytes);
+        service.checkEpoch(command.claim());
+        service.slots.set(command, total(each -> each.slots.textBytes()), data.level);
+        return RespValue.ok();
+    }
+
+    @Override
+    public RespValue changeSlot(Command.ChangeSlot command) {
+        if (command.owner() != 0 && !session(command.owner()).service().equals(command.service())) {
+            throw Refusal.error("session " + command.owner() + " belongs to another service");
+        }
+        Service service = service(command.service());
+        if (command.token() != 0 && !service.roles.isHeld(command.token())) {
+            throw Refusal.fenced("no leader and no lock of this service has the token " + command.token());
+        }
+        return service.slots.change(command, total(each -> each.slots.textBytes()));
+    }
+
+    private long total(ToLongFunction<Service> size) {
+        long total = 0;
+        for (Service service : data.services.values()) {
+            total += size.applyAsLong(service);
+        }
+        return total;
     }
 
     @Override
@@ -198,10 +281,7 @@ final class CommandApplier implements Command.Handler<RespValue> {
 
     /** Adds an event to all services. */
     private RespValue inform(Event.Kind kind, long number) {
-        data.services.forEach((name, service) -> {
-            service.events().add(kind, List.of(Service.number(number)), 0, 0);
-            changedServices.add(name);
-        });
+        data.services.keySet().forEach(name -> service(name).events().add(kind, List.of(Service.number(number)), 0, 0));
         return RespValue.integer(number);
     }
 
@@ -298,6 +378,11 @@ final class CommandApplier implements Command.Handler<RespValue> {
         List.copyOf(data.sessions.keySet()).forEach(this::end);
         data.nextSession += Limits.RECOVERY_GAP;
         List.copyOf(data.services.keySet()).forEach(name -> service(name).skipEpochs());
+        if (data.level >= Service.LEVEL) {
+            data.services.values().forEach(service -> service.events().skip());
+            data.lastRemovedEvent += Limits.RECOVERY_GAP;
+            data.lastToken += Limits.RECOVERY_GAP;
+        }
         data.shards.skipVersions();
         mapChanged();
         if (data.level >= UserLines.LEVEL) {

@@ -37,6 +37,11 @@ public final class CommandCodec {
     private static final int DELETE_USERS = 31;
     private static final int START_SESSION = 40;
     private static final int SET_SLOT_IN_SESSION = 41;
+    private static final int CHANGE_SLOT = 42;
+    private static final int LEAVE_MEMBER = 43;
+    private static final int JOIN_QUEUE = 44;
+    private static final int LEAVE_QUEUE = 45;
+    private static final int REMOVE_SERVICE = 46;
 
     private CommandCodec() {}
 
@@ -73,6 +78,13 @@ public final class CommandCodec {
             case ELECT -> new Command.Elect(in.i64(), in.i32());
             case SET_SLOT -> setSlot(in);
             case SET_SLOT_IN_SESSION -> new Command.SetSlotInSession(in.i64(), setSlot(in));
+            case CHANGE_SLOT ->
+                new Command.ChangeSlot(
+                        in.text(), in.i32(), in.optional(WireReader::bytes), in.i64(), in.i64(), in.i64(), in.bool());
+            case LEAVE_MEMBER -> new Command.LeaveMember(in.i64());
+            case JOIN_QUEUE -> new Command.JoinQueue(in.i64(), in.i64(), Role.read(in), in.bytes());
+            case LEAVE_QUEUE -> new Command.LeaveQueue(in.i64(), in.i64());
+            case REMOVE_SERVICE -> new Command.RemoveService(in.text());
             case JOIN_GROUPS -> new Command.JoinGroups(RecordCodec.groups(in));
             case LEAVE_GROUPS -> new Command.LeaveGroups(in.list(WireReader::i32));
             case MOVE_SHARD -> new Command.MoveShard(in.i32(), in.i32());
@@ -163,6 +175,40 @@ public final class CommandCodec {
                             .i32(claim.epoch()))
                     .optional(command.fence(), RecordCodec::write)
                     .bool(command.force());
+        }
+
+        @Override
+        public WireWriter changeSlot(Command.ChangeSlot command) {
+            return out.u8(CHANGE_SLOT)
+                    .text(command.service())
+                    .i32(command.index())
+                    .optional(command.text(), WireWriter::bytes)
+                    .i64(command.version())
+                    .i64(command.owner())
+                    .i64(command.token())
+                    .bool(command.force());
+        }
+
+        @Override
+        public WireWriter leaveMember(Command.LeaveMember command) {
+            return out.u8(LEAVE_MEMBER).i64(command.session());
+        }
+
+        @Override
+        public WireWriter joinQueue(Command.JoinQueue command) {
+            return command.role()
+                    .write(out.u8(JOIN_QUEUE).i64(command.session()).i64(command.claim()))
+                    .bytes(command.label());
+        }
+
+        @Override
+        public WireWriter leaveQueue(Command.LeaveQueue command) {
+            return out.u8(LEAVE_QUEUE).i64(command.session()).i64(command.claim());
+        }
+
+        @Override
+        public WireWriter removeService(Command.RemoveService command) {
+            return out.u8(REMOVE_SERVICE).text(command.service());
         }
 
         @Override

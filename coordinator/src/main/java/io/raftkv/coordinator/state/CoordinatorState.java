@@ -103,7 +103,7 @@ public final class CoordinatorState implements StateMachine {
                     "ERR internal error (" + e.getClass().getSimpleName() + "); see the coordinator's log");
         }
         checkLevel(data.level);
-        applier.report(observer);
+        applier.finish(observer);
         return result;
     }
 
@@ -168,15 +168,21 @@ public final class CoordinatorState implements StateMachine {
         return found.events().reachesBackTo(seq) ? found.events().after(seq) : null;
     }
 
+    /** Returns the replies about services that have versions and the numbers of events. Do not keep the object. */
+    public ServiceLists lists() {
+        return new ServiceLists(data, this::alive);
+    }
+
     /** Returns the text of each slot of a service; null where there is none. */
     public RespValue slots(String service) {
         Service found = data.services.get(service);
-        return found == null ? RespValue.array() : found.slots();
+        return found == null ? RespValue.array() : found.slots.texts();
     }
 
     /** Returns the addresses of the members of a service, by index. */
     public RespValue alive(String service) {
-        List<RespValue> addresses = members(service, session -> RespValue.bulk(address(session)));
+        List<RespValue> addresses =
+                members(service, session -> RespValue.bulk(session.address().toArray()));
         // After a quick restart, the old and the new session of a member have the same address.
         return RespValue.array(data.level < Service.LEVEL ? addresses : List.copyOf(new LinkedHashSet<>(addresses)));
     }
@@ -200,7 +206,7 @@ public final class CoordinatorState implements StateMachine {
         return RespValue.array(
                 RespValue.integer(session.id()),
                 RespValue.integer(index(session)),
-                RespValue.bulk(address(session)),
+                RespValue.bulk(session.address().toArray()),
                 RespValue.integer(leads ? 1 : 0),
                 RespValue.integer(found == null ? 0 : found.epoch()));
     }
@@ -208,11 +214,6 @@ public final class CoordinatorState implements StateMachine {
     private static int index(ServiceSession session) {
         ServiceSession.Member member = session.member();
         return member == null ? -1 : member.index();
-    }
-
-    private static byte[] address(ServiceSession session) {
-        ServiceSession.Member member = session.member();
-        return member == null ? new byte[0] : member.address().toArray();
     }
 
     /** Returns a version of the shard map; the newest one if {@code version} is negative. */

@@ -3,6 +3,8 @@ package io.raftkv.coordinator.state;
 import io.raftkv.coordinator.wire.WireReader;
 import io.raftkv.coordinator.wire.WireWriter;
 import io.raftkv.raft.Bytes;
+import io.raftkv.resp.RespValue;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -23,7 +25,10 @@ public record Event(long seq, Kind kind, List<Bytes> args, long only, long excep
         MAP("map"),
         LEVEL("level"),
         USERS("users"),
-        ELECTED("elected");
+        ELECTED("elected"),
+        SLOT_EMPTIED("slot"),
+        LEADER("leader"),
+        GRANTED("granted");
 
         private static final Kind[] VALUES = values();
         private final String word;
@@ -45,6 +50,17 @@ public record Event(long seq, Kind kind, List<Bytes> args, long only, long excep
     /** Returns whether {@code session} receives this event. */
     public boolean concerns(long session) {
         return session != except && (only == 0 || only == session);
+    }
+
+    /** Returns the message for clients. */
+    public RespValue.Push toPush() {
+        List<RespValue> items =
+                new ArrayList<>(List.of(RespValue.bulk("event"), RespValue.integer(seq), RespValue.bulk(kind.word)));
+        args.forEach(arg -> items.add(RespValue.bulk(arg.toArray())));
+        if (kind == Kind.SLOT_EMPTIED) {
+            items.add(RespValue.nil());
+        }
+        return RespValue.push(items);
     }
 
     int bytes() {

@@ -21,14 +21,32 @@ final class EventHistory {
     private long lastSeq;
     private long bytes;
 
+    /** @param lastSeq the events get larger numbers */
+    EventHistory(long lastSeq) {
+        this.lastSeq = lastSeq;
+    }
+
     long lastSeq() {
         return lastSeq;
     }
 
-    void add(Event.Kind kind, List<Bytes> args, long only, long except) {
+    /** Returns the number of the new event. */
+    long add(Event.Kind kind, List<Bytes> args, long only, long except) {
         Event event = new Event(++lastSeq, kind, args, only, except);
         events.addLast(event);
         bytes += event.bytes();
+        return lastSeq;
+    }
+
+    /** Drops all events, and skips numbers, because lost nodes may have issued them. */
+    void skip() {
+        events.clear();
+        bytes = 0;
+        lastSeq += Limits.RECOVERY_GAP;
+    }
+
+    /** Drops the oldest events beyond the limits. */
+    void trim() {
         while (events.size() > Limits.MAX_HISTORY_EVENTS || (bytes > Limits.MAX_HISTORY_BYTES && events.size() > 1)) {
             bytes -= events.removeFirst().bytes();
         }
@@ -54,23 +72,19 @@ final class EventHistory {
         return missed;
     }
 
-    EventHistory copy() {
-        EventHistory copy = new EventHistory();
-        copy.events.addAll(events);
-        copy.lastSeq = lastSeq;
-        copy.bytes = bytes;
-        return copy;
+    void copyFrom(EventHistory other) {
+        events.addAll(other.events);
+        lastSeq = other.lastSeq;
+        bytes = other.bytes;
     }
 
     void write(WireWriter out) {
         out.i64(lastSeq).list(events, Event::write);
     }
 
-    static EventHistory read(WireReader in) {
-        EventHistory history = new EventHistory();
-        history.lastSeq = in.i64();
-        history.events.addAll(in.list(Event::read));
-        history.events.forEach(event -> history.bytes += event.bytes());
-        return history;
+    void read(WireReader in) {
+        lastSeq = in.i64();
+        events.addAll(in.list(Event::read));
+        events.forEach(event -> bytes += event.bytes());
     }
 }

@@ -14,6 +14,11 @@ public final class Limits {
     /** Each service has a history of up to {@link #MAX_HISTORY_BYTES}. */
     public static final int MAX_SERVICES = 128;
 
+    /** Of the name of an election or lock, and of the label of a claim. */
+    public static final int MAX_ROLE_BYTES = 256;
+    /** Total size of the claims to elections and locks: 100,000 with short names and labels. */
+    public static final long MAX_CLAIM_BYTES = 16L * 1024 * 1024;
+
     public static final int MAX_SESSIONS = 10_000;
     public static final int MAX_NAME_BYTES = 64;
     public static final int MAX_ADDRESS_BYTES = 256;

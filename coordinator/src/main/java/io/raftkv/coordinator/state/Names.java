@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks and normalizes the names of services and the addresses of members and servers.
@@ -23,6 +24,15 @@ final class Names {
         if (!fits) {
             throw Refusal.error("a service is named by 1.." + Limits.MAX_NAME_BYTES
                     + " letters, digits, dots, underscores or dashes");
+        }
+    }
+
+    static void checkSlot(int index, @Nullable Bytes text) {
+        if (index < 0 || index > Limits.MAX_SLOT_INDEX) {
+            throw Refusal.error("slot index must be 0.." + Limits.MAX_SLOT_INDEX + ", not " + index);
+        }
+        if (text != null && text.length() > Limits.MAX_SLOT_BYTES) {
+            throw Refusal.error("a slot holds up to " + Limits.MAX_SLOT_BYTES + " bytes, not " + text.length());
         }
     }
 

@@ -16,7 +16,12 @@ public record ServiceSession(
     /** A member of a service. */
     public record Member(int index, Bytes address) {}
 
-    ServiceSession withMember(Member joined) {
+    /** Returns the address of the member; empty if this is none. */
+    Bytes address() {
+        return member == null ? Bytes.EMPTY : member.address;
+    }
+
+    ServiceSession withMember(@Nullable Member joined) {
         return new ServiceSession(id, service, timeoutMs, joined);
     }
 

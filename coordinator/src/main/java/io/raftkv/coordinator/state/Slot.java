@@ -6,18 +6,30 @@ import io.raftkv.protocol.Fence;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A slot of a service.
+ * A slot of a service that has a text.
  *
  * @param text never changed, so that all replies can share it
  * @param fence of the last writer, or null if the writer had none
+ * @param version the number of its last event, or {@link #OLD_VERSION}
+ * @param owner the session with which it ends, or 0
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
-record Slot(byte[] text, @Nullable Fence fence) {
-    static void write(WireWriter out, Slot slot) {
-        out.bytes(slot.text).optional(slot.fence, RecordCodec::write);
+record Slot(byte[] text, @Nullable Fence fence, long version, long owner) {
+    /** The version of all slots that were written below {@link Service#LEVEL}, whose snapshots have no versions. */
+    static final long OLD_VERSION = 1;
+
+    void write(WireWriter out, int level) {
+        out.bytes(text).optional(fence, RecordCodec::write);
+        if (level >= Service.LEVEL) {
+            out.i64(version).i64(owner);
+        }
     }
 
-    static Slot read(WireReader in) {
-        return new Slot(in.bytes().toArray(), in.optional(RecordCodec::fence));
+    static Slot read(WireReader in, int level) {
+        byte[] text = in.bytes().toArray();
+        Fence fence = in.optional(RecordCodec::fence);
+        return level < Service.LEVEL
+                ? new Slot(text, fence, OLD_VERSION, 0)
+                : new Slot(text, fence, in.i64(), in.i64());
     }
 }

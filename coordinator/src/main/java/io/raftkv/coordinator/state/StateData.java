@@ -17,15 +17,17 @@ import java.util.stream.Collectors;
  * The whole replicated state, and its form in snapshots.
  *
  * <pre>
- * u32 magic "RKCS" | u8 version = 1 | u8 level | i64 level changed | i64 next session
+ * u32 magic "RKCS" | u8 version | u8 level | i64 level changed | i64 next session
+ * | in version 2: i64 last token, i64 last event of removed services
  * | sessions | services | shard registry | members | users, if they were ever changed
  * </pre>
+ *
+ * <p>Clusters write version 2 from {@link Service#LEVEL} on.
  *
  * <p>Threads: the group's event loop; a copy belongs to its creator.
  */
 final class StateData {
     private static final int MAGIC = 0x524b4353;
-    private static final int VERSION = 1;
 
     final TreeMap<Long, ServiceSession> sessions = new TreeMap<>();
     final TreeMap<String, Service> services = new TreeMap<>();
@@ -36,6 +38,10 @@ final class StateData {
     CoordinatorMembers members;
     UserLines users = UserLines.NONE;
     long nextSession = 1;
+    /** The last fencing token of any election or lock. */
+    long lastToken;
+    /** The highest number of an event of a removed service. New services continue here, so no version of a slot returns. */
+    long lastRemovedEvent;
     /** The feature level of the cluster, which never falls. */
     int level;
     /** See {@link io.raftkv.protocol.FeatureLevels#changedMs}. */
@@ -83,20 +89,25 @@ final class StateData {
         services.forEach((name, service) -> copy.services.put(name, service.copy()));
         copy.users = users;
         copy.nextSession = nextSession;
+        copy.lastToken = lastToken;
+        copy.lastRemovedEvent = lastRemovedEvent;
         copy.level = level;
         copy.levelChangedMs = levelChangedMs;
         return copy;
     }
 
+    private static int versionAt(int level) {
+        return level < Service.LEVEL ? 1 : 2;
+    }
+
     byte[] encode() {
         WireWriter out = new WireWriter();
-        out.i32(MAGIC)
-                .u8(VERSION)
-                .u8(level)
-                .i64(levelChangedMs)
-                .i64(nextSession)
-                .list(sessions.values(), ServiceSession::write);
-        out.list(services.entrySet(), (o, service) -> service.getValue().write(o.text(service.getKey())));
+        out.i32(MAGIC).u8(versionAt(level)).u8(level).i64(levelChangedMs).i64(nextSession);
+        if (level >= Service.LEVEL) {
+            out.i64(lastToken).i64(lastRemovedEvent);
+        }
+        out.list(sessions.values(), ServiceSession::write);
+        out.list(services.entrySet(), (o, service) -> service.getValue().write(o.text(service.getKey()), level));
         shards.write(out);
         members.write(out);
         if (users.version() > 0) {
@@ -109,17 +120,19 @@ final class StateData {
         WireReader in = new WireReader(bytes);
         int magic = in.i32();
         int version = in.u8();
-        if (magic != MAGIC || version != VERSION) {
-            throw new WireException("no coordinator state of version " + VERSION + ": it begins with "
+        int level = in.u8();
+        if (magic != MAGIC || version != versionAt(level)) {
+            throw new WireException("no coordinator state of version " + versionAt(level) + ": it begins with "
                     + Integer.toHexString(magic) + ", version " + version);
         }
-        int level = in.u8();
         long levelChangedMs = in.i64();
         long nextSession = in.i64();
+        long lastToken = version == 1 ? 0 : in.i64();
+        long lastRemovedEvent = version == 1 ? 0 : in.i64();
         TreeMap<Long, ServiceSession> sessions = new TreeMap<>();
         in.list(ServiceSession::read).forEach(session -> sessions.put(session.id(), session));
         TreeMap<String, Service> services = new TreeMap<>();
-        in.list(i -> Map.entry(i.text(), Service.read(i)))
+        in.list(i -> Map.entry(i.text(), Service.read(i, level)))
                 .forEach(service -> services.put(service.getKey(), service.getValue()));
         ShardRegistry shards = ShardRegistry.read(in);
         StateData data = new StateData(shards, CoordinatorMembers.read(in));
@@ -128,6 +141,8 @@ final class StateData {
         }
         in.end();
         data.nextSession = nextSession;
+        data.lastToken = lastToken;
+        data.lastRemovedEvent = lastRemovedEvent;
         data.level = level;
         data.levelChangedMs = levelChangedMs;
         data.sessions.putAll(sessions);

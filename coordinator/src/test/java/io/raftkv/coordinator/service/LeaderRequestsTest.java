@@ -27,8 +27,8 @@ class LeaderRequestsTest {
     private final List<List<Long>> heard = new ArrayList<>();
     private final List<Object> outcomes = new ArrayList<>();
     private boolean linkUp = true;
-    private final LeaderRequests leader = new LeaderRequests(leaderGroup, this::toFollower, new Handler());
-    private final LeaderRequests follower = new LeaderRequests(followerGroup, this::toLeader, new Handler());
+    private final LeaderRequests leader = new LeaderRequests(leaderGroup, this::toFollower, new Handler(), 0);
+    private final LeaderRequests follower = new LeaderRequests(followerGroup, this::toLeader, new Handler(), 0);
 
     private final class Handler implements LeaderRequests.Handler {
         @Override

@@ -17,7 +17,7 @@ public final class RandomCommands {
         String service = "s" + random.nextInt(3);
         long session = 1L + random.nextInt(60);
         int gid = 1 + random.nextInt(5);
-        return switch (random.nextInt(28)) {
+        return switch (random.nextInt(35)) {
             case 0, 1 -> new Command.OpenSession(service, 200 + random.nextInt(1_000));
             case 2 -> new Command.CloseSession(session);
             case 3 -> new Command.ExpireSessions(List.of(session, session + 1));
@@ -42,8 +42,30 @@ public final class RandomCommands {
             case 24 -> new Command.DeleteUsers(List.of(user(random), user(random)));
             case 25 -> new Command.StartSession(new Command.OpenSession(service, 200), 1 + random.nextInt(30));
             case 26 -> new Command.SetSlotInSession(session, randomSlot(random, service, session));
+            case 27, 28 -> changeSlot(random, service, session);
+            case 29 -> new Command.LeaveMember(session);
+            case 30, 31 ->
+                new Command.JoinQueue(
+                        session,
+                        random.nextInt(3),
+                        new Role(random.nextBoolean(), "r" + random.nextInt(2)),
+                        Bytes.utf8("label"));
+            case 32 -> new Command.LeaveQueue(session, random.nextInt(3));
+            case 33 -> new Command.RemoveService(service);
             default -> placeShard(random, shards);
         };
+    }
+
+    private static Command changeSlot(RandomGenerator random, String service, long session) {
+        Bytes text = random.nextInt(3) == 0 ? null : Bytes.utf8("text " + random.nextInt(100));
+        return new Command.ChangeSlot(
+                service,
+                random.nextInt(text == null ? 0 : Command.ChangeSlot.FIRST_FREE, 20),
+                text,
+                random.nextInt(4) == 0 ? random.nextInt(2) : Command.ChangeSlot.ANY_VERSION,
+                random.nextBoolean() ? session : 0,
+                random.nextInt(8) == 0 ? 1 : 0,
+                random.nextInt(8) == 0);
     }
 
     private static String user(RandomGenerator random) {

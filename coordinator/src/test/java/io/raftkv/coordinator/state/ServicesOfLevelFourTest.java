@@ -36,10 +36,10 @@ class ServicesOfLevelFourTest {
     @Test
     void everySessionReceivesTheLeader() {
         long watcher = fixture.open("s");
-        long leader = fixture.open("s");
+        long leader = member("s", "host:1");
         fixture.elect(leader, 5);
-        assertThat(fixture.events("s", watcher, 0)).containsExactly("elected 5 " + leader);
-        assertThat(start("s", RANDOM)).containsExactly(RANDOM, 1L, 5L, leader);
+        assertThat(fixture.events("s", watcher, 1)).containsExactly("elected 5 " + leader + " host:1");
+        assertThat(start("s", RANDOM)).containsExactly(RANDOM, 2L, 5L, leader);
     }
 
     @Test
@@ -90,5 +90,88 @@ class ServicesOfLevelFourTest {
         }
         assertThat(fixture.error(new Command.OpenSession("more", 2_000))).startsWith("REFUSED there can be 128");
         assertThat(fixture.open("kv")).isPositive();
+    }
+
+    private static Command lock(long session, long claim, String name) {
+        return new Command.JoinQueue(session, claim, new Role(false, name), Bytes.EMPTY);
+    }
+
+    private long token(Command join) {
+        return fixture.apply(join).asList().get(0).asLong();
+    }
+
+    @Test
+    void onlyTheNextClaimIsWoken() {
+        long first = fixture.open("s");
+        long second = fixture.open("s");
+        long third = fixture.open("s");
+        token(lock(first, 1, "l"));
+        token(lock(first, 2, "l"));
+        long token = token(lock(second, 7, "l"));
+        token(lock(third, 1, "l"));
+        fixture.load(fixture.snapshot());
+
+        assertThat(fixture.apply(lock(second, 7, "l"))).isEqualTo(StateFixture.row(token, 0));
+        assertThat(fixture.error(lock(second, 7, "another"))).startsWith("ERR claim 7");
+        fixture.ok(new Command.CloseSession(first));
+        assertThat(fixture.events("s", second, 0)).containsExactly("granted 7 " + token);
+        assertThat(fixture.events("s", third, 0)).isEmpty();
+        assertThat(fixture.apply(lock(second, 7, "l"))).isEqualTo(StateFixture.row(token, 1));
+    }
+
+    @Test
+    void tokensRiseAlsoInALaterCluster() {
+        long session = fixture.open("s");
+        long first = token(lock(session, 1, "l"));
+        fixture.load(fixture.snapshot());
+        long second = token(lock(session, 2, "m"));
+        StateFixture later = new StateFixture(4, new Node(1, ":101", 0, Service.LEVEL));
+        later.timeMs = fixture.timeMs + 1;
+        long third = later.apply(lock(later.open("s"), 1, "l")).asList().get(0).asLong();
+        assertThat(List.of(first, second, third)).isSorted().doesNotHaveDuplicates();
+    }
+
+    @Test
+    void claimsHaveALimit() {
+        long session = fixture.open("s");
+        String name = "n".repeat(Limits.MAX_ROLE_BYTES);
+        int claims = 0;
+        while (!fixture.apply(lock(session, claims, name)).isError()) {
+            claims++;
+        }
+        assertThat(claims).isEqualTo(43_690);
+        assertThat(fixture.error(lock(session, claims, name))).startsWith("REFUSED the elections and locks");
+        fixture.ok(new Command.LeaveQueue(session, 0));
+        assertThat(token(lock(session, claims, name))).isPositive();
+    }
+
+    @Test
+    void allEventsOfOneCommandAreKeptUntilTheNextOne() {
+        long owner = fixture.open("s");
+        int slots = 2 * Limits.MAX_HISTORY_EVENTS;
+        for (int i = 0; i < slots; i++) {
+            fixture.apply(new Command.ChangeSlot("s", i, Bytes.EMPTY, Command.ChangeSlot.ANY_VERSION, owner, 0, false));
+        }
+        fixture.ok(new Command.CloseSession(owner));
+        assertThat(fixture.state.eventsAfter("s", slots)).hasSize(slots);
+        assertThat(fixture.state.slots("s").asList()).isEmpty();
+        fixture.open("s");
+        assertThat(fixture.state.eventsAfter("s", slots)).isNull();
+    }
+
+    @Test
+    void slotsOfAnEarlierLevelHaveOneVersionOnAllReplicas() {
+        StateFixture applied = new StateFixture(4, new Node(1, ":101", 0, Service.LEVEL - 1));
+        applied.setSlot("s", 0, "a");
+        applied.setSlot("s", 0, "b");
+        StateFixture loaded = new StateFixture(4, new Node(1, ":101", 0, Service.LEVEL - 1));
+        loaded.load(applied.snapshot());
+        for (StateFixture replica : List.of(applied, loaded)) {
+            replica.ok(new Command.UpdateNode(new Node(1, ":101", 0, Service.LEVEL)));
+            assertThat(replica.apply(new Command.RaiseLevel()).asInt()).isEqualTo(Service.LEVEL);
+            assertThat(replica.apply(new Command.ChangeSlot("s", 0, Bytes.utf8("c"), 1, 0, 0, false)))
+                    .isEqualTo(StateFixture.row(0, "c", 4, 0));
+        }
+        assertThat(loaded.snapshot()).isEqualTo(applied.snapshot());
     }
 }
