@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -32,7 +33,7 @@ final class CallbackExecutor {
     /** Guarded by this. The executor has a task for each, which takes the first one. */
     private final Deque<Call> waiting = new ArrayDeque<>();
 
-    private final ThreadPoolExecutor executor;
+    private final ExecutorService executor;
     private volatile @Nullable Thread thread;
 
     /** @param isNotice whether it reports a leadership, or the connection of this client */
@@ -41,6 +42,12 @@ final class CallbackExecutor {
     CallbackExecutor(RaftCallBack callBack) {
         this.callBack = callBack;
         this.executor = new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), this::newThread);
+    }
+
+    /** @param executor runs one task at a time; ended by {@link #close} */
+    CallbackExecutor(RaftCallBack callBack, ExecutorService executor) {
+        this.callBack = callBack;
+        this.executor = executor;
     }
 
     private Thread newThread(Runnable work) {

@@ -8,6 +8,7 @@ import io.raftkv.config.Setting;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * How a client reaches the coordinator. {@code config/REFERENCE.md} lists ranges and defaults.
@@ -81,6 +82,21 @@ public record ClientConfig(
     /** Returns the defaults with these coordinators. */
     public static ClientConfig of(List<HostPort> coordinators) {
         return SETTINGS.builder().set("ip", coordinators).build();
+    }
+
+    /**
+     * Returns the settings in the file that the system property {@code raftkv.config} names. Without it, returns the defaults with the
+     * coordinators in the environment variable {@code RAFTKV_COORDINATORS}, or else with those of {@code FastTest/start.sh}.
+     *
+     * @throws ConfigException if the file or the variable is not valid
+     */
+    public static ClientConfig fromEnvironment() {
+        String file = System.getProperty("raftkv.config", "");
+        String addresses = Objects.requireNonNullElse(System.getenv("RAFTKV_COORDINATORS"), "");
+        if (!file.isEmpty()) {
+            return load(Path.of(file));
+        }
+        return of(addresses.isBlank() ? ":50000,:50001,:50002" : addresses);
     }
 
     /** Returns a copy with other coordinators. */

@@ -18,8 +18,8 @@ import io.raftkv.protocol.ServerId;
 import io.raftkv.protocol.ShardMap;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.protocol.UserLines;
+import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -77,7 +78,7 @@ public final class CoordinatorClient implements AutoCloseable {
     /** Creates a client with an event loop of its own. The first request connects to the coordinator. */
     public static CoordinatorClient open(ClientConfig config) {
         EventLoopGroup group = SocketIo.newLoops(1, CoordinatorClient::newThread);
-        return new CoordinatorClient(config, new CoordinatorDispatcher(group.next(), config), group);
+        return new CoordinatorClient(config, new CoordinatorDispatcher(Surroundings.real(group.next()), config), group);
     }
 
     private static Thread newThread(Runnable loop) {
@@ -92,7 +93,11 @@ public final class CoordinatorClient implements AutoCloseable {
      * @param shared event loops. The client does not close them. They must outlive the client.
      */
     public static CoordinatorClient open(ClientConfig config, EventLoopGroup shared) {
-        return new CoordinatorClient(config, new CoordinatorDispatcher(shared.next(), config), null);
+        return open(config, Surroundings.real(shared.next()));
+    }
+
+    static CoordinatorClient open(ClientConfig config, Surroundings around) {
+        return new CoordinatorClient(config, new CoordinatorDispatcher(around, config), null);
     }
 
     /**
@@ -246,18 +251,34 @@ public final class CoordinatorClient implements AutoCloseable {
 
     /** Sets a slot. The condition consists of the last arguments of the command SETSLOT. */
     void set(String service, int idx, String info, String... condition) {
-        if (idx < 0 || idx > MAX_SLOT_INDEX) {
-            throw new IllegalArgumentException(
-                    "slot index " + idx + " is out of range; allowed: 0 to " + MAX_SLOT_INDEX);
-        }
-        int bytes = info.getBytes(StandardCharsets.UTF_8).length;
-        if (bytes > MAX_SLOT_BYTES) {
-            throw new IllegalArgumentException(
-                    "the text for slot " + idx + " has " + bytes + " bytes in UTF-8; allowed: up to " + MAX_SLOT_BYTES);
-        }
+        Slots.check(idx, info);
         List<String> args = new ArrayList<>(List.of("SETSLOT", service, Integer.toString(idx), info));
         args.addAll(List.of(condition));
         execute(args.toArray(String[]::new));
+    }
+
+    /** Returns the slots of a service, with versions and conditions. This client has no session that could own slots. */
+    public Slots slotsOf(String service) {
+        return new Slots(this, service, ListenerCalls.THREADS, null);
+    }
+
+    /** Returns all services that have a session, a slot or an epoch, ordered by name. */
+    public List<ServiceSummary> services() {
+        return ask(reply -> reply.asList(ServiceSummary::of), "SERVICE.LIST");
+    }
+
+    /** Returns the holders of all locks of a service, ordered by the name of the lock. */
+    public List<Holder> locks(String service) {
+        return ask(reply -> reply.asList(Holder::of), "LOCK.LIST", service);
+    }
+
+    /**
+     * Removes a service with its slots. Its epochs begin anew; fencing tokens and the versions of slots do not.
+     *
+     * @throws CoordinatorException with the code REFUSED if the service has a session
+     */
+    public void removeService(String service) {
+        execute("SERVICE.REMOVE", service);
     }
 
     /** Returns the addresses of all members of a service. A member whose session has ended is no longer a member. */
@@ -381,23 +402,28 @@ public final class CoordinatorClient implements AutoCloseable {
 
     /**
      * Sends any command, without blocking. The future fails with a {@link CoordinatorException}, also after an error reply. It
-     * completes on the common pool, so its callbacks may call blocking methods of this client.
+     * completes on another thread, so its callbacks may call blocking methods of this client.
      */
     public CompletableFuture<RespValue> call(String... args) {
-        CompletableFuture<RespValue> result = new CompletableFuture<>();
+        return askAsync(ListenerCalls.THREADS, reply -> reply, args.clone());
+    }
+
+    /** Sends a command. The future completes on a thread of {@code executor}. */
+    <T> CompletableFuture<T> askAsync(Executor executor, Function<RespValue, T> reader, String... args) {
+        CompletableFuture<T> result = new CompletableFuture<>();
         dispatcher
-                .submit(config.requestTimeoutMs(), args.clone())
-                .whenComplete((reply, failure) -> result.defaultExecutor().execute(() -> {
-                    if (failure == null) {
-                        result.complete(reply);
-                    } else {
-                        result.completeExceptionally(failure);
-                    }
-                }));
+                .submit(config.requestTimeoutMs(), args)
+                .thenApply(reply -> read(reply, reader))
+                .handleAsync(
+                        (value, failure) -> failure == null
+                                ? result.complete(value)
+                                : result.completeExceptionally(RespClient.causeOf(failure)),
+                        executor)
+                .exceptionally(result::completeExceptionally); // The executor has refused the task.
         return result;
     }
 
-    private <T> T ask(Function<RespValue, T> reader, String... args) {
+    <T> T ask(Function<RespValue, T> reader, String... args) {
         return read(await(dispatcher.submit(config.requestTimeoutMs(), args), args[0]), reader);
     }
 
@@ -419,11 +445,15 @@ public final class CoordinatorClient implements AutoCloseable {
         await(dispatcher.submit(config.requestTimeoutMs(), args), args[0]);
     }
 
-    /** Waits for a future that completes on the event loop. */
-    <T> T await(CompletableFuture<T> future, String what) {
+    void checkMayBlock(String what) {
         if (dispatcher.engine().loop().inEventLoop()) {
             throw new IllegalStateException(what + " would block the client's event loop; use call() there");
         }
+    }
+
+    /** Waits for a future that completes on the event loop. */
+    <T> T await(CompletableFuture<T> future, String what) {
+        checkMayBlock(what);
         try {
             // The loop ends the request at its deadline. This limit only matters if a shared loop was shut down.
             return future.get(config.requestTimeoutMs() + 5_000L, TimeUnit.MILLISECONDS);

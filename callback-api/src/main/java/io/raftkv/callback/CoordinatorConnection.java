@@ -11,7 +11,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -46,10 +46,11 @@ final class CoordinatorConnection {
     }
 
     private final RequestEngine engine;
+    private final Surroundings.Dialer dialer;
     private final RespClient.Options options;
     private final int replyTimeoutMs;
     private final List<HostPort> configured;
-    private final long startNanos = System.nanoTime();
+    private final long startNanos;
     /** Requests that wait for a connection. */
     private final Deque<CoordinatorRequest> waiting = new ArrayDeque<>();
 
@@ -73,15 +74,18 @@ final class CoordinatorConnection {
      * @param connectTimeoutMs time limit for opening a connection
      * @param replyTimeoutMs time limit for resuming the session, which may have to wait for an election
      */
-    CoordinatorConnection(RequestEngine engine, ClientConfig config, int connectTimeoutMs, int replyTimeoutMs) {
+    CoordinatorConnection(
+            RequestEngine engine, Surroundings around, ClientConfig config, int connectTimeoutMs, int replyTimeoutMs) {
         this.engine = engine;
+        this.dialer = around.dialer();
+        this.startNanos = engine.nowNanos();
         this.configured = config.coordinators();
         this.nodes = configured;
         this.options = config.access()
                 .applyTo(RespClient.Options.DEFAULT.withProtocol(3).withConnectTimeoutMs(connectTimeoutMs));
         this.replyTimeoutMs = replyTimeoutMs;
         // Spreads the clients over the nodes.
-        this.next = ThreadLocalRandom.current().nextInt(nodes.size());
+        this.next = around.random().nextInt(nodes.size());
     }
 
     /** Binds a session to this connection and to all later ones. There is always a connection from now on. */
@@ -150,20 +154,19 @@ final class CoordinatorConnection {
         Link made = new Link(nodes.get(next));
         link = made;
         RespClient.Options own = options.withOnPush(push -> pushed(made, push)).withOnClose(() -> closed(made));
-        RespClient.connect(engine.loop(), made.node.host(), made.node.port(), own)
-                .whenComplete((client, failure) -> {
-                    if (failure != null) {
-                        end(made, String.valueOf(failure.getMessage()));
-                        failIfUnreachable(made.node, failure);
-                    } else if (link != made) {
-                        client.close();
-                    } else {
-                        unreachable = null;
-                        made.client = client;
-                        watchNodes(client);
-                        resumeSession(made, client);
-                    }
-                });
+        dialer.dial(made.node, own).whenComplete((client, failure) -> {
+            if (failure != null) {
+                end(made, String.valueOf(failure.getMessage()));
+                failIfUnreachable(made.node, failure);
+            } else if (link != made) {
+                client.close();
+            } else {
+                unreachable = null;
+                made.client = client;
+                watchNodes(client);
+                resumeSession(made, client);
+            }
+        });
     }
 
     private void watchNodes(RespClient client) {
@@ -176,24 +179,29 @@ final class CoordinatorConnection {
     }
 
     private void resumeSession(Link on, RespClient client) {
-        if (session == null) {
+        EventSession resuming = session;
+        if (resuming == null) {
             ready(on);
             return;
         }
-        session.resume(client)
-                .orTimeout(replyTimeoutMs, TimeUnit.MILLISECONDS)
-                .whenComplete((reply, failure) -> engine.run(() -> {
-                    if (reply == null) {
-                        end(on, on.node + " did not resume the session: " + failure);
-                    } else if (!(reply instanceof RespValue.Error error)) {
-                        ready(on);
-                    } else if (session != null && error.code().equals(CoordinatorException.SESSION_EXPIRED)) {
-                        session.lose(error.message());
-                        ready(on);
-                    } else {
-                        end(on, on.node + ": " + error.message());
-                    }
-                }));
+        Future<?> limit = engine.loop()
+                .schedule(
+                        () -> end(on, on.node + " did not resume the session within " + replyTimeoutMs + " ms"),
+                        replyTimeoutMs,
+                        TimeUnit.MILLISECONDS);
+        resuming.resume(client).whenComplete((reply, failure) -> {
+            limit.cancel(false);
+            if (reply == null) {
+                end(on, on.node + " did not resume the session: " + failure);
+            } else if (!(reply instanceof RespValue.Error error)) {
+                ready(on);
+            } else if (error.code().equals(CoordinatorException.SESSION_EXPIRED)) {
+                resuming.lose(error.message());
+                ready(on);
+            } else {
+                end(on, on.node + ": " + error.message());
+            }
+        });
     }
 
     private void ready(Link made) {
@@ -288,7 +296,7 @@ final class CoordinatorConnection {
             return;
         }
         unreachable.put(node, String.valueOf(failure.getMessage()));
-        boolean hasWaited = System.nanoTime() - startNanos >= TimeUnit.MILLISECONDS.toNanos(START_MS);
+        boolean hasWaited = engine.nowNanos() - startNanos >= TimeUnit.MILLISECONDS.toNanos(START_MS);
         if (hasWaited && unreachable.keySet().containsAll(nodes)) {
             // Lists the nodes in the order of the configuration, so that callers that retry can compare the texts.
             String all = nodes.stream().map(unreachable::get).collect(Collectors.joining(", "));

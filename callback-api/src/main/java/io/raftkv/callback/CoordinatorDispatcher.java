@@ -1,12 +1,10 @@
 package io.raftkv.callback;
 
-import io.netty.channel.EventLoop;
 import io.raftkv.client.Backoff;
 import io.raftkv.client.RequestEngine;
 import io.raftkv.client.WriteNumbers;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
-import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
@@ -40,14 +38,19 @@ final class CoordinatorDispatcher {
     /** Requests that wait for a number. */
     private final Deque<CoordinatorRequest> waiting = new ArrayDeque<>();
 
-    CoordinatorDispatcher(EventLoop loop, ClientConfig config) {
-        this.engine =
-                new RequestEngine(loop, MAX_OPEN, MAX_OPEN + " requests are open; wait for some of them", BACKOFF);
+    CoordinatorDispatcher(Surroundings around, ClientConfig config) {
+        this.engine = new RequestEngine(
+                around.loop(),
+                MAX_OPEN,
+                MAX_OPEN + " requests are open; wait for some of them",
+                BACKOFF,
+                around.clock(),
+                around.random());
         int shorter = Math.min(config.sessionTimeoutMs(), config.requestTimeoutMs());
         int connectMs = Math.max(50, Math.min(2000, shorter / 4));
         this.attemptTimeoutMs = Math.max(connectMs, Math.min(LONGEST_ATTEMPT_MS, config.requestTimeoutMs() * 6 / 10));
-        this.connection = new CoordinatorConnection(engine, config, connectMs, attemptTimeoutMs);
-        this.client = String.format("%016x", new SecureRandom().nextLong()).getBytes(StandardCharsets.US_ASCII);
+        this.connection = new CoordinatorConnection(engine, around, config, connectMs, attemptTimeoutMs);
+        this.client = String.format("%016x", around.random().nextLong()).getBytes(StandardCharsets.US_ASCII);
         this.numbers = new WriteNumbers(MAX_IN_FLIGHT);
     }
 

@@ -1,6 +1,8 @@
 package io.raftkv.callback;
 
+import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A request to the coordinator failed. {@link #code()} returns the reason, and {@link #mayHaveHappened()} whether the request may
@@ -28,8 +30,10 @@ public final class CoordinatorException extends RuntimeException {
     public static final String LOADING = "LOADING";
     /** The session has ended. Connect a new client. */
     public static final String SESSION_EXPIRED = "SESSIONEXPIRED";
-    /** The slot belongs to a newer leader, or this session does not lead in the given epoch. */
+    /** The slot belongs to a newer leader, or the writer does not lead in the given epoch, or does not hold the given token. */
     public static final String FENCED = "FENCED";
+    /** The slot does not have the version that the write demands. */
+    public static final String CHANGED = "CHANGED";
     /** Servers or nodes that the request needs have not registered yet. */
     public static final String NOT_READY = "NOTREADY";
     /** The address belongs to another server id. */
@@ -65,6 +69,11 @@ public final class CoordinatorException extends RuntimeException {
             text += "; is this the address of a coordinator of this release?";
         }
         return new CoordinatorException(error.code(), text, false);
+    }
+
+    /** Returns whether a future has failed with this code. */
+    static boolean has(@Nullable Throwable failure, String code) {
+        return failure != null && RespClient.causeOf(failure) instanceof CoordinatorException known && known.is(code);
     }
 
     /** Returns a copy with the stack trace of the calling thread. */

@@ -52,7 +52,7 @@ final class CoordinatorRequest extends ClientRequest {
             }
         }
         connection = to;
-        sentNanos = System.nanoTime();
+        sentNanos = dispatcher.engine().nowNanos();
         send(to, node, isWrite ? dispatcher.encode(number, args) : args);
     }
 

@@ -7,20 +7,19 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * A session with the coordinator. The client opens it once, and resumes it on every later connection. It sends heartbeats, and
- * passes each event to the callbacks exactly once.
+ * passes each event to its listener exactly once.
  *
  * <p>Only the coordinator ends a session. Without a connection or without a recent reply to a heartbeat, the session may
- * end unnoticed, and the client reports {@code onConnectionSuspended}. Fences and epochs protect the slots meanwhile.
+ * end unnoticed. Its {@link Lease} says how long it is certain to exist.
  *
- * <p>Threads: the client's event loop, except {@link #open}, {@link #id}, {@link #guarded}, {@link #elect} and {@link #close}, which any thread may
- * call.
+ * <p>Threads: the client's event loop, except {@link #open}, {@link #id}, {@link #lease}, {@link #hasEnded}, {@link #check} and {@link
+ * #close}, which any thread may call.
  */
 final class EventSession {
     private static final Logger log = LoggerFactory.getLogger(EventSession.class);
@@ -33,12 +32,6 @@ final class EventSession {
      */
     private static final int MAX_MISSED_HEARTBEATS = 3;
 
-    /**
-     * The part of the time-out after which the client warns, counted from the sending of the last heartbeat that has a reply. The
-     * coordinator counts from a later moment. The check runs with each heartbeat, so the warning comes at 0.9 at the latest.
-     */
-    private static final double WARNING_SHARE = 0.7;
-
     private enum State {
         OPENING,
         OPEN,
@@ -46,47 +39,55 @@ final class EventSession {
         CLOSED
     }
 
+    /** Follows a session. Threads: the client's event loop. */
+    interface Listener {
+        /** The session has an id. Only clusters of feature level 4 or above report the leadership, and make this call. */
+        default void began(int epoch, long leader) {}
+
+        /**
+         * Handles an event.
+         *
+         * @throws IllegalArgumentException or IndexOutOfBoundsException if the event has an unexpected form
+         */
+        void event(long seq, String kind, List<RespValue> args);
+
+        /** The open session has a new connection or none, or a heartbeat is due or confirmed. */
+        void connectionChanged(boolean isConnected);
+
+        /** @param whyLost null if the client has closed the session */
+        void ended(@Nullable String whyLost);
+    }
+
     private final CoordinatorDispatcher dispatcher;
     private final ClientConfig config;
-    private final CallbackExecutor callbacks;
-    private final RaftClientImp client;
-    private final LeaderClaims claims;
-    private final EventDecoder events;
+    private final boolean keepsLists;
+    private final Listener listener;
+    private final Lease lease;
     private final CompletableFuture<Void> opened = new CompletableFuture<>();
     private volatile State state = State.OPENING;
     private volatile long id;
-    private volatile Leadership leadership = Leadership.UNKNOWN;
-    /** The number of the last event that was passed to the callbacks. Repeated events have smaller or equal numbers. */
+    /** The number of the last event that was passed to the listener. Repeated events have smaller or equal numbers. */
     private long lastEvent;
 
     private long openDeadlineNanos;
-    /** Whether {@code onConnectionSuspended} was the last report about the connection. */
-    private boolean suspended;
-
-    /** When the last heartbeat was sent that the leader of the coordinator has confirmed. */
-    private long confirmedNanos = System.nanoTime();
-    /** Whether the coordinator can check this session when it executes a write. It can from feature level 4 on. */
-    private volatile boolean guardsWrites;
-
     private int missedHeartbeats;
     private @Nullable ScheduledFuture<?> heartbeat;
 
-    EventSession(
-            CoordinatorDispatcher dispatcher, ClientConfig config, CallbackExecutor callbacks, RaftClientImp client) {
+    /** @param keepsLists whether the client reads its lists again if it has missed events. Otherwise the session is lost then. */
+    EventSession(CoordinatorDispatcher dispatcher, ClientConfig config, boolean keepsLists, Listener listener) {
         this.dispatcher = dispatcher;
         this.config = config;
-        this.callbacks = callbacks;
-        this.client = client;
-        this.claims = new LeaderClaims(dispatcher, this);
-        this.events = new EventDecoder(this, claims, callbacks);
+        this.keepsLists = keepsLists;
+        this.listener = listener;
+        this.lease = new Lease(dispatcher.engine()::nowNanos, config.sessionTimeoutMs());
     }
 
     /** Opens this session. Completes on the loop as soon as the session has a connection. */
     CompletableFuture<Void> open() {
-        openDeadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(config.requestTimeoutMs());
-        requestOpening("WITHLEADER")
-                // Nodes of older releases refuse this option.
-                .exceptionallyCompose(failure -> failure instanceof CoordinatorException refusal && refusal.is("ERR")
+        openDeadlineNanos = dispatcher.engine().nowNanos() + TimeUnit.MILLISECONDS.toNanos(config.requestTimeoutMs());
+        requestOpening(keepsLists ? "LISTS" : "WITHLEADER")
+                // Nodes of older releases refuse these options.
+                .exceptionallyCompose(failure -> CoordinatorException.has(failure, "ERR")
                         ? requestOpening()
                         : CompletableFuture.failedFuture(failure))
                 .thenAccept(this::begin)
@@ -109,6 +110,14 @@ final class EventSession {
         return id;
     }
 
+    Lease lease() {
+        return lease;
+    }
+
+    boolean hasEnded() {
+        return state == State.LOST || state == State.CLOSED;
+    }
+
     /** Throws an exception if this session is not open. */
     void check() {
         if (state == State.LOST) {
@@ -119,31 +128,6 @@ final class EventSession {
         } else if (id == 0) {
             throw new IllegalStateException("the session is not open yet; wait for connect to return");
         }
-    }
-
-    /**
-     * Returns the options of {@code SETSLOT}, with one that makes the write fail if this session has ended unnoticed.
-     *
-     * @throws CoordinatorException if this session is known to have ended
-     */
-    String[] guarded(String... options) {
-        check();
-        Stream<String> guard = guardsWrites ? Stream.of("SESSION", Long.toString(id)) : Stream.empty();
-        return Stream.concat(Stream.of(options), guard).toArray(String[]::new);
-    }
-
-    /** Returns the last leadership that this session received. */
-    Leadership leadership() {
-        return leadership;
-    }
-
-    /** Claims the leadership of the service. */
-    void elect(int epoch) {
-        dispatcher.engine().run(() -> {
-            if (isAlive()) {
-                claims.claim(epoch);
-            }
-        });
     }
 
     /** Ends this session, also at the coordinator if a node replies within {@code timeoutMs}. The future never fails. */
@@ -158,7 +142,7 @@ final class EventSession {
     private void close(int timeoutMs, CompletableFuture<Void> done) {
         // The coordinator may still have a session that this client has given up, with its leadership.
         boolean mayExist = id != 0 && state != State.CLOSED;
-        end(State.CLOSED);
+        end(State.CLOSED, null);
         opened.completeExceptionally(
                 new CoordinatorException(CoordinatorException.CLOSED, "the client was closed", false));
         if (!mayExist) {
@@ -179,10 +163,14 @@ final class EventSession {
         id = numbers.get(0);
         lastEvent = numbers.get(1);
         if (numbers.size() >= 4) {
-            guardsWrites = true;
-            leads(Math.toIntExact(numbers.get(2)), numbers.get(3));
+            listener.began(Math.toIntExact(numbers.get(2)), numbers.get(3));
+        } else if (keepsLists) {
+            throw new CoordinatorException(
+                    CoordinatorException.REFUSED,
+                    "this client needs a cluster of feature level 4; finish the upgrade first, see: raftkv ctl upgrade",
+                    false);
         }
-        long restNanos = openDeadlineNanos - System.nanoTime();
+        long restNanos = openDeadlineNanos - dispatcher.engine().nowNanos();
         dispatcher.engine().after((int) TimeUnit.NANOSECONDS.toMillis(restNanos), this::expireOpening);
         // If the request was retried, the connection may have changed since the session was opened.
         dispatcher.connection().bind(this);
@@ -196,15 +184,18 @@ final class EventSession {
 
     /** Asks a node to send this session's events over a connection. {@link #resumed} follows. */
     CompletableFuture<RespValue> resume(RespClient connection) {
-        return sendAsHeartbeat(
-                connection, "SESSION.RESUME", config.service(), Long.toString(id), Long.toString(lastEvent));
+        String session = Long.toString(id);
+        String last = Long.toString(lastEvent);
+        return keepsLists
+                ? sendAsHeartbeat(connection, "SESSION.RESUME", config.service(), session, last, "LISTS")
+                : sendAsHeartbeat(connection, "SESSION.RESUME", config.service(), session, last);
     }
 
     private CompletableFuture<RespValue> sendAsHeartbeat(RespClient connection, String... command) {
-        long sentNanos = System.nanoTime();
+        long sentNanos = dispatcher.engine().nowNanos();
         return connection.send(command).thenApply(reply -> {
-            if (!reply.isError() && sentNanos - confirmedNanos > 0) {
-                confirmedNanos = sentNanos;
+            if (!reply.isError()) {
+                lease.confirm(sentNanos);
             }
             return reply;
         });
@@ -227,19 +218,10 @@ final class EventSession {
         sendHeartbeat();
     }
 
-    /** Reports to the callbacks if this session has come into danger, or is safe again. */
+    /** Lets the listener check the connection and the lease. */
     void reportConnection() {
-        long silentMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - confirmedNanos);
-        boolean isInDanger =
-                dispatcher.connection().client() == null || silentMs > WARNING_SHARE * config.sessionTimeoutMs();
-        if (state != State.OPEN || isInDanger == suspended) {
-            return;
-        }
-        suspended = isInDanger;
-        if (isInDanger) {
-            callbacks.postWarning(RaftCallBack::onConnectionSuspended);
-        } else {
-            callbacks.postNotice(RaftCallBack::onConnectionResumed);
+        if (state == State.OPEN) {
+            listener.connectionChanged(dispatcher.connection().client() != null);
         }
     }
 
@@ -259,7 +241,7 @@ final class EventSession {
     }
 
     private void heartbeatReplied(RespClient connection, @Nullable RespValue reply) {
-        if (reply == null || dispatcher.connection().client() != connection) {
+        if (reply == null || hasEnded() || dispatcher.connection().client() != connection) {
             return;
         }
         missedHeartbeats = 0;
@@ -280,57 +262,35 @@ final class EventSession {
             if (!items.get(0).asText().equals("event") || items.get(1).asLong() <= lastEvent) {
                 return;
             }
-            if (callbacks.isFull()) {
-                lose(CallbackExecutor.MAX_WAITING + " events wait for the callbacks; make the callbacks faster");
-                return;
-            }
             lastEvent = items.get(1).asLong();
-            events.handle(items.get(2).asText(), items.subList(3, items.size()));
+            listener.event(lastEvent, items.get(2).asText(), items.subList(3, items.size()));
         } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
             lose("the coordinator sent an unexpected event: " + push);
         }
     }
 
-    /**
-     * Updates the known leadership.
-     *
-     * @param session the leader; 0 if there is none
-     */
-    void leads(int epoch, long session) {
-        leadership = leadership.updated(epoch, session);
-    }
-
-    /** Reports the result of the oldest claim. */
-    void elected(int epoch, boolean won) {
-        callbacks.postNotice(
-                won ? user -> user.onBecomeLeader(client, epoch) : user -> user.onSelectLeaderFailed(client));
-    }
-
     /** Handles the end of this session by the coordinator or by an error. */
     void lose(@Nullable String why) {
-        if (state != State.OPENING && state != State.OPEN) {
+        if (hasEnded()) {
             return;
         }
         String text = why == null ? "the session has ended" : why;
-        log.warn("lost session {} of service {}: {}; connect a new client", id, config.service(), text);
-        end(State.LOST);
+        log.warn("lost session {} of service {}: {}", id, config.service(), text);
+        end(State.LOST, text);
         opened.completeExceptionally(new CoordinatorException(CoordinatorException.SESSION_EXPIRED, text, false));
-        callbacks.postLast(user -> user.onSessionLost(text));
     }
 
-    private boolean isAlive() {
-        return id != 0 && (state == State.OPENING || state == State.OPEN);
-    }
-
-    private void end(State last) {
+    private void end(State last, @Nullable String whyLost) {
+        boolean hadEnded = hasEnded();
+        lease.end();
         state = last;
-        if (leadership.session() == id) {
-            leads(leadership.epoch(), 0);
+        if (hadEnded) {
+            return;
         }
         dispatcher.connection().unbind();
-        claims.end();
         if (heartbeat != null) {
             heartbeat.cancel(false);
         }
+        listener.ended(whyLost);
     }
 }

@@ -21,13 +21,15 @@ final class LeaderClaims {
 
     private final CoordinatorDispatcher dispatcher;
     private final EventSession session;
+    private final CallbackSession results;
     private final Deque<Integer> claims = new ArrayDeque<>();
     /** The epoch of the last claim that was sent. */
     private int epoch;
     /** The claim without a reply; null if there is none. */
     private @Nullable CompletableFuture<RespValue> request;
 
-    LeaderClaims(CoordinatorDispatcher dispatcher, EventSession session) {
+    LeaderClaims(CoordinatorDispatcher dispatcher, EventSession session, CallbackSession results) {
+        this.results = results;
         this.dispatcher = dispatcher;
         this.session = session;
     }
@@ -55,8 +57,8 @@ final class LeaderClaims {
         CompletableFuture<RespValue> current = request;
         if (current != null && epoch == deposedEpoch) {
             request = null;
-            session.leads(epoch, session.id());
-            session.elected(epoch, true);
+            results.leads(epoch, session.id());
+            results.elected(epoch, true);
             current.cancel(false);
             sendNext();
         }
@@ -83,7 +85,7 @@ final class LeaderClaims {
         } else if (failure instanceof CoordinatorException e && e.is(CoordinatorException.CLOSED)) {
             log.debug("the client was closed before the reply to the claim of epoch {}", epoch);
         } else {
-            session.elected(epoch, won(reply, failure));
+            results.elected(epoch, won(reply, failure));
             sendNext();
         }
     }
@@ -92,7 +94,7 @@ final class LeaderClaims {
         try {
             if (reply != null) {
                 Result result = CoordinatorClient.read(reply, Result::of);
-                session.leads(result.epoch, result.leader);
+                results.leads(result.epoch, result.leader);
                 return result.won;
             }
             log.warn(

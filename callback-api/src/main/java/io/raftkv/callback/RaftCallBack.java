@@ -98,7 +98,7 @@ public interface RaftCallBack {
      * A slot has changed. The writer may be this client.
      *
      * @param idx the index of the slot
-     * @param info the new text. No call empties a slot, so it is not null with the present coordinator.
+     * @param info the new text; null if the slot was emptied, see {@link Slots}
      */
     default void onSlotChanged(int idx, @Nullable String info) {}
 

@@ -1,11 +1,10 @@
 package io.raftkv.callback;
 
 import io.netty.channel.EventLoopGroup;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,21 +21,18 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>A program may leave out {@link #connect} and {@link #join}. Then the first request connects, and the first {@link #setSlot(int,
- * String)} joins with its index and its text as address. The settings come from the XML or YAML file that the system property {@code
- * raftkv.config} names. Without it, the coordinators are those of the environment variable {@code RAFTKV_COORDINATORS}, or else those of
- * {@code FastTest/start.sh}.
+ * String)} joins with its index and its text as address. The settings are those of {@link ClientConfig#fromEnvironment}.
  *
  * <p>The client has a session with the coordinator. If the connection breaks, the client connects to another node and continues the
  * session; no event is lost. The session ends when the client is closed, or when the coordinator has received no heartbeat for 2
- * seconds ({@link ClientConfig#sessionTimeoutMs()}). To continue after that, create a new client.
+ * seconds ({@link ClientConfig#sessionTimeoutMs()}). To continue after that, create a new client. {@link ServiceClient} does
+ * that by itself, and has elections, locks and live lists.
  *
  * <p>Threads: any. The client has a daemon thread for callbacks, and another one for its event loop unless it uses a shared loop.
  */
 public final class RaftClient extends RaftClientImp implements AutoCloseable {
     /** If the coordinator does not reply by then, the session ends by its time-out. */
     private static final int CLOSE_TIMEOUT_MS = 1_000;
-
-    private static final int MAX_ADDRESS_BYTES = 256;
 
     private final RaftCallBack callBack;
     private @Nullable CallbackExecutor callbacks;
@@ -93,25 +89,16 @@ public final class RaftClient extends RaftClientImp implements AutoCloseable {
         if (!hasCalledConnect) {
             synchronized (firstRequest) {
                 if (!hasCalledConnect && linkOrNull() == null) {
-                    connect(CoordinatorClient.open(defaultConfig()));
+                    connect(CoordinatorClient.open(ClientConfig.fromEnvironment()));
                 }
             }
         }
         return link();
     }
 
-    private static ClientConfig defaultConfig() {
-        String file = System.getProperty("raftkv.config", "");
-        String addresses = Objects.requireNonNullElse(System.getenv("RAFTKV_COORDINATORS"), "");
-        if (!file.isEmpty()) {
-            return ClientConfig.load(Path.of(file));
-        }
-        return ClientConfig.of(addresses.isBlank() ? ":50000,:50001,:50002" : addresses);
-    }
-
     @Override
     void slotWritten(int idx, String info) {
-        if (hasCalledConnect || hasJoined || !isAddress(info)) {
+        if (hasCalledConnect || hasJoined || !Registration.isAddress(info)) {
             return;
         }
         synchronized (firstRequest) {
@@ -121,12 +108,8 @@ public final class RaftClient extends RaftClientImp implements AutoCloseable {
         }
     }
 
-    private static boolean isAddress(String text) {
-        return !text.isEmpty() && text.getBytes(StandardCharsets.UTF_8).length <= MAX_ADDRESS_BYTES;
-    }
-
     private void connect(CoordinatorClient coordinator) {
-        CompletableFuture<Void> opened = begin(coordinator);
+        CompletableFuture<Void> opened = begin(coordinator, CallbackExecutor::new);
         try {
             coordinator.await(opened, "SESSION.OPEN");
         } catch (RuntimeException e) {
@@ -135,17 +118,19 @@ public final class RaftClient extends RaftClientImp implements AutoCloseable {
         }
     }
 
-    private synchronized CompletableFuture<Void> begin(CoordinatorClient coordinator) {
+    /** Opens the session without blocking. */
+    synchronized CompletableFuture<Void> begin(
+            CoordinatorClient coordinator, Function<RaftCallBack, CallbackExecutor> executors) {
         if (closed || linkOrNull() != null) {
             coordinator.close();
             throw new IllegalStateException(closed ? "the client is closed" : "the client is connected already");
         }
-        CallbackExecutor fresh = new CallbackExecutor(callBack);
-        EventSession session = new EventSession(coordinator.requests(), coordinator.config(), fresh, this);
+        CallbackExecutor fresh = executors.apply(callBack);
+        CallbackSession session = new CallbackSession(coordinator, fresh, this);
         // A callback may run as soon as the session is open. It must find the client connected.
         link(new Link(coordinator, session));
         callbacks = fresh;
-        return session.open();
+        return session.events().open();
     }
 
     /**
@@ -157,14 +142,7 @@ public final class RaftClient extends RaftClientImp implements AutoCloseable {
      * @param address where the other members reach this one, 1 to 256 bytes of UTF-8
      */
     public void join(int idx, String address) {
-        if (idx < 0) {
-            throw new IllegalArgumentException("index " + idx + " is negative; allowed: from 0 up");
-        }
-        if (!isAddress(address)) {
-            int bytes = address.getBytes(StandardCharsets.UTF_8).length;
-            throw new IllegalArgumentException(
-                    "the address has " + bytes + " bytes in UTF-8; allowed: 1 to " + MAX_ADDRESS_BYTES);
-        }
+        Registration.check(idx, address);
         Link made = connected();
         made.session().check();
         made.coordinator().execute("MEMBER.JOIN", Long.toString(made.session().id()), Integer.toString(idx), address);

@@ -17,7 +17,11 @@ public class RaftClientImp {
     private volatile @Nullable Link link;
 
     /** The connection of a client to the coordinator. */
-    record Link(CoordinatorClient coordinator, EventSession session) {
+    record Link(CoordinatorClient coordinator, CallbackSession callbacks) {
+        EventSession session() {
+            return callbacks.events();
+        }
+
         String service() {
             return coordinator.config().service();
         }
@@ -63,9 +67,7 @@ public class RaftClientImp {
         if (epoch < 0) {
             throw new IllegalArgumentException("epoch " + epoch + " is negative; allowed: from 0 up");
         }
-        EventSession session = connected().session();
-        session.check();
-        session.elect(epoch);
+        connected().callbacks().elect(epoch);
     }
 
     /**
@@ -79,7 +81,7 @@ public class RaftClientImp {
      */
     public void setSlot(int idx, String info) {
         Link made = connected();
-        made.coordinator().set(made.service(), idx, info, made.session().guarded());
+        made.coordinator().set(made.service(), idx, info, made.callbacks().guarded());
         slotWritten(idx, info);
     }
 
@@ -104,7 +106,7 @@ public class RaftClientImp {
      */
     public void setSlot(int idx, String info, Fence fence) {
         Link made = connected();
-        made.coordinator().set(made.service(), idx, info, made.session().guarded(CoordinatorClient.options(fence)));
+        made.coordinator().set(made.service(), idx, info, made.callbacks().guarded(CoordinatorClient.options(fence)));
     }
 
     /** Returns all slots by index, in a new list. A slot that was never set is null. The read is linearizable. */
@@ -129,7 +131,7 @@ public class RaftClientImp {
      * @throws IllegalStateException if the client is not connected yet
      */
     public Leadership leadership() {
-        return link().session().leadership();
+        return link().callbacks().leadership();
     }
 
     /** Returns the id of this client's session. The coordinator uses it in errors and member lists. */

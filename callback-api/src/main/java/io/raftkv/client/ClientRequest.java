@@ -27,6 +27,7 @@ public abstract class ClientRequest implements Runnable {
     protected final boolean isWrite;
 
     private final RequestEngine engine;
+    private final int serial;
     private final int timeoutMs;
     private final long deadlineNanos;
     private final CompletableFuture<RespValue> result = new CompletableFuture<>();
@@ -48,10 +49,11 @@ public abstract class ClientRequest implements Runnable {
      */
     protected ClientRequest(RequestEngine engine, byte[][] args, boolean isWrite, int timeoutMs) {
         this.engine = engine;
+        this.serial = engine.nextSerial();
         this.args = args;
         this.isWrite = isWrite;
         this.timeoutMs = timeoutMs;
-        this.deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+        this.deadlineNanos = engine.nowNanos() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
     }
 
     /** Chooses a server, and calls {@link #send} or {@link #retryLater}, now or later. */
@@ -214,6 +216,17 @@ public abstract class ClientRequest implements Runnable {
             ended(reply);
         }
         return first;
+    }
+
+    /** Gives the open requests the same order in each run of a simulation. */
+    @Override
+    public int hashCode() {
+        return serial;
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return this == other;
     }
 
     /** Returns the name of the command. */

@@ -7,7 +7,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
 
 /**
  * Runs the requests of one client on one event loop. Bounds the number of open requests, and ends each request at its deadline.
@@ -21,6 +25,9 @@ public final class RequestEngine {
     private final EventLoop loop;
     private final String tooManyOpen;
     private final Backoff backoff;
+    private final LongSupplier clock;
+    private final RandomGenerator random;
+    private final AtomicInteger created = new AtomicInteger();
     private final Semaphore places;
     private final Set<ClientRequest> open = ConcurrentHashMap.newKeySet();
     /** Whether a check is scheduled. Belongs to the loop. */
@@ -35,6 +42,25 @@ public final class RequestEngine {
      * @param backoff the pauses between the attempts of a request
      */
     public RequestEngine(EventLoop loop, int maxOpen, String tooManyOpen, Backoff backoff) {
+        this(loop, maxOpen, tooManyOpen, backoff, System::nanoTime, () -> ThreadLocalRandom.current()
+                .nextLong());
+    }
+
+    /**
+     * Creates an engine that can run in a simulation.
+     *
+     * @param clock monotonic, in nanoseconds
+     * @param random for the pauses
+     */
+    public RequestEngine(
+            EventLoop loop,
+            int maxOpen,
+            String tooManyOpen,
+            Backoff backoff,
+            LongSupplier clock,
+            RandomGenerator random) {
+        this.clock = clock;
+        this.random = random;
         this.loop = loop;
         this.tooManyOpen = tooManyOpen;
         this.backoff = backoff;
@@ -44,6 +70,15 @@ public final class RequestEngine {
     /** Returns the loop on which all requests run. */
     public EventLoop loop() {
         return loop;
+    }
+
+    /** Returns the time of the monotonic clock. */
+    public long nowNanos() {
+        return clock.getAsLong();
+    }
+
+    int nextSerial() {
+        return created.incrementAndGet();
     }
 
     /** Starts a request. Refuses it with the code BUSY if {@code maxOpen} requests are open. */
@@ -113,7 +148,7 @@ public final class RequestEngine {
 
     /** Runs a step again after a pause, which grows with the number of earlier failures. */
     public void retry(Runnable step, int failures) {
-        after(backoff.delayMs(failures), step);
+        after(backoff.delayMs(failures, random), step);
     }
 
     /** Checks the deadlines from now on, while requests are open. */
@@ -125,7 +160,7 @@ public final class RequestEngine {
     }
 
     private void check() {
-        long now = System.nanoTime();
+        long now = nowNanos();
         for (ClientRequest request : open) {
             request.check(now);
         }

@@ -86,6 +86,20 @@ public final class RespClient implements AutoCloseable {
         return result;
     }
 
+    /**
+     * Opens a connection over a channel of another kind than TCP. {@link Options#tls} has no effect.
+     *
+     * @param channel active, without handlers. Must be called on its event loop
+     * @param server names the other side in messages
+     */
+    public static CompletableFuture<RespClient> over(Channel channel, String server, Options options) {
+        CompletableFuture<RespClient> result = new CompletableFuture<>();
+        ClientHandler handler = new ClientHandler(server, options);
+        channel.pipeline().addLast(handler).fireChannelActive();
+        greet(server, channel, handler, options, result);
+        return result;
+    }
+
     /** Returns whether {@link #connect} failed because the server refused, did not reply or is unknown. Trying again is of little use. */
     public static boolean isUnreachable(Throwable failure) {
         return failure instanceof ConnectException

@@ -1,0 +1,179 @@
+package io.raftkv.callback;
+
+import java.time.Duration;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The candidacy of this client in an election, from {@link ServiceClient#elect} until it is closed.
+ *
+ * <pre>{@code
+ * try (Election election = service.elect("scheduler", "10.0.0.7:9000")) {
+ *     while (election.awaitLeadership(Duration.ofDays(1))) {
+ *         runOneJob();
+ *     }
+ * }
+ * }</pre>
+ *
+ * <p>Candidates lead in the order of their arrival. A leader stays until it resigns or its session ends; nobody can oust it. After a lost
+ * session, the candidate stands again by itself. A process can stand still between {@link #isLeader} and its next step, so only the
+ * {@link #token} keeps it from acting late.
+ *
+ * <p>Threads: any.
+ */
+public final class Election implements AutoCloseable {
+    /**
+     * Is told when the leadership begins and ends. The two calls alternate. No other listener delays them, and a leadership that is over
+     * before its call is not reported. They may block and use the client.
+     */
+    @FunctionalInterface
+    public interface Listener {
+        /**
+         * This client leads. After a short break of the connection, the token can be the same as before.
+         *
+         * @param election tells whether it still does
+         * @param token see {@link Election#token}
+         */
+        void onElected(Election election, long token);
+
+        /** This client no longer leads, or is no longer certain to. Stop what only the leader may do. */
+        default void onRevoked() {}
+    }
+
+    private final SessionKeeper keeper;
+    private final Claims claims;
+    private final Claim.Role role;
+    private final Listener listener;
+    private final ListenerCalls calls;
+    private final SessionKeeper.Dependent ending = this::stop;
+
+    /** Guards the next two fields, and is notified when the leadership may have changed. */
+    private final Object changes = new Object();
+
+    private volatile Claim claim;
+    private boolean isClosed;
+
+    /** What the listener was told last. Belongs to {@link #calls}. */
+    private Claim.@Nullable Tenure reported;
+
+    Election(SessionKeeper keeper, Claims claims, Claim.Role role, Listener listener, Executor executor) {
+        this.keeper = keeper;
+        this.claims = claims;
+        this.role = role;
+        this.listener = listener;
+        calls = new ListenerCalls(executor, this::nextCall);
+        claim = claims.create(role, this::changed);
+    }
+
+    /** Completes when this candidate is in the queue. */
+    CompletableFuture<Void> start() {
+        return keeper.onLoop(() -> {
+            keeper.add(ending);
+            return claims.start(claim);
+        });
+    }
+
+    /**
+     * Returns whether this client is certain to lead now, without blocking. It turns false before another candidate can lead, also while
+     * listeners are slow or the coordinator is out of reach.
+     */
+    public boolean isLeader() {
+        return claim.tenure() != null;
+    }
+
+    /** Returns the fencing token while this client leads. It is larger than those of all earlier leaders. See {@link Slots#fencedBy}. */
+    public OptionalLong token() {
+        Claim.Tenure now = claim.tenure();
+        return now == null ? OptionalLong.empty() : OptionalLong.of(now.token());
+    }
+
+    /** Returns for how long {@link #isLeader} stays true at least. Each heartbeat extends this. */
+    public Duration remaining() {
+        return claim.remaining();
+    }
+
+    /** Waits until this client leads. Returns false after the time-out, or if the election or its client is closed. */
+    public boolean awaitLeadership(Duration timeout) throws InterruptedException {
+        long limitNanos = TimeUnit.NANOSECONDS.convert(timeout);
+        long startNanos = System.nanoTime();
+        synchronized (changes) {
+            while (!isLeader()) {
+                long restNanos = limitNanos - (System.nanoTime() - startNanos);
+                if (isClosed || restNanos <= 0) {
+                    return false;
+                }
+                TimeUnit.NANOSECONDS.timedWait(changes, restNanos);
+            }
+            return true;
+        }
+    }
+
+    private CompletableFuture<Void> changed() {
+        synchronized (changes) {
+            changes.notifyAll();
+        }
+        return calls.wake();
+    }
+
+    private @Nullable Runnable nextCall() {
+        Claim.Tenure now = claim.tenure();
+        if (reported != null && !reported.equals(now)) {
+            reported = null;
+            return listener::onRevoked;
+        } else if (reported == null && now != null) {
+            reported = now;
+            return () -> listener.onElected(this, now.token());
+        }
+        return null;
+    }
+
+    /** Gives up the leadership or the place in the queue as {@link #close} does, and stands again behind all other candidates. */
+    public void resign() {
+        withdraw(false);
+    }
+
+    /**
+     * Ends the candidacy. {@link #isLeader} turns false at once. The successor leads when {@link Listener#onRevoked} has returned, or after
+     * the time for a request. This method waits for that, unless a listener calls it.
+     */
+    @Override
+    public void close() {
+        withdraw(true);
+    }
+
+    private void withdraw(boolean forGood) {
+        Claim old;
+        Claim next;
+        synchronized (changes) {
+            old = claim;
+            old.renounce();
+            isClosed |= forGood;
+            next = isClosed ? old : claims.create(role, this::changed);
+            claim = next;
+        }
+        // No caller gets a refusal of the new claim, so it is repeated.
+        next.queued.complete(null);
+        CompletableFuture<Void> told = changed();
+        CompletableFuture<Void> left = keeper.onLoop(() -> keeper.atMost(told)).thenCompose(nothing -> {
+            CompletableFuture<Void> leaving = claims.withdraw(old);
+            if (next == old) {
+                keeper.remove(ending);
+            } else {
+                claims.start(next);
+            }
+            return leaving;
+        });
+        keeper.awaitRelease(told, left);
+    }
+
+    private CompletableFuture<Void> stop() {
+        synchronized (changes) {
+            isClosed = true;
+            claim.renounce();
+        }
+        return changed();
+    }
+}

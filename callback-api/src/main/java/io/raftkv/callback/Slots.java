@@ -1,0 +1,191 @@
+package io.raftkv.callback;
+
+import io.raftkv.resp.RespValue;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and writes the slots of a service, with versions and conditions.
+ *
+ * <pre>{@code
+ * int workerId = service.slots().owned().takeFree("10.0.0.7:9000").index(); // Ends with this client's session.
+ * service.slots().fencedBy(lock.token()).set(7, "paid");                    // Only while the lock is held.
+ * }</pre>
+ *
+ * <p>Reads are linearizable. A write returns when it is committed, and is executed once. Methods fail with a {@link CoordinatorException},
+ * or with an {@link IllegalArgumentException} for an index outside 0 to 65,535 or a text of more than 64 KiB. Writes need feature level 4.
+ *
+ * <p>Threads: any; immutable.
+ */
+public final class Slots {
+    /** The version of a slot that has no text. */
+    public static final long EMPTY = 0;
+
+    private final CoordinatorClient coordinator;
+    private final String service;
+    private final Executor executor;
+    private final @Nullable SessionKeeper keeper;
+    private final boolean isOwned;
+    private final List<String> conditions;
+
+    /** @param keeper null if there is no session */
+    Slots(CoordinatorClient coordinator, String service, Executor executor, @Nullable SessionKeeper keeper) {
+        this.coordinator = coordinator;
+        this.service = service;
+        this.executor = executor;
+        this.keeper = keeper;
+        this.isOwned = false;
+        this.conditions = List.of();
+    }
+
+    private Slots(Slots base, boolean isOwned, List<String> more) {
+        this.coordinator = base.coordinator;
+        this.service = base.service;
+        this.executor = base.executor;
+        this.keeper = base.keeper;
+        this.isOwned = isOwned;
+        this.conditions = Stream.concat(base.conditions.stream(), more.stream()).toList();
+    }
+
+    /**
+     * Returns a view whose writes make the client's session the owner of the slot. The slot is emptied when that session ends, and does not
+     * return in the next one. Other writes leave the owner as it is.
+     *
+     * @throws IllegalStateException if these slots are not those of a {@link ServiceClient}
+     */
+    public Slots owned() {
+        if (keeper == null) {
+            throw new IllegalStateException("only a session can own slots; use a ServiceClient");
+        }
+        return new Slots(this, true, List.of());
+    }
+
+    /**
+     * Returns a view whose writes fail with the code FENCED unless a leader or lock of this service has the token when they are executed.
+     * The token takes the place of an earlier one.
+     */
+    public Slots fencedBy(long token) {
+        if (token <= 0) {
+            throw new IllegalArgumentException(token + " is no fencing token");
+        }
+        return new Slots(this, isOwned, List.of("TOKEN", Long.toString(token)));
+    }
+
+    /** Returns a view that also changes slots that were written with a {@link io.raftkv.protocol.Fence}. */
+    public Slots forced() {
+        return new Slots(this, isOwned, List.of("FORCE"));
+    }
+
+    /** Returns a slot, unless it is empty. */
+    public Optional<Slot> get(int index) {
+        return coordinator.ask(Slot::ifPresent, "SLOT.GET", service, checked(index));
+    }
+
+    /** Like {@link #get}, without blocking. The future completes on a thread for listeners. */
+    public CompletableFuture<Optional<Slot>> getAsync(int index) {
+        return coordinator.askAsync(executor, Slot::ifPresent, "SLOT.GET", service, checked(index));
+    }
+
+    /** Returns all slots that have a text, by index. */
+    public List<Slot> list() {
+        return coordinator.ask(reply -> reply.asRow(2).get(1).asList(Slot::of), "SLOT.LIST", service);
+    }
+
+    /** Writes a slot, and returns it with its new version. */
+    public Slot set(int index, String text) {
+        return coordinator.ask(Slot::of, put(index, text));
+    }
+
+    /** Like {@link #set}, without blocking. Writes that are open together may be executed in any order. */
+    public CompletableFuture<Slot> setAsync(int index, String text) {
+        return coordinator.askAsync(executor, Slot::of, put(index, text));
+    }
+
+    /**
+     * Writes a slot if it has a version.
+     *
+     * @param version of the slot as it was read, or {@link #EMPTY}
+     * @return the slot with its new version; nothing if it had another version, and is unchanged
+     */
+    public Optional<Slot> compareAndSet(int index, long version, String text) {
+        return unlessChanged(put(index, text, "IFVERSION", Long.toString(version)))
+                .map(Slot::of);
+    }
+
+    /** Writes the first slot that is empty, and returns it. */
+    public Slot takeFree(String text) {
+        check(0, text);
+        return coordinator.ask(Slot::of, write(owner(), "SLOT.PUT", service, "FREE", text));
+    }
+
+    /** Empties a slot. */
+    public void clear(int index) {
+        coordinator.execute(write(List.of(), "SLOT.DEL", service, checked(index)));
+    }
+
+    /** Empties a slot if it has this version. Returns whether it had. */
+    public boolean compareAndClear(int index, long version) {
+        return unlessChanged(write(List.of("IFVERSION", Long.toString(version)), "SLOT.DEL", service, checked(index)))
+                .isPresent();
+    }
+
+    private Optional<RespValue> unlessChanged(String[] command) {
+        try {
+            return Optional.of(coordinator.ask(reply -> reply, command));
+        } catch (CoordinatorException e) {
+            if (e.is(CoordinatorException.CHANGED)) {
+                return Optional.empty();
+            }
+            throw e;
+        }
+    }
+
+    private String[] put(int index, String text, String... options) {
+        check(index, text);
+        List<String> all = new ArrayList<>(owner());
+        all.addAll(List.of(options));
+        return write(all, "SLOT.PUT", service, Integer.toString(index), text);
+    }
+
+    private List<String> owner() {
+        if (!isOwned) {
+            return List.of();
+        }
+        EventSession session = Objects.requireNonNull(keeper).session();
+        if (session == null) {
+            throw keeper.closed().isDone() ? SessionKeeper.clientClosed() : SessionKeeper.sessionLost();
+        }
+        return List.of("OWNER", Long.toString(session.id()));
+    }
+
+    private String[] write(List<String> options, String... command) {
+        List<String> all = new ArrayList<>(List.of(command));
+        all.addAll(options);
+        all.addAll(conditions);
+        return all.toArray(String[]::new);
+    }
+
+    private static String checked(int index) {
+        check(index, "");
+        return Integer.toString(index);
+    }
+
+    static void check(int index, String text) {
+        if (index < 0 || index > CoordinatorClient.MAX_SLOT_INDEX) {
+            throw new IllegalArgumentException(
+                    "slot index " + index + " is out of range; allowed: 0 to " + CoordinatorClient.MAX_SLOT_INDEX);
+        }
+        int bytes = text.getBytes(StandardCharsets.UTF_8).length;
+        if (bytes > CoordinatorClient.MAX_SLOT_BYTES) {
+            throw new IllegalArgumentException("the text for slot " + index + " has " + bytes
+                    + " bytes in UTF-8; allowed: up to " + CoordinatorClient.MAX_SLOT_BYTES);
+        }
+    }
+}
