@@ -1,0 +1,12 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent><groupId>io.raftkv.bench</groupId><artifactId>coordinators</artifactId><version>1</version></parent>
+  <artifactId>coordinators-raftkv</artifactId>
+
+  <dependencies>
+    <dependency><groupId>io.raftkv.bench</groupId><artifactId>coordinators-harness</artifactId></dependency>
+    <dependency><groupId>io.raftkv</groupId><artifactId>callback-api</artifactId><version>0.1.0-SNAPSHOT</version></dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>2.0.17</version><scope>runtime</scope></dependency>
+  </dependencies>
+</project>
