@@ -11,6 +11,8 @@ import io.raftkv.cli.log.LogCommand;
 import io.raftkv.cli.node.CoordinatorCommand;
 import io.raftkv.cli.node.DevCommand;
 import io.raftkv.cli.node.ServerCommand;
+import io.raftkv.cli.role.ElectCommand;
+import io.raftkv.cli.role.LockCommand;
 import io.raftkv.cli.shell.ShellCommand;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
@@ -19,6 +21,7 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
+import java.util.Locale;
 import java.util.Set;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -34,6 +37,7 @@ public final class Main {
     // Nodes log from level INFO on.
     private static final Set<String> NODES = Set.of("coordinator", "server", "dev");
     private static final Set<String> SHELLS = Set.of("shell", "ctl");
+    private static final Set<String> RUNNERS = Set.of("elect", "lock");
     private static final Set<String> VERSION = Set.of("--version", "-v", "-V");
 
     private final Console console;
@@ -88,6 +92,8 @@ public final class Main {
                 .add("server", () -> new ServerCommand(console).spec())
                 .add("shell", () -> new ShellCommand(console))
                 .add("ctl", () -> new CtlCommand(console))
+                .add("elect", () -> new ElectCommand(console))
+                .add("lock", () -> new LockCommand(console))
                 .add("bench", () -> new BenchCommand(console))
                 .add("dev", () -> new DevCommand(console))
                 .add("backup", () -> new BackupCommand(console))
@@ -102,6 +108,8 @@ public final class Main {
         }
         CommandLine line = commands.under(main, args);
         prepare(line, console);
+        // An argument such as @body.json belongs to the program that these commands run.
+        line.setExpandAtFiles(args.length == 0 || !RUNNERS.contains(args[0].toLowerCase(Locale.ROOT)));
         line.getCommandSpec()
                 .addOption(CommandLine.Model.OptionSpec.builder("-v", "--version")
                         .type(boolean.class)

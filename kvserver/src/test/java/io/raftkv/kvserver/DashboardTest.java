@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
+import io.raftkv.callback.ServiceClient;
 import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.ServerConfig;
@@ -98,6 +99,22 @@ class DashboardTest {
             assertThat(client.query().gids().get(0)).isEqualTo(3 - gid);
             browser.click("Load");
             browser.awaitText("writes per second");
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void anOperatorLooksAtAServiceInTheBrowser() throws Exception {
+        ClientConfig config = client.config().withService("billing").withSessionTimeoutMs(60_000);
+        try (ServiceClient service = ServiceClient.connect(config);
+                Browser browser = new Browser(folder.resolve("browser"), "http://" + admin + "/#services/billing")) {
+            browser.awaitText("2 services");
+            service.register("10.0.0.7:9000");
+            service.elect("jobs", "<b>first</b>");
+            service.slots().set(3, "<i>text</i>");
+            browser.awaitText("jobs: <b>first</b>");
+            browser.awaitText("10.0.0.7:9000");
+            browser.awaitText("<i>text</i>");
         }
     }
 

@@ -1,5 +1,6 @@
 package io.raftkv.cli.ctl;
 
+import io.raftkv.callback.Slots;
 import io.raftkv.cli.Table;
 import io.raftkv.overview.Json;
 import io.raftkv.protocol.ClusterInfo;
@@ -54,6 +55,28 @@ final class ServiceCommands {
                     String service) {
         session.coordinator().setSlot(session.service(service), index, text, force);
         session.print("ok");
+    }
+
+    @Command(description = "Empty a slot.")
+    void clearslot(
+            @Parameters(paramLabel = "INDEX", description = "The slot, from 0.") int index,
+            @Option(names = "--force", description = "Also empty a slot that a fencing token protects.") boolean force,
+            @Option(
+                            names = "--service",
+                            paramLabel = "NAME",
+                            description =
+                                    "The service of the coordinator. Default: the service of the ctl command, kv.")
+                    @Nullable
+                    String service) {
+        Slots slots = session.coordinator().slotsOf(session.service(service));
+        (force ? slots.forced() : slots).clear(index);
+        session.print("ok");
+    }
+
+    /** Returns a text of users as one word on one line: as it is, or quoted as in JSON. */
+    static String word(Object value) {
+        String text = value.toString();
+        return text.matches("[^\\p{Z}\\p{C}\"]+") ? text : Json.of(text);
     }
 
     @Command(description = "List the addresses of the live members.")

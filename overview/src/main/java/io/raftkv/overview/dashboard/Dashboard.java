@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pages of the dashboard. The shard map comes from the own coordinator node, which knows it also without a leader. Everything else comes
+ * The pages of the dashboard. The shard map comes from the own coordinator node, which knows it also without a leader. So do the services. Everything else comes
  * from the KV servers.
  *
  * <p>Threads: any.
@@ -30,6 +30,8 @@ public final class Dashboard implements AutoCloseable {
     private final LoadReader load;
     private final LiveDocument clusterPage;
     private final LiveDocument loadPage;
+    private final ServicesReader services;
+    private final LiveDocument servicesPage;
 
     /**
      * @param node the address of the own coordinator node
@@ -44,6 +46,8 @@ public final class Dashboard implements AutoCloseable {
                 loops, CLUSTER_INTERVAL_MS, () -> cluster.read().thenApply(ClusterDocument::of));
         loadPage =
                 new LiveDocument(loops, LOAD_INTERVAL_MS, () -> cluster.read().thenCompose(this::load));
+        services = new ServicesReader(node, servers);
+        servicesPage = new LiveDocument(loops, LOAD_INTERVAL_MS, services::all);
     }
 
     private CompletableFuture<String> load(ClusterState state) {
@@ -68,6 +72,9 @@ public final class Dashboard implements AutoCloseable {
         pages.put("/dashboard/cluster", guard.guard("rkv.status", clusterPage));
         pages.put("/dashboard/explain", guard.guard("rkv.status", this::explain));
         pages.put("/dashboard/load", guard.guard("rkv.metrics", loadPage));
+        pages.put("/dashboard/services", guard.guard("service.list", servicesPage));
+        Page service = guard.guard("slot.list", services::one);
+        pages.put("/dashboard/service", guard.guard("alive", guard.guard("lock.list", service)));
         Page slots = guard.guard("slowlog|get", new SlotsPage(cluster, servers));
         pages.put("/dashboard/slots", guard.guard("rkv.hotkeys", guard.guard("rkv.bigkeys", slots)));
         pages.put(
@@ -127,6 +134,7 @@ public final class Dashboard implements AutoCloseable {
     public void close() {
         clusterPage.close();
         loadPage.close();
+        servicesPage.close();
         servers.close();
     }
 }

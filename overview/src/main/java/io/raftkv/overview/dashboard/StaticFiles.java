@@ -19,8 +19,8 @@ final class StaticFiles {
 
     private static final String SCRIPT = "text/javascript; charset=utf-8";
 
-    private static final List<String> SCRIPTS =
-            List.of("app.js", "change.js", "cluster.js", "keys.js", "load.js", "panel.js", "slots.js", "why.js");
+    private static final List<String> SCRIPTS = List.of(
+            "app.js", "change.js", "cluster.js", "keys.js", "load.js", "panel.js", "services.js", "slots.js", "why.js");
 
     private StaticFiles() {}
 

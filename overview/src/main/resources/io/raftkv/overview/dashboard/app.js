@@ -4,9 +4,12 @@ import { Cluster } from '/dashboard/cluster.js';
 import { hasKeys } from '/dashboard/features.js';
 import { Keys } from '/dashboard/keys.js';
 import { Load } from '/dashboard/load.js';
+import { Services } from '/dashboard/services.js';
 
 // Each page shows the documents that the coordinator node sends under the same name, except for "Keys".
-const pages = { cluster: { title: 'Cluster', view: Cluster }, load: { title: 'Load', view: Load } };
+const pages = {
+  cluster: { title: 'Cluster', view: Cluster }, load: { title: 'Load', view: Load }, services: { title: 'Services', view: Services },
+};
 if (hasKeys) {
   pages.keys = { title: 'Keys', view: Keys };
 }

@@ -40,6 +40,8 @@ class DashboardRightsTest {
             Map<String, Page> pages = dashboard.pages(notes, true);
             assertThat(notes.rights.get(pages.get("/dashboard/slots")))
                     .containsExactly("rkv.bigkeys", "rkv.hotkeys", "slowlog|get");
+            assertThat(notes.rights.get(pages.get("/dashboard/service")))
+                    .containsExactly("alive", "lock.list", "slot.list");
             assertThat(notes.rights.get(pages.get("/dashboard/command"))).containsExactly("all");
             assertThat(dashboard.pages(notes, false)).doesNotContainKey("/dashboard/command");
         } finally {
