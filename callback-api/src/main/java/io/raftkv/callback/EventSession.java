@@ -32,6 +32,9 @@ final class EventSession {
      */
     private static final int MAX_MISSED_HEARTBEATS = 3;
 
+    /** A client with leases gives up a silent node after this time, if its heartbeats are rare. Otherwise a frozen node would cost the lease. */
+    private static final int MAX_SILENCE_MS = 2_000;
+
     private enum State {
         OPENING,
         OPEN,
@@ -231,7 +234,8 @@ final class EventSession {
         if (connection == null) {
             return;
         }
-        if (missedHeartbeats >= MAX_MISSED_HEARTBEATS) {
+        long silentMs = (long) missedHeartbeats * config.sessionTimeoutMs() / HEARTBEATS_PER_TIMEOUT;
+        if (missedHeartbeats >= MAX_MISSED_HEARTBEATS || (keepsLists && silentMs >= MAX_SILENCE_MS)) {
             dispatcher.connection().drop(connection, "no reply to " + missedHeartbeats + " heartbeats");
             return;
         }

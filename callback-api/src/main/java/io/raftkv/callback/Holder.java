@@ -14,7 +14,7 @@ import java.util.List;
  */
 public record Holder(String name, String label, long token, long session) {
     /** Reads {@code [name, label, token, session]}. */
-    static Holder of(RespValue reply) {
+    public static Holder of(RespValue reply) {
         List<RespValue> row = reply.asRow(4);
         return new Holder(
                 row.get(0).asText(),

@@ -14,7 +14,7 @@ import java.util.Optional;
  */
 public record Slot(int index, String text, long version, long owner) {
     /** Reads {@code [index, text, version, owner]}. */
-    static Slot of(RespValue reply) {
+    public static Slot of(RespValue reply) {
         List<RespValue> row = reply.asRow(4);
         return new Slot(
                 row.get(0).asInt(),

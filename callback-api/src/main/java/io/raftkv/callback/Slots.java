@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -100,12 +101,12 @@ public final class Slots {
 
     /** Writes a slot, and returns it with its new version. */
     public Slot set(int index, String text) {
-        return coordinator.ask(Slot::of, put(index, text));
+        return coordinator.ask(written(text), put(index, text));
     }
 
     /** Like {@link #set}, without blocking. Writes that are open together may be executed in any order. */
     public CompletableFuture<Slot> setAsync(int index, String text) {
-        return coordinator.askAsync(executor, Slot::of, put(index, text));
+        return coordinator.askAsync(executor, written(text), put(index, text));
     }
 
     /**
@@ -116,13 +117,13 @@ public final class Slots {
      */
     public Optional<Slot> compareAndSet(int index, long version, String text) {
         return unlessChanged(put(index, text, "IFVERSION", Long.toString(version)))
-                .map(Slot::of);
+                .map(written(text));
     }
 
     /** Writes the first slot that is empty, and returns it. */
     public Slot takeFree(String text) {
         check(0, text);
-        return coordinator.ask(Slot::of, write(owner(), "SLOT.PUT", service, "FREE", text));
+        return coordinator.ask(written(text), write(owner(), "SLOT.PUT", service, "FREE", text));
     }
 
     /** Empties a slot. */
@@ -134,6 +135,15 @@ public final class Slots {
     public boolean compareAndClear(int index, long version) {
         return unlessChanged(write(List.of("IFVERSION", Long.toString(version)), "SLOT.DEL", service, checked(index)))
                 .isPresent();
+    }
+
+    /** Reads {@code [index, version, owner]}. */
+    private static Function<RespValue, Slot> written(String text) {
+        return reply -> {
+            List<RespValue> row = reply.asRow(3);
+            return new Slot(
+                    row.get(0).asInt(), text, row.get(1).asLong(), row.get(2).asLong());
+        };
     }
 
     private Optional<RespValue> unlessChanged(String[] command) {

@@ -357,9 +357,10 @@ class RecipesTest {
             written.join();
             seen.add(slot);
         });
-        for (int i = 0; i < 200; i++) {
-            client.slots().set(i % 2, "x".repeat(60_000) + i);
-        }
+        IntStream.range(0, 200)
+                .mapToObj(i -> client.slots().setAsync(i % 2, "x".repeat(60_000) + i))
+                .toList()
+                .forEach(CompletableFuture::join);
         List<Slot> last = client.slots().list();
         await().until(() -> list.get().equals(last));
         written.complete(null);

@@ -433,7 +433,7 @@ public sealed interface Command {
     }
 
     /**
-     * Writes or empties a slot. The result is its index, text, version and owner.
+     * Writes or empties a slot. The result is its index, version and owner.
      *
      * @param index may be {@link #FIRST_FREE}
      * @param text null empties the slot

@@ -184,9 +184,7 @@ final class CommandApplier implements Command.Handler<RespValue> {
         if (!member.equals(session.member())) {
             leave(session);
             service(session.service()).memberJoined(session, member);
-            ServiceSession joined = session.withMember(member);
-            data.sessions.put(session.id(), joined);
-            data.addAddress(joined);
+            replace(session.withMember(member));
         }
         return RespValue.ok();
     }
@@ -195,8 +193,17 @@ final class CommandApplier implements Command.Handler<RespValue> {
     public RespValue leaveMember(Command.LeaveMember command) {
         ServiceSession session = session(command.session());
         leave(session);
-        data.sessions.put(session.id(), session.withMember(null));
+        replace(session.withMember(null));
         return RespValue.ok();
+    }
+
+    /** Stores a session whose membership has changed. */
+    private void replace(ServiceSession changed) {
+        data.sessions.put(changed.id(), changed);
+        data.addAddress(changed);
+        if (data.level >= Service.LEVEL) {
+            service(changed.service()).addressChanged(changed);
+        }
     }
 
     @Override

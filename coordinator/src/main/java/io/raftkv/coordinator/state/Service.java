@@ -104,6 +104,13 @@ final class Service {
         events.add(Event.Kind.MEMBER_JOIN, List.of(number(joined.index()), joined.address()), 0, session.id());
     }
 
+    /** Reports the new address of a session to the lists of leaders, if it leads by epoch. */
+    void addressChanged(ServiceSession session) {
+        if (isLedBy(session.id())) {
+            events.add(Event.Kind.LEADER, List.of(Bytes.EMPTY, session.address(), number(epoch), number(leader)), 0, 0);
+        }
+    }
+
     /** Refuses a writer who claims to lead, and does not. */
     void checkEpoch(Command.@Nullable EpochClaim claim) {
         if (claim == null) {

@@ -65,7 +65,7 @@ final class SlotArray {
         put(index, new Slot(text, fence, level < Service.LEVEL ? Slot.OLD_VERSION : version, ownerOf(before)));
     }
 
-    /** Executes {@code SLOT.PUT} or {@code SLOT.DEL}, and returns the {@link #row} of the slot. Each text gets a new version. */
+    /** Executes {@code SLOT.PUT} or {@code SLOT.DEL}. Each text gets a new version. The result has no text, because results are kept for repeated requests. */
     RespValue change(Command.ChangeSlot command, long allBytes) {
         int index = command.index() == Command.ChangeSlot.FIRST_FREE ? firstFree() : command.index();
         Slot before = get(index);
@@ -84,7 +84,8 @@ final class SlotArray {
         } else if (before != null) {
             empty(index);
         }
-        return row(index);
+        List<RespValue> row = row(index).asList();
+        return RespValue.array(row.get(0), row.get(2), row.get(3));
     }
 
     /** Empties the slots of a session that has ended. */

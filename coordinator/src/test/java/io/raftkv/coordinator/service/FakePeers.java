@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /** The peers that a test adds. */
-final class FakePeers implements DiscoveredPeers {
+public final class FakePeers implements DiscoveredPeers {
     static final FakePeers NONE = new FakePeers();
 
     final Set<Long> reachable = new TreeSet<>();

@@ -170,7 +170,7 @@ class ServicesOfLevelFourTest {
             replica.ok(new Command.UpdateNode(new Node(1, ":101", 0, Service.LEVEL)));
             assertThat(replica.apply(new Command.RaiseLevel()).asInt()).isEqualTo(Service.LEVEL);
             assertThat(replica.apply(new Command.ChangeSlot("s", 0, Bytes.utf8("c"), 1, 0, 0, false)))
-                    .isEqualTo(StateFixture.row(0, "c", 4, 0));
+                    .isEqualTo(StateFixture.row(0, 4, 0));
         }
         assertThat(loaded.snapshot()).isEqualTo(applied.snapshot());
     }

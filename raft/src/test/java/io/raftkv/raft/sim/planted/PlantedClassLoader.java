@@ -14,15 +14,12 @@ import java.io.PrintStream;
 import java.io.StringWriter;
 import java.lang.reflect.Constructor;
 import java.net.URI;
-import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongConsumer;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import javax.tools.FileObject;
 import javax.tools.ForwardingJavaFileManager;
 import javax.tools.JavaCompiler;
@@ -31,24 +28,27 @@ import javax.tools.JavaFileObject;
 import javax.tools.SimpleJavaFileObject;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
-import org.jspecify.annotations.NullMarked;
-import org.slf4j.Logger;
 
 /**
  * Loads the library and the simulator with a planted bug. Changed sources are compiled in memory. All other classes are
  * loaded again, so that they use the changed ones. Classes of other projects come from the parent class loader.
  */
-final class PlantedClassLoader extends ClassLoader {
+public final class PlantedClassLoader extends ClassLoader {
     /** The system property that prints all events. */
     static final String TRACE = "planted.trace";
 
-    private static final String OURS = "io.raftkv.raft.";
+    private static final String OURS = "io.raftkv.";
 
     private final Map<String, byte[]> changed;
 
     private PlantedClassLoader(Map<String, byte[]> changed) {
         super(PlantedClassLoader.class.getClassLoader());
         this.changed = changed;
+    }
+
+    /** Returns a loader of all classes of the project, with the {@link PlantedBug} in a file. For the simulations of other modules. */
+    public static ClassLoader with(Path bug) throws IOException {
+        return new PlantedClassLoader(compile(PlantedBug.read(bug)));
     }
 
     /** Returns a simulator that runs the changed code. It accepts a seed, and throws an exception if a check fails. */
@@ -101,26 +101,13 @@ final class PlantedClassLoader extends ClassLoader {
         StringWriter errors = new StringWriter();
         try (StandardJavaFileManager standard = compiler.getStandardFileManager(null, null, null);
                 Memory memory = new Memory(standard)) {
-            List<String> options = List.of("-proc:none", "-nowarn", "-classpath", classPath());
+            List<String> options =
+                    List.of("-proc:none", "-nowarn", "-classpath", System.getProperty("java.class.path"));
             if (!compiler.getTask(errors, memory, null, options, null, sources).call()) {
                 throw new IllegalStateException("planted bug " + bug.name() + " does not compile:\n" + errors);
             }
             return memory.classes();
         }
-    }
-
-    /** Returns the class path of the project and its libraries. */
-    private static String classPath() {
-        return Stream.of(io.raftkv.raft.core.RaftCore.class, PlantedClassLoader.class, NullMarked.class, Logger.class)
-                .map(type -> type.getProtectionDomain().getCodeSource().getLocation())
-                .map(location -> {
-                    try {
-                        return Path.of(location.toURI()).toString();
-                    } catch (URISyntaxException e) {
-                        throw new IllegalStateException("no path: " + location, e);
-                    }
-                })
-                .collect(Collectors.joining(System.getProperty("path.separator")));
     }
 
     @Override

@@ -1,0 +1,101 @@
+package io.raftkv.coordinator.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import io.raftkv.raft.sim.SimFailure;
+import io.raftkv.raft.sim.planted.PlantedClassLoader;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
+
+/** Runs {@link ServiceSimulation}. {@code -Dsim.seeds=N} sets the number of runs, and {@code -Dsim.seed=N} prints the faults of one. */
+class ServiceSimulationTest {
+    private final Logger log = (Logger) LoggerFactory.getLogger("io.raftkv");
+    private final Level level = log.getLevel();
+
+    /** Runs one seed. */
+    public static final class SeedRun implements LongConsumer {
+        @Override
+        public void accept(long seed) {
+            new ServiceSimulation(seed, null).run();
+        }
+    }
+
+    @BeforeEach
+    void silence() {
+        log.setLevel(Level.OFF);
+    }
+
+    @AfterEach
+    void restoreLog() {
+        log.setLevel(level);
+    }
+
+    @Test
+    void aSeedIdentifiesItsRun() {
+        ServiceSimulation first = new ServiceSimulation(1, null);
+        ServiceSimulation second = new ServiceSimulation(1, null);
+        assertThat(first.run()).isEqualTo(second.run());
+        assertThat(first.world.hash()).isEqualTo(second.world.hash());
+    }
+
+    @Test
+    @Tag("full")
+    void noRoleIsHeldTwiceAndAllListsBecomeRight() {
+        Long only = Long.getLong("sim.seed");
+        if (only != null) {
+            assertThat(new ServiceSimulation(only, System.out).run()).containsKey("wins");
+            return;
+        }
+        Map<String, Long> counts = new TreeMap<>();
+        long first = Long.getLong("sim.first", 1);
+        for (long seed = first; seed < first + Long.getLong("sim.seeds", 50); seed++) {
+            try {
+                new ServiceSimulation(seed, null).run().forEach((what, count) -> counts.merge(what, count, Long::sum));
+            } catch (SimFailure | RuntimeException e) {
+                throw new AssertionError("repeat it with -Dsim.seed=" + seed + ": " + e.getMessage(), e);
+            }
+        }
+        System.out.println("service simulation: " + counts);
+        assertThat(counts)
+                .containsKeys(
+                        "wins", "wins by epoch", "locks", "sessions SUSPENDED", "sessions LOST", "emptied folders");
+    }
+
+    /** The search begins at a seed that has found the bug, and goes on if a change of the code has changed the runs. */
+    @ParameterizedTest
+    @Tag("full")
+    @CsvSource({
+        "session-ids-from-one, 1",
+        "leave-of-a-shared-address, 1",
+        "loss-behind-slow-callbacks, 1",
+        "lease-from-the-reply, 1",
+        "heartbeat-after-the-end, 1",
+        "no-list-after-a-gap, 1"
+    })
+    void findsAPlantedBug(String name, long firstSeed) throws Exception {
+        LongConsumer run = (LongConsumer) PlantedClassLoader.with(Path.of("src/test/resources/planted", name + ".txt"))
+                .loadClass(SeedRun.class.getName())
+                .getConstructor()
+                .newInstance();
+        AtomicLong seed = new AtomicLong(firstSeed);
+        assertThatThrownBy(() -> LongStream.range(0, 300).forEach(i -> run.accept(seed.getAndIncrement())))
+                .satisfies(found -> {
+                    System.out.println(name + ", seed " + (seed.get() - 1) + ": " + found.getMessage());
+                    assertThat(found.getClass().getName()).isEqualTo(SimFailure.class.getName());
+                });
+    }
+}
