@@ -7,6 +7,7 @@ import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.callback.Leadership;
 import io.raftkv.callback.RaftClient;
+import io.raftkv.callback.ServiceClient;
 import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
 import io.raftkv.coordinator.Coordinator;
@@ -17,8 +18,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -125,12 +128,35 @@ class LeaderServiceTest {
     }
 
     @Test
-    void theManualShowsTheCodeOfTheWorker() throws IOException {
-        String page = Files.readString(Path.of("../docs/callback-api.md"));
-        int start = page.indexOf("```java") + "```java".length();
-        assertThat(Path.of("src/main/java/io/raftkv/examples/callback/Worker.java"))
-                .content()
-                .containsIgnoringWhitespaces(page.substring(start, page.indexOf("```", start)));
+    void theRecipesWork() throws Exception {
+        try (Coordinator coordinator = startCoordinator();
+                ServiceClient service = ServiceClient.connect(
+                        ClientConfig.of(List.of(coordinator.address())).withSessionTimeoutMs(60_000))) {
+            List<String> leaders = new ArrayList<>();
+            Runnable job =
+                    () -> leaders.add(service.leader("scheduler").orElseThrow().label());
+            Recipes.lead(service, "a:1", List.of(job, job).iterator());
+            assertThat(leaders).containsExactly("a:1", "a:1");
+            assertThat(Recipes.register(service, "a:1")).containsExactly("a:1");
+            Recipes.pay(service);
+            assertThat(service.slots().get(7).orElseThrow().text()).isEqualTo("paid");
+            assertThat(Recipes.useSlots(service, "a:1")).isEqualTo("worker 0 has raised the limit");
+        }
+    }
+
+    @Test
+    void theManualAndTheReadmeShowCodeThatIsCompiled() throws IOException {
+        Path sources = Path.of("src/main/java/io/raftkv/examples/callback");
+        String compiled =
+                Files.readString(sources.resolve("Worker.java")) + Files.readString(sources.resolve("Recipes.java"));
+        String pages = Files.readString(Path.of("../docs/callback-api.md")) + Files.readString(Path.of("../README.md"));
+        assertThat(Pattern.compile("(?s)```java(.*?)```")
+                        .matcher(pages)
+                        .results()
+                        .map(block -> block.group(1)))
+                .filteredOn(code -> !code.contains("KvClient"))
+                .hasSize(6)
+                .allSatisfy(code -> assertThat(compiled).containsIgnoringWhitespaces(code));
     }
 
     @Test
