@@ -4,6 +4,8 @@ import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -66,6 +68,7 @@ final class EventSession {
     private final boolean keepsLists;
     private final Listener listener;
     private final Lease lease;
+    private final Set<String> lists = new TreeSet<>();
     private final CompletableFuture<Void> opened = new CompletableFuture<>();
     private volatile State state = State.OPENING;
     private volatile long id;
@@ -187,11 +190,18 @@ final class EventSession {
 
     /** Asks a node to send this session's events over a connection. {@link #resumed} follows. */
     CompletableFuture<RespValue> resume(RespClient connection) {
-        String session = Long.toString(id);
-        String last = Long.toString(lastEvent);
-        return keepsLists
-                ? sendAsHeartbeat(connection, "SESSION.RESUME", config.service(), session, last, "LISTS")
-                : sendAsHeartbeat(connection, "SESSION.RESUME", config.service(), session, last);
+        List<String> command = new ArrayList<>(
+                List.of("SESSION.RESUME", config.service(), Long.toString(id), Long.toString(lastEvent)));
+        if (keepsLists) {
+            command.add("LISTS");
+            command.addAll(lists);
+        }
+        return sendAsHeartbeat(connection, command.toArray(String[]::new));
+    }
+
+    /** Asks for the events of a list on each later connection. {@code SESSION.WATCH} does so on the present one. */
+    void watch(String list) {
+        lists.add(list);
     }
 
     private CompletableFuture<RespValue> sendAsHeartbeat(RespClient connection, String... command) {

@@ -54,12 +54,14 @@ final class ListFollower<K extends Comparable<K>, T> implements LiveList<T>, Ses
     public void restore(EventSession session) {
         Map<K, ListKind.Update<K, T>> updates = new LinkedHashMap<>();
         early = updates;
+        session.watch(kind.name());
         request(session, updates, 0);
     }
 
     @SuppressWarnings("ReferenceEquality") // Each request has its own map. A later request replaces an earlier one.
     private void request(EventSession session, Map<K, ListKind.Update<K, T>> updates, int failures) {
-        keeper.send(session, kind.command(), keeper.service())
+        keeper.send(session, "SESSION.WATCH", kind.name())
+                .thenCompose(watched -> keeper.send(session, kind.command(), keeper.service()))
                 .thenAccept(reply -> {
                     if (early == updates) {
                         replace(reply.asRow(2), updates.values());

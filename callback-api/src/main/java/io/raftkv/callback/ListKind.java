@@ -8,16 +8,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * How to read one of the lists of a service, and the events that change it.
  *
+ * @param name for {@code SESSION.WATCH}
  * @param command returns the number of the last event, and the rows
  * @param <K> identifies an item
  */
 record ListKind<K extends Comparable<K>, T>(
-        String command, Function<RespValue, T> row, Function<T, K> key, EventReader<K, T> events) {
+        String name, String command, Function<RespValue, T> row, Function<T, K> key, EventReader<K, T> events) {
     static final ListKind<String, String> MEMBERS =
-            new ListKind<>("MEMBER.LIST", RespValue::asText, address -> address, ListKind::member);
-    static final ListKind<Integer, Slot> SLOTS = new ListKind<>("SLOT.LIST", Slot::of, Slot::index, ListKind::slot);
+            new ListKind<>("MEMBERS", "MEMBER.LIST", RespValue::asText, address -> address, ListKind::member);
+    static final ListKind<Integer, Slot> SLOTS =
+            new ListKind<>("SLOTS", "SLOT.LIST", Slot::of, Slot::index, ListKind::slot);
     static final ListKind<String, Holder> LEADERS =
-            new ListKind<>("LEADER.LIST", Holder::of, Holder::name, ListKind::leader);
+            new ListKind<>("LEADERS", "LEADER.LIST", Holder::of, Holder::name, ListKind::leader);
 
     /** @param item null if it is gone */
     record Update<K, T>(long seq, K key, @Nullable T item) {}

@@ -82,9 +82,14 @@ public final class Registration implements AutoCloseable {
         /** Each request waits for the last one, so that none overtakes another. */
         CompletableFuture<?> requests = CompletableFuture.completedFuture(null);
 
+        private @Nullable EventSession joinedIn;
+
         @Override
         public void restore(EventSession session) {
-            join(session, 0);
+            if (session != joinedIn) {
+                joinedIn = session;
+                join(session, 0);
+            }
         }
 
         private void join(EventSession session, int failures) {

@@ -39,6 +39,7 @@ public final class CoordinatorCommands {
     static {
         service("session.open", -3, "session", "Opens a session.", WRITE);
         service("session.resume", -4, "session", "Continues a session on this connection.");
+        service("session.watch", 2, "session", "Sends the events of a further list to this connection.");
         service("session.ping", 3, "session", "Keeps a session open.");
         service("session.close", 2, "session", "Ends a session.", WRITE);
         service("member.join", 4, "session", "Makes a session a member of its service.", WRITE);

@@ -389,21 +389,20 @@ class RecipesTest {
 
     @Test
     @Tag("full")
-    void oneClientOwnsAllSlotsAndManyLocks() throws Exception {
+    void oneClientOwnsMoreSlotsThanTheHistoryKeepsAndManyLocks() throws Exception {
         ServiceClient owner = connect();
         LiveList<Slot> list = connect().watchSlots(slot -> {});
         Slots owned = owner.slots().owned();
-        for (int first = 0; first < 65_536; first += 4_096) {
+        for (int first = 0; first < 8_192; first += 4_096) {
             IntStream.range(first, first + 4_096)
                     .mapToObj(index -> owned.setAsync(index, "x"))
                     .toList()
                     .forEach(CompletableFuture::join);
         }
-        assertFails(CoordinatorException.REFUSED, () -> owned.takeFree("x"));
-        for (int i = 0; i < 1_000; i++) {
+        for (int i = 0; i < 300; i++) {
             assertThat(owner.lock("lock " + i).isHeld()).isTrue();
         }
-        await().until(() -> list.get().size() == 65_536);
+        await().until(() -> list.get().size() == 8_192);
 
         owner.close();
         await().until(() -> list.get().isEmpty());

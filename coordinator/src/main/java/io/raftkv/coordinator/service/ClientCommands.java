@@ -18,7 +18,6 @@ import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespHandler;
 import io.raftkv.resp.RespValue;
-import java.security.SecureRandom;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -26,6 +25,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -52,7 +52,9 @@ public final class ClientCommands implements RespHandler {
     private final int defaultTimeoutMs;
     private final UserChanges userChanges;
     private final UserGate gate;
-    private final SecureRandom random = new SecureRandom();
+    /** By connection. */
+    private final Map<Long, Topics> topics = new ConcurrentHashMap<>();
+
     private final CommandTable table = new CommandTable();
     private final Map<String, Operation> operations = new LinkedHashMap<>();
 
@@ -122,6 +124,10 @@ public final class ClientCommands implements RespHandler {
     private void sessions() {
         ofService("session.open", this::openSession);
         ofService("session.resume", this::resumeSession);
+        add("session.watch", (connection, args) -> {
+            topicsOf(connection).add(args.word(1));
+            return (id, done) -> done.accept(RespValue.ok());
+        });
         ofSession("session.ping", (c, args) -> {
             long session = args.number(1);
             args.number(2);
@@ -356,28 +362,33 @@ public final class ClientCommands implements RespHandler {
         if (args.size() > 4 || !Set.of("", "WITHLEADER", "LISTS").contains(option)) {
             throw new Refusal("ERR syntax: SESSION.OPEN service timeoutMs [WITHLEADER|LISTS]");
         }
-        long firstId = random.nextLong(Command.StartSession.MIN_ID, Command.StartSession.MAX_ID);
-        return (id, done) -> service.requests.write(id, new Command.StartSession(open, firstId), result -> {
-            if (result.isError()) {
-                done.accept(result);
-                return;
-            }
-            List<RespValue> row = result.asList();
-            done.accept(option.isEmpty() ? RespValue.array(row.subList(0, 2)) : result);
-            Subscriber subscriber = new Subscriber(open.service(), row.get(0).asLong(), option.equals("LISTS"));
-            subscribeAfterReply(connection, subscriber, row.get(1).asLong());
-        });
+        Topics lists = option.equals("LISTS") ? topicsOf(connection) : null;
+        return (id, done) ->
+                service.requests.write(id, new Command.StartSession(open, service.firstSessionId()), result -> {
+                    if (result.isError()) {
+                        done.accept(result);
+                        return;
+                    }
+                    List<RespValue> row = result.asList();
+                    done.accept(option.isEmpty() ? RespValue.array(row.subList(0, 2)) : result);
+                    Subscriber subscriber =
+                            new Subscriber(open.service(), row.get(0).asLong(), lists);
+                    subscribeAfterReply(connection, subscriber, row.get(1).asLong());
+                });
     }
 
     private Task resumeSession(RespConnection connection, Args args) {
         if (connection.protocol() != 3) {
             throw new Refusal("ERR events are RESP3 pushes; send HELLO 3 first");
         }
-        boolean keepsLists = args.size() == 5 && args.word(4).equals("LISTS");
+        boolean keepsLists = args.size() > 4 && args.word(4).equals("LISTS");
         if (args.size() > 4 && !keepsLists) {
-            throw new Refusal("ERR syntax: SESSION.RESUME service session lastEvent [LISTS]");
+            throw new Refusal("ERR syntax: SESSION.RESUME service session lastEvent [LISTS [list ...]]");
         }
-        Subscriber subscriber = new Subscriber(args.text(1), args.number(2), keepsLists);
+        for (int i = 5; i < args.size(); i++) {
+            topicsOf(connection).add(args.word(i));
+        }
+        Subscriber subscriber = new Subscriber(args.text(1), args.number(2), keepsLists ? topicsOf(connection) : null);
         long lastSeenSeq = args.number(3);
         long needsAfter = keepsLists ? Long.MAX_VALUE : lastSeenSeq;
         return (id, done) -> service.heartbeats.add(subscriber.session(), pong -> {
@@ -393,6 +404,10 @@ public final class ClientCommands implements RespHandler {
                         }
                     });
         });
+    }
+
+    private Topics topicsOf(RespConnection connection) {
+        return topics.computeIfAbsent(connection.id(), id -> new Topics());
     }
 
     /** Subscribes after the reply, which contains the id of the session. */
@@ -418,6 +433,7 @@ public final class ClientCommands implements RespHandler {
 
     @Override
     public void disconnected(RespConnection connection) {
+        topics.remove(connection.id());
         service.loop().execute(() -> {
             service.events.remove(connection.id());
             service.nodeList.remove(connection.id());

@@ -16,6 +16,7 @@ import io.raftkv.resp.RespValue;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -64,7 +65,8 @@ public final class ClientService implements AutoCloseable {
             SessionExpirer sessions,
             MembersReconciler members,
             UpgradeFinisher upgrades,
-            LeaderRequests leaderRequests) {}
+            LeaderRequests leaderRequests,
+            CommitNotices commits) {}
 
     /**
      * @param self the id of this node
@@ -113,7 +115,8 @@ public final class ClientService implements AutoCloseable {
                 },
                 random);
         SessionExpiry requestClients = SessionExpiry.start(group, machine, REQUEST_CLIENT_TTL_MS);
-        opened = new Opened(state, requestClients, sessions, members, upgrades, leaderRequests);
+        opened = new Opened(
+                state, requestClients, sessions, members, upgrades, leaderRequests, new CommitNotices(group));
         events.open(state);
         requests.open(group, state);
         group.setListener(new LeaderListener(onRemoved));
@@ -209,6 +212,9 @@ public final class ClientService implements AutoCloseable {
     /** Pushes new events of a service to its sessions. */
     public void eventsAdded(String service) {
         Guard.run("the events of a service", () -> events.eventsAdded(service));
+        if (opened != null && leads()) {
+            opened.commits().eventsCommitted(opened.state().lists().endsWithSlotWrite(service));
+        }
     }
 
     /** Replaces the addresses of the coordinator's nodes, and pushes them to the clients that watch them. */
@@ -277,6 +283,11 @@ public final class ClientService implements AutoCloseable {
     boolean isOfServers(long session) {
         ServiceSession found = opened == null ? null : opened.state().session(session);
         return found != null && found.service().equals(ShardRouting.SERVICE);
+    }
+
+    /** Returns where a new cluster begins to number its sessions. Threads: any. */
+    long firstSessionId() {
+        return new SplittableRandom(random).nextLong(Command.StartSession.MIN_ID, Command.StartSession.MAX_ID);
     }
 
     EventLoop loop() {

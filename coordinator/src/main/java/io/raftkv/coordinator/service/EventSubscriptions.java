@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * Pushes the events of services to the connections of their sessions. A connection gets each event once and in order, from the
  * last event that its client has received. Events come from the state of this node, so a node that lags pushes them late.
  *
- * <p>A client that keeps lists also gets the events that it has caused. If events that it needs are no longer kept, it gets the event
+ * <p>A client that keeps lists gets the events of those lists, also if it has caused them. If events that it needs are no longer kept, it gets the event
  * {@code gap} and reads its lists again.
  *
  * <p>Threads: the group's loop.
@@ -32,8 +32,15 @@ final class EventSubscriptions {
     private final Map<Long, Subscription> byConnection = new HashMap<>();
     private final Map<String, Map<Long, Subscription>> byServiceAndSession = new HashMap<>();
 
-    /** Names a session, and the events that its client wants. */
-    record Subscriber(String service, long session, boolean keepsLists) {}
+    /** @param lists those that the client keeps; null if it wants all events, and cannot continue after a gap */
+    record Subscriber(
+            String service, long session, @Nullable Topics lists) {
+        boolean wants(Event event) {
+            return lists == null
+                    ? event.concerns(session)
+                    : lists.include(event.kind()) && (event.concerns(session) || event.except() == session);
+        }
+    }
 
     private static final class Subscription {
         final RespConnection connection;
@@ -120,9 +127,8 @@ final class EventSubscriptions {
     }
 
     private static void send(Subscription to, List<Message> messages) {
-        long session = to.subscriber.session;
         for (Message message : messages) {
-            if (message.event.concerns(session) || (to.subscriber.keepsLists && message.event.except() == session)) {
+            if (to.subscriber.wants(message.event)) {
                 to.connection.push(message.push);
             }
         }
@@ -130,7 +136,7 @@ final class EventSubscriptions {
 
     /** The client was away for too long, or this node has installed a snapshot that is newer than its event history. */
     private void skip(Subscription late, long lastSeq) {
-        if (late.subscriber.keepsLists) {
+        if (late.subscriber.lists != null) {
             late.connection.push(RespValue.push(
                     List.of(RespValue.bulk("event"), RespValue.integer(lastSeq), RespValue.bulk("gap"))));
             return;

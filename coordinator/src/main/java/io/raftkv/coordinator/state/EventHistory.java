@@ -52,6 +52,10 @@ final class EventHistory {
         }
     }
 
+    boolean endsWith(Event.Kind kind) {
+        return !events.isEmpty() && events.getLast().kind() == kind;
+    }
+
     /** Returns whether no event after {@code seq} has been dropped. */
     boolean reachesBackTo(long seq) {
         return seq >= lastSeq - events.size();

@@ -32,6 +32,11 @@ public final class ServiceLists {
         return service(name).events().lastSeq();
     }
 
+    /** Returns whether the last event of a service is a new text of a slot. */
+    public boolean endsWithSlotWrite(String name) {
+        return service(name).events().endsWith(Event.Kind.SLOT);
+    }
+
     private RespValue atLastEvent(String name, List<RespValue> rows) {
         return RespValue.array(RespValue.integer(lastEvent(name)), RespValue.array(rows));
     }

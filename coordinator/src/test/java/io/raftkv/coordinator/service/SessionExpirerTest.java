@@ -6,6 +6,7 @@ import io.raftkv.coordinator.state.Command;
 import io.raftkv.coordinator.state.CommandCodec;
 import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.raft.EntryInfo;
+import io.raftkv.raft.RaftException;
 import io.raftkv.resp.RespValue;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -57,6 +58,19 @@ class SessionExpirerTest {
             assertThat(expirer.addHeartbeats(List.of(session, 99L))).isEqualTo(RespValue.array(RespValue.integer(99)));
         }
         assertThat(state.session(session)).isNotNull();
+    }
+
+    @Test
+    void noHeartbeatIsConfirmedOnceTheEndIsProposed() {
+        group.failure = new RaftException.OutcomeUnknown("the entry may still be committed");
+        expirer.leading(true);
+        pass(1_100);
+        assertThat(state.session(session)).isNotNull();
+        assertThat(expirer.addHeartbeats(List.of(session))).isEqualTo(RespValue.array(RespValue.integer(session)));
+        expirer.leading(false);
+        assertThat(expirer.addHeartbeats(List.of(session))).isEqualTo(RespValue.array(RespValue.integer(session)));
+        expirer.leading(true); // All earlier entries are applied, or dropped.
+        assertThat(expirer.addHeartbeats(List.of(session))).isEqualTo(RespValue.array());
     }
 
     @Test

@@ -98,7 +98,7 @@ final class CallbackProgram extends Program {
 
         @Override
         public void onSlotChanged(int idx, String info) {
-            machine.spendMs(20);
+            machine.spendMs(run.isEnding() ? 0 : 20);
         }
 
         @Override

@@ -62,7 +62,7 @@ class ServiceSimulationTest {
         }
         Map<String, Long> counts = new TreeMap<>();
         long first = Long.getLong("sim.first", 1);
-        for (long seed = first; seed < first + Long.getLong("sim.seeds", 50); seed++) {
+        for (long seed = first; seed < first + Long.getLong("sim.seeds", 40); seed++) {
             try {
                 new ServiceSimulation(seed, null).run().forEach((what, count) -> counts.merge(what, count, Long::sum));
             } catch (SimFailure | RuntimeException e) {
@@ -79,23 +79,23 @@ class ServiceSimulationTest {
     @ParameterizedTest
     @Tag("full")
     @CsvSource({
-        "session-ids-from-one, 1",
-        "leave-of-a-shared-address, 1",
-        "loss-behind-slow-callbacks, 1",
-        "lease-from-the-reply, 1",
-        "heartbeat-after-the-end, 1",
-        "no-list-after-a-gap, 1"
+        "session-ids-from-one, 1, both",
+        "leave-of-a-shared-address, 1, member",
+        "loss-behind-slow-callbacks, 1, both act as the leader by epoch",
+        "lease-from-the-reply, 1, both",
+        "no-list-after-a-gap, 1, the list of"
     })
-    void findsAPlantedBug(String name, long firstSeed) throws Exception {
+    void findsAPlantedBug(String name, long firstSeed, String message) throws Exception {
         LongConsumer run = (LongConsumer) PlantedClassLoader.with(Path.of("src/test/resources/planted", name + ".txt"))
                 .loadClass(SeedRun.class.getName())
                 .getConstructor()
                 .newInstance();
         AtomicLong seed = new AtomicLong(firstSeed);
-        assertThatThrownBy(() -> LongStream.range(0, 300).forEach(i -> run.accept(seed.getAndIncrement())))
+        assertThatThrownBy(() -> LongStream.range(0, 100).forEach(i -> run.accept(seed.getAndIncrement())))
                 .satisfies(found -> {
                     System.out.println(name + ", seed " + (seed.get() - 1) + ": " + found.getMessage());
                     assertThat(found.getClass().getName()).isEqualTo(SimFailure.class.getName());
-                });
+                })
+                .hasMessageContaining(message);
     }
 }

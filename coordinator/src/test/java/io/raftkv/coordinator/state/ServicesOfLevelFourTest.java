@@ -148,10 +148,13 @@ class ServicesOfLevelFourTest {
     @Test
     void allEventsOfOneCommandAreKeptUntilTheNextOne() {
         long owner = fixture.open("s");
-        int slots = 2 * Limits.MAX_HISTORY_EVENTS;
+        int slots = Limits.MAX_SLOT_INDEX + 1;
         for (int i = 0; i < slots; i++) {
             fixture.apply(new Command.ChangeSlot("s", i, Bytes.EMPTY, Command.ChangeSlot.ANY_VERSION, owner, 0, false));
         }
+        assertThat(fixture.error(
+                        new Command.ChangeSlot("s", Command.ChangeSlot.FIRST_FREE, Bytes.EMPTY, 0, 0, 0, false)))
+                .startsWith("REFUSED all 65536 slots");
         fixture.ok(new Command.CloseSession(owner));
         assertThat(fixture.state.eventsAfter("s", slots)).hasSize(slots);
         assertThat(fixture.state.slots("s").asList()).isEmpty();
