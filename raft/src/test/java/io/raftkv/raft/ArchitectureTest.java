@@ -3,6 +3,7 @@ package io.raftkv.raft;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
@@ -10,6 +11,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Checks the dependencies between the packages of this module, and what the core may use. */
@@ -122,6 +124,20 @@ class ArchitectureTest {
                 .dependOnClassesThat()
                 .resideInAnyPackage("..raft.snapshot..", "..raft.transport..")
                 .check(CLASSES);
+    }
+
+    /** Code in other languages throws checked exceptions that it does not declare. */
+    @Test
+    void codeThatCatchesUncheckedExceptionsCatchesAll() {
+        Set<String> partial = Set.of("java.lang.RuntimeException", "java.lang.Exception", "java.lang.Error");
+        assertThat(CLASSES.stream()
+                        .flatMap(type -> type.getCodeUnits().stream())
+                        .flatMap(code -> code.getTryCatchBlocks().stream())
+                        .filter(block -> block.getCaughtThrowables().stream()
+                                .anyMatch(caught -> partial.contains(caught.getName())))
+                        .map(block -> block.getSourceCodeLocation().toString()))
+                .as("call user code through UserCode, or catch Throwable")
+                .isEmpty();
     }
 
     @Test

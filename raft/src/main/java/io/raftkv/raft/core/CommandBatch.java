@@ -70,7 +70,7 @@ public final class CommandBatch {
     }
 
     /** Calls {@code visitor} for each command in order, except removed ones. */
-    public static void forEach(Bytes payload, Visitor visitor) {
+    public static <E extends Exception> void forEach(Bytes payload, Visitor<E> visitor) throws E {
         ByteBuffer in = payload.asByteBuffer();
         int count = in.getInt();
         int at = Integer.BYTES;
@@ -89,7 +89,7 @@ public final class CommandBatch {
     }
 
     /** Receives the commands of a batch. */
-    public interface Visitor {
-        void visit(int position, Bytes command);
+    public interface Visitor<E extends Exception> {
+        void visit(int position, Bytes command) throws E;
     }
 }

@@ -1,13 +1,11 @@
 package io.raftkv.raft.driver;
 
 import io.raftkv.raft.Bytes;
-import io.raftkv.raft.Completion;
 import io.raftkv.raft.DurableState;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.GroupFailure;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.StateMachine;
-import io.raftkv.raft.core.CommandBatch;
 import io.raftkv.raft.core.Entry;
 import io.raftkv.raft.core.RaftCore;
 import io.raftkv.raft.core.SnapshotMeta;
@@ -21,7 +19,6 @@ import io.raftkv.raft.snapshot.StatePosition;
 import io.raftkv.raft.snapshot.StoredSnapshot;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -143,9 +140,9 @@ final class EntryApplier {
         }
         if (durable != null && last.index() > before && !replica.isClosed()) {
             try {
-                durable.commit(position(core.snapshotAt(last)));
-            } catch (IOException e) {
-                replica.fail(e);
+                UserCode.run(() -> durable.commit(position(core.snapshotAt(last))));
+            } catch (UserCode.Threw e) {
+                replica.fail(e.thrown());
             }
         }
     }
@@ -160,24 +157,14 @@ final class EntryApplier {
     }
 
     private void apply(Entry entry) {
-        List<Completion> completions = proposals.takeCompletions(entry);
-        EntryInfo info = new EntryInfo(entry.index(), entry.timeMs(), entry.clusterTimeMs());
-        last = info;
-        if (entry.type() == Entry.Type.COMMANDS) {
-            CommandBatch.forEach(entry.payload(), (position, command) -> {
-                Object result;
-                try {
-                    result = machine.apply(info, command);
-                } catch (RuntimeException | Error e) {
-                    GroupFailure failure = new GroupFailure(entry.index(), position, String.valueOf(e));
-                    int from = Math.min(position, completions.size());
-                    UserCode.fail(completions.subList(from, completions.size()), notApplied(failure));
-                    throw failed(failure, e);
-                }
-                if (position < completions.size()) {
-                    UserCode.succeed(completions.get(position), result);
-                }
-            });
+        EntryBatch one = new EntryBatch(last.index());
+        one.add(entry, proposals.takeCompletions(entry));
+        last = new EntryInfo(entry.index(), entry.timeMs(), entry.clusterTimeMs());
+        one.applyTo(machine, applied -> {});
+        Throwable cause = one.cause();
+        if (cause != null) {
+            one.failRest(notApplied(one.failure()));
+            throw failed(one.failure(), cause);
         }
         snapshots.applied(entry);
         replica.metrics().applied(entry.index());

@@ -14,8 +14,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Committed entries that a state machine applies on its own executor, and the completions of their commands. Threads: the
- * event loop adds the entries, then the executor applies them, then the event loop reads the outcome.
+ * Committed entries that a state machine applies, and the completions of their commands. Threads: the event loop adds the
+ * entries, then the thread of the state machine applies them, then the event loop reads the outcome.
  */
 final class EntryBatch {
     private record Part(Entry entry, List<Completion> completions) {}
@@ -58,8 +58,8 @@ final class EntryBatch {
             if (part.entry().type() == Entry.Type.COMMANDS) {
                 try {
                     apply(part, machine);
-                } catch (RuntimeException | Error e) {
-                    cause = e;
+                } catch (Throwable e) {
+                    cause = e instanceof UserCode.Threw user ? user.thrown() : e;
                     return false;
                 }
             }
@@ -70,12 +70,12 @@ final class EntryBatch {
         return true;
     }
 
-    private void apply(Part part, StateMachine machine) {
+    private void apply(Part part, StateMachine machine) throws UserCode.Threw {
         Entry entry = part.entry();
         EntryInfo info = new EntryInfo(entry.index(), entry.timeMs(), entry.clusterTimeMs());
         CommandBatch.forEach(entry.payload(), (position, command) -> {
             commands = position;
-            Object result = machine.apply(info, command);
+            Object result = UserCode.get(() -> machine.apply(info, command));
             commands++;
             if (position < part.completions().size()) {
                 UserCode.succeed(part.completions().get(position), result);

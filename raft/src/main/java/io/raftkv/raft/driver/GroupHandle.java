@@ -10,6 +10,7 @@ import io.raftkv.raft.ReadMode;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.core.Input;
 import io.raftkv.raft.replica.Replica;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.function.Supplier;
@@ -45,7 +46,7 @@ final class GroupHandle implements RaftGroup {
 
     @Override
     public void propose(Bytes command, Completion completion) {
-        parts.proposals.submit(command, completion);
+        parts.proposals.submit(command, Objects.requireNonNull(completion, "completion"));
     }
 
     @Override
@@ -72,6 +73,7 @@ final class GroupHandle implements RaftGroup {
 
     @Override
     public void read(ReadMode mode, Supplier<? extends @Nullable Object> query, Completion completion) {
+        Objects.requireNonNull(mode, "mode");
         replica.runIfOpen(
                 () -> {
                     parts.reads.add(mode, query, completion);
@@ -120,6 +122,7 @@ final class GroupHandle implements RaftGroup {
 
     @Override
     public void transferLeadership(ReplicaId target) {
+        Objects.requireNonNull(target, "target");
         loop().runInLoop(() -> replica.input(new Input.TransferLeadership(target)));
     }
 

@@ -3,6 +3,7 @@ package io.raftkv.raft.driver;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.core.Message;
 import io.raftkv.raft.core.Message.Envelope;
+import io.raftkv.raft.replica.UserCode;
 import io.raftkv.raft.transport.BadFrameException;
 import io.raftkv.raft.transport.FrameCodec;
 import io.raftkv.raft.transport.FrameContents;
@@ -25,12 +26,14 @@ final class InboundMessages implements Transport.Receiver {
     private final RaftNodeOptions options;
     private final OpenReplicas replicas;
     private final List<LoopScheduler> schedulers;
+    private final UserCode.Frequent invitations;
 
     InboundMessages(NodeResources node, OpenReplicas replicas, List<LoopScheduler> schedulers) {
         this.node = node;
         this.options = node.options();
         this.replicas = replicas;
         this.schedulers = schedulers;
+        this.invitations = new UserCode.Frequent(options.onInvited());
     }
 
     @Override
@@ -102,7 +105,7 @@ final class InboundMessages implements Transport.Receiver {
                 ? node.log().dropped(envelope.groupId())
                 : open.replica().self().incarnation();
         if (fromLeader && envelope.to().incarnation() > known) {
-            options.onInvited().invited(envelope.groupId(), envelope.to());
+            invitations.run(() -> options.onInvited().invited(envelope.groupId(), envelope.to()));
         }
     }
 

@@ -104,13 +104,15 @@ final class LoopScheduler {
     private void iterateOrFail() {
         try {
             iterate();
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             onFailure.accept(e);
         }
     }
 
     private void iterate() {
         isPlanned = false;
+        // Nothing else clears a flag that user code has left on the loop.
+        Thread.interrupted();
         messages.findCongested();
         List<Participant> participants = new ArrayList<>(ready);
         ready.clear();

@@ -7,6 +7,7 @@ import io.raftkv.raft.core.Input;
 import io.raftkv.raft.core.Message;
 import io.raftkv.raft.core.RaftCore;
 import io.raftkv.raft.replica.Replica;
+import io.raftkv.raft.replica.UserCode;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -30,6 +31,7 @@ final class MemberMemory {
     private final Replica replica;
     private final RaftCore core;
     private final Supplier<MemoryState> ownMemory;
+    private final UserCode.Frequent guard;
     private final long timeoutNanos;
     /** Empty while all members have free memory. */
     private final Map<ReplicaId, Report> reports = new HashMap<>();
@@ -42,6 +44,7 @@ final class MemberMemory {
         this.replica = replica;
         this.core = replica.core();
         this.ownMemory = ownMemory;
+        this.guard = new UserCode.Frequent(ownMemory);
         this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(electionMaxMs);
     }
 
@@ -52,7 +55,9 @@ final class MemberMemory {
 
     /** Adds the memory state of this server to an acknowledgement. */
     Message withOwnMemory(Message message) {
-        MemoryState own = message instanceof Message.AppendResponse ? ownMemory.get() : MemoryState.FREE;
+        MemoryState own = message instanceof Message.AppendResponse
+                ? guard.get(ownMemory::get, MemoryState.FREE)
+                : MemoryState.FREE;
         return own == MemoryState.FREE ? message : ((Message.AppendResponse) message).withMemory(own);
     }
 

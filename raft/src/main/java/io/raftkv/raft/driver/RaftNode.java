@@ -133,10 +133,10 @@ public final class RaftNode implements AutoCloseable {
         RaftNode node;
         try {
             node = new RaftNode(options, folder);
-        } catch (IOException | RuntimeException e) {
+        } catch (Throwable e) {
             try {
                 folder.log().close();
-            } catch (IOException | RuntimeException alsoFailed) {
+            } catch (Throwable alsoFailed) {
                 e.addSuppressed(alsoFailed);
             }
             throw e;

@@ -30,10 +30,10 @@ final class Reads {
     private record Read(Supplier<? extends @Nullable Object> query, Completion completion) {}
 
     /** Reads that were requested in the same loop iteration. */
-    private record Batch(long sinceNanos, List<Read> reads) {}
+    private record Batch(long sinceNanos, Queue<Read> reads) {}
 
     /** Reads that can be served when the entry at {@code index} is applied. */
-    private record Confirmed(long index, long sinceNanos, List<Read> reads) {}
+    private record Confirmed(long index, long sinceNanos, Queue<Read> reads) {}
 
     private final Replica replica;
     private final MachineRunner runner;
@@ -49,7 +49,7 @@ final class Reads {
     }
 
     void add(ReadMode mode, Supplier<? extends @Nullable Object> query, Completion completion) {
-        added.computeIfAbsent(mode, none -> new Batch(replica.loop().nowNanos(), new ArrayList<>()))
+        added.computeIfAbsent(mode, none -> new Batch(replica.loop().nowNanos(), new ArrayDeque<>()))
                 .reads()
                 .add(new Read(query, completion));
     }
@@ -92,16 +92,11 @@ final class Reads {
     void serve(long last) {
         while (!confirmed.isEmpty() && confirmed.getFirst().index() <= last) {
             Confirmed next = confirmed.removeFirst();
-            if (runner.isDirect()) {
-                next.reads().forEach(read -> UserCode.serve(read.query(), read.completion()));
-                replica.metrics().served(next.sinceNanos());
-            } else {
-                serveInBackground(new ArrayDeque<>(next.reads()), next.sinceNanos());
-            }
+            serve(next.reads(), next.sinceNanos());
         }
     }
 
-    private void serveInBackground(Queue<Read> reads, long sinceNanos) {
+    private void serve(Queue<Read> reads, long sinceNanos) {
         runner.call(
                 () -> {
                     for (Read read = reads.poll(); read != null; read = reads.poll()) {

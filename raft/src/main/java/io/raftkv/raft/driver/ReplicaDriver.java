@@ -6,11 +6,11 @@ import io.raftkv.raft.GroupFailure;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.ReplicaId;
-import io.raftkv.raft.StateMachine;
 import io.raftkv.raft.core.Effect;
 import io.raftkv.raft.core.Input;
 import io.raftkv.raft.core.Message;
 import io.raftkv.raft.core.RaftCore;
+import io.raftkv.raft.replica.HostedMachine;
 import io.raftkv.raft.replica.Replica;
 import io.raftkv.raft.replica.ReplicaMetrics;
 import io.raftkv.raft.replica.UserCode;
@@ -46,7 +46,7 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
     private final ReplicaId self;
     private long observedCommitIndex;
 
-    ReplicaDriver(NodeResources node, LoopScheduler scheduler, long groupId, RaftCore core, StateMachine machine) {
+    ReplicaDriver(NodeResources node, LoopScheduler scheduler, long groupId, RaftCore core, HostedMachine machine) {
         this.node = node;
         this.scheduler = scheduler;
         this.loop = scheduler.loop();
@@ -62,8 +62,8 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
                 this);
         this.parts = new ReplicaParts(replica, machine, node, scheduler, this::step);
         this.effects = new EffectExecutor(parts, node, scheduler);
-        this.handle = new GroupHandle(parts, machine.resultCodec() != null);
-        this.hasDurableState = machine.durableState() != null;
+        this.handle = new GroupHandle(parts, machine.codec() != null);
+        this.hasDurableState = machine.durable() != null;
         this.timer = new DeadlineTimer(loop, replica::wake);
         this.observedCommitIndex = core.commitIndex();
         // The first iteration sets the timer.
@@ -133,7 +133,7 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
             replica.observer().recovering(groupId, self);
             step(new Input.DataLossFound());
             replica.wake();
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             fail(e);
         }
     }
@@ -202,7 +202,7 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
             timer.set(Math.min(
                     core.isHibernating() ? Long.MAX_VALUE : core.nextDeadlineNanos(), parts.forwarder.deadline()));
             parts.hibernation.update();
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             fail(e);
         }
     }
@@ -271,7 +271,7 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
             }
             // Last: a replica that reports its leadership must already have the new term in its status.
             parts.leader.update(parts.applier.index());
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             fail(e);
         }
         if (!replica.isClosed()) {
@@ -316,12 +316,7 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
     }
 
     private static boolean isDiskFailure(Throwable thrown) {
-        for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
-            if (cause instanceof IOException) {
-                return true;
-            }
-        }
-        return false;
+        return UserCode.hasCause(thrown, IOException.class::isInstance);
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.raftkv.raft.core.RaftCore;
 import io.raftkv.raft.core.StoredLog;
 import io.raftkv.raft.log.RecoveredGroup;
 import io.raftkv.raft.log.SharedLog;
+import io.raftkv.raft.replica.HostedMachine;
 import io.raftkv.raft.rollback.RollbackGuard;
 import java.io.IOException;
 import java.util.List;
@@ -50,6 +51,7 @@ final class ReplicaOpener {
         if (self.server() != options.serverId()) {
             throw new IllegalArgumentException(self + " is not a replica of server " + options.serverId());
         }
+        HostedMachine hosted = HostedMachine.of(machine);
         if (!replicas.opened().add(groupId)) {
             // The recovered state lacks what the replica has written since. It would forget its votes.
             throw new IllegalStateException("group " + groupId
@@ -61,7 +63,7 @@ final class ReplicaOpener {
         try {
             checkIdentity(groupId, self);
             core = recover(groupId, self, genesis, machine, scheduler.loop());
-        } catch (IOException | RuntimeException | Error e) {
+        } catch (Throwable e) {
             // The folder keeps the recovered votes and entries for the next call.
             replicas.opened().remove(groupId);
             throw e;
@@ -69,7 +71,7 @@ final class ReplicaOpener {
         folder.opened(groupId);
         // From here on, only the event loop uses the core.
         Set<ReplicaId> members = core.configuration().members();
-        ReplicaDriver replica = new ReplicaDriver(node, scheduler, groupId, core, machine);
+        ReplicaDriver replica = new ReplicaDriver(node, scheduler, groupId, core, hosted);
         replicas.put(groupId, replica);
         rollbackGuard.opened(groupId, storedLosses, () -> scheduler.loop().runInLoop(replica::recover));
         members.stream().filter(member -> !member.equals(self)).forEach(member -> node.handshake()

@@ -2,12 +2,13 @@ package io.raftkv.raft.driver;
 
 import io.raftkv.raft.RaftOptions;
 import io.raftkv.raft.ResultCodec;
-import io.raftkv.raft.StateMachine;
 import io.raftkv.raft.core.Input;
 import io.raftkv.raft.forward.ForwardedProposals;
 import io.raftkv.raft.forward.ProposalForwarder;
+import io.raftkv.raft.replica.HostedMachine;
 import io.raftkv.raft.replica.MachineRunner;
 import io.raftkv.raft.replica.Replica;
+import io.raftkv.raft.replica.UserCode;
 import io.raftkv.raft.rollback.StartupGate;
 import io.raftkv.raft.snapshot.SnapshotReceiver;
 import io.raftkv.raft.snapshot.SnapshotResources;
@@ -52,17 +53,18 @@ final class ReplicaParts {
 
     /** @param step gives an input to the core immediately */
     ReplicaParts(
-            Replica replica, StateMachine machine, NodeResources node, LoopScheduler scheduler, Consumer<Input> step) {
+            Replica replica, HostedMachine hosted, NodeResources node, LoopScheduler scheduler, Consumer<Input> step) {
         RaftOptions options = node.raft();
         int electionMaxMs = options.electionMaxMs;
         SnapshotResources snapshots = node.snapshots();
-        @Nullable ResultCodec codec = machine.resultCodec();
+        @Nullable ResultCodec codec = hosted.codec();
+        UserCode.Frequent guard = new UserCode.Frequent(hosted.machine());
         this.replica = replica;
         this.gate = new StartupGate(node.handshake(), replica.core(), replica.loop(), electionMaxMs);
         this.hibernation = new HibernationTracker(replica, node.liveness());
         this.clock = new ClusterClock(replica, node.clocks());
         this.proposals = new Proposals(replica, clock, node.log(), node.budget(), options);
-        this.runner = new MachineRunner(replica, machine);
+        this.runner = new MachineRunner(replica, hosted);
         this.reads = new Reads(replica, runner);
         this.memberChanges = new PendingMemberChanges(replica);
         this.forwarder = new ProposalForwarder(
@@ -70,7 +72,8 @@ final class ReplicaParts {
         this.forwarded = new ForwardedProposals(
                 replica,
                 codec,
-                command -> command.length() <= options.maxCommandBytes && machine.canApply(command),
+                command -> command.length() <= options.maxCommandBytes
+                        && guard.get(() -> hosted.machine().canApply(command), false),
                 proposals::submit);
         this.retention = new SnapshotRetention(replica, snapshots);
         this.taker = new SnapshotTaker(replica, runner, snapshots, retention);

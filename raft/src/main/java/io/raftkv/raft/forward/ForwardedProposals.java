@@ -8,7 +8,9 @@ import io.raftkv.raft.ResultCodec;
 import io.raftkv.raft.core.Message;
 import io.raftkv.raft.core.Message.ForwardResponse.Outcome;
 import io.raftkv.raft.replica.Replica;
+import io.raftkv.raft.replica.UserCode;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
@@ -145,20 +147,24 @@ public final class ForwardedProposals {
     }
 
     private void reply(ReplicaId to, Message.Forward request, ResultCodec results, @Nullable Object result) {
+        if (result == null) {
+            reply(to, request, Outcome.APPLIED_NULL, 0, Bytes.EMPTY);
+            return;
+        }
         Bytes bytes;
         try {
-            bytes = result == null ? Bytes.EMPTY : results.encode(result);
-        } catch (RuntimeException e) {
+            bytes = UserCode.get(() -> Objects.requireNonNull(results.encode(result)));
+        } catch (UserCode.Threw e) {
             // All replicas have applied the command, so this one must not stop.
             LOG.error(
-                    "group {}: could not encode the result {}; the caller receives an unknown outcome",
+                    "group {}: could not encode a result of {}; the caller receives an unknown outcome",
                     replica.groupId(),
-                    result,
-                    e);
+                    result.getClass().getName(),
+                    e.unlessFatal());
             reply(to, request, Outcome.UNKNOWN, 0, Bytes.EMPTY);
             return;
         }
-        reply(to, request, result == null ? Outcome.APPLIED_NULL : Outcome.APPLIED, 0, bytes);
+        reply(to, request, Outcome.APPLIED, 0, bytes);
     }
 
     private void reply(ReplicaId to, Message.Forward request, Outcome outcome, int retryAfterMs, Bytes result) {

@@ -108,16 +108,16 @@ public final class ProposalForwarder {
     private void succeed(Completion completion, Bytes bytes) {
         Object result;
         try {
-            result = codec == null ? bytes : codec.decode(bytes);
-        } catch (RuntimeException e) {
+            result = codec == null ? bytes : UserCode.get(() -> codec.decode(bytes));
+        } catch (UserCode.Threw e) {
+            UserCode.fail(
+                    completion,
+                    new RaftException.OutcomeUnknown("the command was applied, but its result cannot be decoded"));
             LOG.error(
                     "group {}: could not decode a result of {} bytes; the caller receives an unknown outcome",
                     replica.groupId(),
                     bytes.length(),
-                    e);
-            UserCode.fail(
-                    completion,
-                    new RaftException.OutcomeUnknown("the command was applied, but its result cannot be decoded"));
+                    e.unlessFatal());
             return;
         }
         UserCode.succeed(completion, result);

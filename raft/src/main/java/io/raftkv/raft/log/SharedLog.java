@@ -131,7 +131,7 @@ public final class SharedLog implements Closeable {
             FreeSpace space = new FreeSpace(disk, options.reserveBytes);
             space.written(0);
             return new SharedLog(logExecutor, lock, recovery, writer, space);
-        } catch (IOException | RuntimeException e) {
+        } catch (Throwable e) {
             recovery.abandon();
             lock.close();
             throw e;
@@ -204,7 +204,7 @@ public final class SharedLog implements Closeable {
             durable.run();
         } catch (IOException e) {
             fail(space.explained(e));
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             failed(e);
             throw e;
         } finally {
@@ -378,7 +378,7 @@ public final class SharedLog implements Closeable {
             }
         } catch (IOException e) {
             fail(space.explained(e));
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             failed(e);
             throw e;
         } finally {

@@ -48,7 +48,8 @@ public final class ClosableStreams {
         };
     }
 
-    private static void check(Replica replica) throws IOException {
+    /** Throws if the replica is closed. */
+    public static void check(Replica replica) throws IOException {
         if (replica.isClosed()) {
             throw new IOException("the replica was closed");
         }

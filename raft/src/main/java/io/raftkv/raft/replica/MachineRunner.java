@@ -6,7 +6,6 @@ import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -32,11 +31,11 @@ public final class MachineRunner {
     private volatile boolean isBroken;
     private boolean isClosed;
 
-    public MachineRunner(Replica replica, StateMachine machine) {
+    public MachineRunner(Replica replica, HostedMachine hosted) {
         this.replica = replica;
-        this.machine = machine;
-        this.durable = machine.durableState();
-        this.executor = machine.executor();
+        this.machine = hosted.machine();
+        this.durable = hosted.durable();
+        this.executor = hosted.executor();
     }
 
     /** Threads: those of {@link StateMachine}. */
@@ -70,25 +69,25 @@ public final class MachineRunner {
         });
         if (unfinished.getAndIncrement() == 0) {
             try {
-                executor.execute(this::runCalls);
-            } catch (RejectedExecutionException e) {
+                UserCode.run(() -> executor.execute(this::runCalls));
+            } catch (UserCode.Threw e) {
                 unfinished.set(0);
                 calls.clear();
-                ended(() -> failed.accept(e));
+                ended(() -> failed.accept(e.thrown()));
             }
         }
     }
 
     /** Threads: that of the call. */
     private <T> Runnable outcome(Callable<T> call, Consumer<T> done, Consumer<Throwable> failed) {
+        if (isBroken) {
+            return () -> failed.accept(new IllegalStateException("the state machine has failed before"));
+        }
         T result;
         try {
-            if (isBroken) {
-                throw new IllegalStateException("the state machine has failed before");
-            }
-            result = call.call();
-        } catch (Exception | Error e) {
-            return () -> failed.accept(e);
+            result = UserCode.get(call);
+        } catch (UserCode.Threw e) {
+            return () -> failed.accept(e.thrown());
         }
         return () -> done.accept(result);
     }
@@ -103,7 +102,7 @@ public final class MachineRunner {
     private void ended(Runnable outcome) {
         try {
             outcome.run();
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             replica.fail(e);
         }
         replica.backgroundTaskEnded(() -> {});

@@ -10,6 +10,7 @@ import io.raftkv.raft.core.Input;
 import io.raftkv.raft.core.Message;
 import io.raftkv.raft.core.RaftCore;
 import java.util.ArrayDeque;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -142,6 +143,7 @@ public final class Replica {
 
     /** Like {@link #runInLoop}. {@code completion} also fails if the replica is closed. Threads: any. */
     public void runIfOpen(Runnable task, Completion completion) {
+        Objects.requireNonNull(completion, "completion");
         if (loop.inLoop()) {
             // Reads of a server take this path. It allocates no second task.
             runOrFail(task, completion);
@@ -163,7 +165,7 @@ public final class Replica {
         if (!closed) {
             try {
                 task.run();
-            } catch (RuntimeException | Error e) {
+            } catch (Throwable e) {
                 fail(e);
             }
         }
@@ -171,21 +173,22 @@ public final class Replica {
 
     /**
      * Runs {@code work} on an executor that may wait for the disk. Then runs {@code done} or {@code failed} on the
-     * event loop, unless the replica was closed.
+     * event loop, unless the replica was closed. Anything else than an {@link Exception} stops the replica.
      */
     public <T> void inBackground(Executor executor, Callable<T> work, Consumer<T> done, Consumer<Exception> failed) {
         backgroundTaskStarted();
         executor.execute(() -> {
             T result;
             try {
-                result = work.call();
-            } catch (Exception e) {
-                loop.execute(() -> backgroundTaskEnded(() -> failed.accept(e)));
+                result = UserCode.get(work);
+            } catch (UserCode.Threw e) {
+                if (e.thrown() instanceof Exception failure) {
+                    loop.execute(() -> backgroundTaskEnded(() -> failed.accept(failure)));
+                } else {
+                    failInBackground(e.thrown());
+                    loop.execute(() -> backgroundTaskEnded(() -> {}));
+                }
                 return;
-            } catch (Error e) {
-                failInBackground(e);
-                loop.execute(() -> backgroundTaskEnded(() -> {}));
-                throw e;
             }
             loop.execute(() -> backgroundTaskEnded(() -> done.accept(result)));
         });
@@ -225,7 +228,7 @@ public final class Replica {
     }
 
     /** Like {@link #fail}. Threads: any. */
-    public void failInBackground(Error cause) {
+    public void failInBackground(Throwable cause) {
         if (UserCode.isFatal(cause)) {
             driver.fail(cause);
         } else {

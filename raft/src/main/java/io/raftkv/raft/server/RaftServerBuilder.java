@@ -269,7 +269,7 @@ public final class RaftServerBuilder {
             ServerFolder folder = openFolder != null ? openFolder : resources.add(openFolder());
             folder.joinCluster(cluster);
             return start(cluster, folder, resources);
-        } catch (IOException | RuntimeException e) {
+        } catch (Throwable e) {
             resources.closeAfter(e);
             throw e;
         }

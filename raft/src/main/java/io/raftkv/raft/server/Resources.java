@@ -14,7 +14,7 @@ final class Resources {
     }
 
     synchronized void close() throws IOException {
-        Exception first = null;
+        Throwable first = null;
         for (AutoCloseable resource = open.poll(); resource != null; resource = open.poll()) {
             first = close(resource, first);
         }
@@ -26,11 +26,11 @@ final class Resources {
         }
     }
 
-    private static @Nullable Exception close(AutoCloseable resource, @Nullable Exception first) {
+    private static @Nullable Throwable close(AutoCloseable resource, @Nullable Throwable first) {
         try {
             resource.close();
             return first;
-        } catch (Exception e) {
+        } catch (Throwable e) {
             if (first == null) {
                 return e;
             }
@@ -40,7 +40,7 @@ final class Resources {
     }
 
     /** Closes all resources after a failed start. Errors while closing are added to {@code failure}. */
-    synchronized void closeAfter(Exception failure) {
+    synchronized void closeAfter(Throwable failure) {
         try {
             close();
         } catch (IOException e) {

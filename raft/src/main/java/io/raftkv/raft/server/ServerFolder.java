@@ -87,7 +87,7 @@ public final class ServerFolder implements AutoCloseable {
                 throw foreign(disk, "server " + found.serverId(), "server " + serverId);
             }
             return new ServerFolder(disk, lock, found);
-        } catch (IOException | RuntimeException e) {
+        } catch (Throwable e) {
             lock.close();
             throw e;
         }

@@ -273,7 +273,9 @@ public final class SessionMachine implements StateMachine {
 
     @Override
     public FrozenState freeze() {
-        return new Frozen(table, new SessionSnapshot(table), inner.freeze());
+        // First, because the table would stay frozen after an exception.
+        FrozenState state = inner.freeze();
+        return new Frozen(table, new SessionSnapshot(table), state);
     }
 
     private record Frozen(SessionTable table, SessionSnapshot sessions, FrozenState state) implements FrozenState {

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** Writes a snapshot file block by block. Threads: one. */
 final class BlockWriter extends OutputStream {
@@ -17,6 +18,8 @@ final class BlockWriter extends OutputStream {
     private long position;
     private long forced;
     private final long unforcedBytes;
+    /** The first failure of the file. The state machine may have caught it. */
+    private @Nullable IOException failure;
 
     /**
      * @param hasState whether the state follows
@@ -67,14 +70,23 @@ final class BlockWriter extends OutputStream {
     }
 
     private void endBlock() throws IOException {
+        if (failure != null) {
+            throw new IOException("a part of the snapshot could not be written", failure);
+        }
         int length = block.position() - SnapshotFormat.BLOCK_HEADER_BYTES;
         if (length > 0) {
             ByteBuffer bytes = block.slice(SnapshotFormat.BLOCK_HEADER_BYTES, length);
             int crc = SnapshotFormat.blockCrc(groupId, meta, sums.blocks(), bytes);
             block.putInt(0, length).putInt(Integer.BYTES, crc);
             sums.add(crc, length);
-            writeOut(block.flip());
-            block.clear().position(SnapshotFormat.BLOCK_HEADER_BYTES);
+            try {
+                writeOut(block.flip());
+            } catch (IOException e) {
+                failure = e;
+                throw e;
+            } finally {
+                block.clear().position(SnapshotFormat.BLOCK_HEADER_BYTES);
+            }
         }
     }
 

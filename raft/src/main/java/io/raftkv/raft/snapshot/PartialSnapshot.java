@@ -117,7 +117,7 @@ public final class PartialSnapshot implements Closeable {
             if (!reader.isComplete() || reader.position() != totalBytes || reader.checksum() != checksum) {
                 throw notSound(reader.position());
             }
-        } catch (IOException | RuntimeException e) {
+        } catch (Throwable e) {
             try {
                 abort();
             } catch (IOException left) {

@@ -221,7 +221,7 @@ public final class SnapshotStore {
             writer.writeTo(out);
             bytes = out.finish();
             checksum = out.checksum();
-        } catch (IOException | RuntimeException e) {
+        } catch (Throwable e) {
             try {
                 disk.delete(temporary);
             } catch (IOException left) {
@@ -336,7 +336,7 @@ public final class SnapshotStore {
                     totalBytes,
                     checksum,
                     (long) blockBytes * SnapshotFormat.UNFORCED_BLOCKS);
-        } catch (IOException | RuntimeException e) {
+        } catch (Throwable e) {
             file.close();
             throw e;
         }

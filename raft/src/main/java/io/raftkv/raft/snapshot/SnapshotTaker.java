@@ -301,10 +301,11 @@ public final class SnapshotTaker {
                 },
                 why -> {
                     ended();
-                    if (why instanceof Error e) {
-                        throw e;
+                    if (why instanceof Exception e && !UserCode.isFatal(e)) {
+                        replica.ifOpen(() -> failed(meta, e));
+                    } else {
+                        replica.fail(why);
                     }
-                    failed(meta, (Exception) why);
                 });
     }
 
@@ -313,22 +314,16 @@ public final class SnapshotTaker {
         StoredSnapshot written;
         long start = System.nanoTime();
         try {
-            sync();
-            written = frozen == NO_STATE
-                    ? node.store().writeWithoutState(replica.groupId(), meta)
-                    : node.store()
-                            .write(
-                                    replica.groupId(),
-                                    meta,
-                                    out -> frozen.writeTo(ClosableStreams.output(replica, out)));
-        } catch (Exception e) {
-            replica.loop().execute(() -> close(frozen, () -> failed(meta, e)));
+            written = UserCode.get(() -> store(meta, frozen));
+        } catch (UserCode.Threw e) {
+            if (e.thrown() instanceof Exception failure) {
+                replica.loop().execute(() -> close(frozen, () -> failed(meta, failure)));
+            } else {
+                // Other groups wait for the permit.
+                replica.loop().execute(() -> close(frozen, () -> {}));
+                replica.failInBackground(e.thrown());
+            }
             return;
-        } catch (Error e) {
-            // Other groups wait for the permit.
-            replica.loop().execute(() -> close(frozen, () -> {}));
-            replica.failInBackground(e);
-            throw e;
         }
         long nanos = System.nanoTime() - start;
         replica.loop()
@@ -336,6 +331,19 @@ public final class SnapshotTaker {
                     replica.metrics().snapshotTaken(written.totalBytes(), nanos);
                     stored(written, bytesCovered);
                 }));
+    }
+
+    /** Threads: the background executor. */
+    private StoredSnapshot store(SnapshotMeta meta, StateMachine.FrozenState frozen) throws IOException {
+        sync();
+        if (frozen == NO_STATE) {
+            return node.store().writeWithoutState(replica.groupId(), meta);
+        }
+        return node.store().write(replica.groupId(), meta, out -> {
+            frozen.writeTo(ClosableStreams.output(replica, out));
+            // A PrintWriter hides the exceptions of its stream.
+            ClosableStreams.check(replica);
+        });
     }
 
     /** Makes a durable state at least as new as the snapshot. Threads: the background executor. */
@@ -367,15 +375,15 @@ public final class SnapshotTaker {
 
     private void closed(Runnable then) {
         ended();
-        List<Runnable> next = List.copyOf(afterwards);
-        afterwards.clear();
-        next.forEach(Runnable::run);
         replica.backgroundTaskEnded(then);
     }
 
     private void ended() {
         node.taking().leave(replica.groupId());
         isTaking = false;
+        List<Runnable> next = List.copyOf(afterwards);
+        afterwards.clear();
+        next.forEach(Runnable::run);
     }
 
     private void stored(StoredSnapshot written, long bytesCovered) {

@@ -77,7 +77,7 @@ public final class StoredSnapshot {
         DiskFile file = disk.open(path);
         try {
             return new StateStream(path, file, groupId, meta);
-        } catch (IOException | RuntimeException e) {
+        } catch (Throwable e) {
             file.close();
             throw e;
         }
@@ -101,6 +101,7 @@ public final class StoredSnapshot {
         private final DiskFile file;
         private final BlockReader reader;
         private @Nullable ByteBuffer block = ByteBuffer.allocate(0);
+        private @Nullable IOException failure;
 
         StateStream(String path, DiskFile file, long groupId, SnapshotMeta meta) throws IOException {
             this.file = file;
@@ -113,9 +114,14 @@ public final class StoredSnapshot {
         /** Returns the block to read from, or null at the end. */
         private @Nullable ByteBuffer block() throws IOException {
             if (block != null && !block.hasRemaining()) {
-                block = reader.next();
-                if (block == null) {
-                    reader.requireComplete();
+                try {
+                    block = reader.next();
+                    if (block == null) {
+                        reader.requireComplete();
+                    }
+                } catch (IOException e) {
+                    failure = e;
+                    throw e;
                 }
             }
             return block;
@@ -139,9 +145,16 @@ public final class StoredSnapshot {
             return step;
         }
 
+        /** Fails after a read has failed. A Scanner takes that for the end, so the state would lack a part. */
         @Override
         public void close() throws IOException {
             file.close();
+            if (failure instanceof SnapshotException) {
+                reader.requireComplete();
+            }
+            if (failure != null) {
+                throw new IOException("a part of the snapshot could not be read", failure);
+            }
         }
     }
 }

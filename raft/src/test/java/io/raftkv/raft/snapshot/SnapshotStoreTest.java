@@ -11,10 +11,13 @@ import io.raftkv.raft.log.Disk.DiskFile;
 import io.raftkv.raft.sim.world.SimDisk;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.PrintStream;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Random;
+import java.util.Scanner;
 import org.junit.jupiter.api.Test;
 
 class SnapshotStoreTest {
@@ -80,6 +83,24 @@ class SnapshotStoreTest {
             }
             assertThat(in.read()).isEqualTo(-1);
         }
+    }
+
+    @Test
+    void aSnapshotFailsIfItsWriterHidesAnErrorOfTheDisk() throws IOException {
+        assertThatThrownBy(() -> store.write(GROUP, meta(1, 1), out -> {
+                    disk.failNext(SimDisk.Operation.WRITE, 1);
+                    new PrintStream(out).writeBytes(state(3 * SnapshotFormat.BLOCK_BYTES, 1));
+                }))
+                .isInstanceOf(IOException.class);
+        assertThat(store.newest(GROUP)).isEmpty();
+    }
+
+    @Test
+    void aLoadFailsIfItsReaderHidesAnErrorOfTheDisk() throws IOException {
+        InputStream in = store.write(GROUP, meta(1, 1), out -> out.write('a')).openState();
+        disk.failNext(SimDisk.Operation.READ, 1);
+        assertThat(new Scanner(in, StandardCharsets.UTF_8).hasNext()).isFalse();
+        assertThatThrownBy(in::close).isInstanceOf(IOException.class);
     }
 
     @Test
