@@ -3,6 +3,7 @@ package io.raftkv.raft;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -41,10 +42,15 @@ public record Configuration(
         if (leaseMs < 0 || leaseMs > MAX_LEASE_MS) {
             throw new IllegalArgumentException("leaseMs is " + leaseMs + ", allowed is [0, " + MAX_LEASE_MS + "]");
         }
-        voters = Collections.unmodifiableSortedSet(new TreeSet<>(voters));
-        oldVoters = Collections.unmodifiableSortedSet(new TreeSet<>(oldVoters));
-        learners = Collections.unmodifiableSortedSet(new TreeSet<>(learners));
-        retired = Collections.unmodifiableSortedMap(new TreeMap<>(retired));
+        voters = Collections.unmodifiableSortedSet(sorted(voters));
+        oldVoters = Collections.unmodifiableSortedSet(sorted(oldVoters));
+        learners = Collections.unmodifiableSortedSet(sorted(learners));
+        retired = Collections.unmodifiableSortedMap(new TreeMap<>(Map.copyOf(retired)));
+    }
+
+    /** Returns a copy in the natural order. The constructor of TreeSet for sorted sets would keep the order of the caller. */
+    private static SortedSet<ReplicaId> sorted(Collection<ReplicaId> replicas) {
+        return new TreeSet<>(replicas);
     }
 
     /** Creates the initial configuration of a group, without leases. */
@@ -53,7 +59,7 @@ public record Configuration(
             SortedSet<ReplicaId> oldVoters,
             SortedSet<ReplicaId> learners,
             long mapVersion) {
-        this(voters, oldVoters, learners, mapVersion, new TreeMap<>(), 0, hash(voters, 0));
+        this(voters, oldVoters, learners, mapVersion, new TreeMap<>(), 0, hash(sorted(voters), 0));
     }
 
     public static final Configuration EMPTY = new Configuration(new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), 0);

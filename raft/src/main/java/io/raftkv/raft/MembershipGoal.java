@@ -1,6 +1,7 @@
 package io.raftkv.raft;
 
 import java.util.Collections;
+import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -53,7 +54,7 @@ public record MembershipGoal(SortedSet<Long> servers, long version) {
     }
 
     public MembershipGoal {
-        servers = Collections.unmodifiableSortedSet(new TreeSet<>(servers));
+        servers = Collections.unmodifiableSortedSet(new TreeSet<>(List.copyOf(servers)));
     }
 
     /**

@@ -29,7 +29,7 @@ import java.io.OutputStream;
  * {@link #restore} block that loop.
  */
 public interface SmallStateMachine extends StateMachine {
-    /** Returns the whole state as bytes. */
+    /** Returns the whole state as bytes. The array is copied, so later commands may change it. */
     byte[] save();
 
     /**
@@ -42,7 +42,7 @@ public interface SmallStateMachine extends StateMachine {
 
     @Override
     default FrozenState freeze() {
-        byte[] state = save();
+        byte[] state = save().clone();
         return new FrozenState() {
             @Override
             public void writeTo(OutputStream out) throws IOException {

@@ -264,7 +264,8 @@ public sealed interface Input {
             if (servers < voters.size()) {
                 throw new IllegalArgumentException("a server would have two votes: " + voters);
             }
-            voters = Collections.unmodifiableSortedSet(new TreeSet<>(voters));
+            // By way of a list, which drops the order of the caller.
+            voters = Collections.unmodifiableSortedSet(new TreeSet<>(List.copyOf(voters)));
         }
 
         @Override

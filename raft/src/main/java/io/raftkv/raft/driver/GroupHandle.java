@@ -133,11 +133,13 @@ final class GroupHandle implements RaftGroup {
 
     @Override
     public void askWhetherRemoved(Set<ReplicaId> members) {
+        // Copies the set before the caller can change it.
+        Input.AskWhetherRemoved request = new Input.AskWhetherRemoved(members);
         loop().runInLoop(() -> {
             if (replica.failure() == null) {
-                replica.input(new Input.AskWhetherRemoved(members));
+                replica.input(request);
             } else {
-                parts.failed.askWhetherRemoved(members);
+                parts.failed.askWhetherRemoved(request.members());
             }
         });
     }

@@ -13,15 +13,18 @@ import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.ReadMode;
 import io.raftkv.raft.ResultCodec;
 import io.raftkv.raft.SmallStateMachine;
+import io.raftkv.raft.StateMachine;
 import io.raftkv.raft.driver.ManualNodes.Node;
 import io.raftkv.raft.driver.ManualNodes.Outcome;
 import io.raftkv.raft.replica.RaftObserver;
 import io.raftkv.raft.sim.world.SimDisk;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Named;
@@ -258,5 +261,40 @@ class UserCodeTest {
         } finally {
             Thread.interrupted();
         }
+    }
+
+    @Test
+    void votersMayHaveAnOrderOfTheirOwn() throws IOException {
+        nodes.new Node(4, new SimDisk(4), RaftObserver.NONE).open(GROUP, new Hooked());
+        Outcome change = new Outcome();
+        leader.changeMembers(new TreeSet<>(ManualNodes.members(1, 2, 3, 4)).descendingSet(), 1, change);
+        nodes.until("the change ends", () -> change.done);
+        assertThat(change.failure).isNull();
+        assertAllHave("-");
+    }
+
+    @Test
+    void saveMayReturnTheArrayThatCommandsChange() throws IOException {
+        byte[] state = {1};
+        StateMachine.FrozenState frozen = new SmallStateMachine() {
+            @Override
+            public Object apply(EntryInfo entry, Bytes command) {
+                return ++state[0];
+            }
+
+            @Override
+            public byte[] save() {
+                return state;
+            }
+
+            @Override
+            public void restore(byte[] saved) {
+                state[0] = saved[0];
+            }
+        }.freeze();
+        state[0]++;
+        ByteArrayOutputStream written = new ByteArrayOutputStream();
+        frozen.writeTo(written);
+        assertThat(written.toByteArray()).containsExactly(1);
     }
 }
