@@ -23,16 +23,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A directory of the file system. Only the owner can read the files that are created in it: they contain the data of users.
  *
- * <p>Threads: any. Do not interrupt a thread that uses this class: {@link FileChannel} then closes itself, and the log
- * treats that as a disk failure.
+ * <p>Threads: any. An interrupt has no effect on an operation.
  */
 public final class FileDisk implements Disk {
-    /**
-     * Largest part of a heap buffer that is read or written at a time. The JDK copies it through a direct buffer per
-     * thread, whose size this limits.
-     */
-    private static final int HEAP_STEP_BYTES = 256 << 10;
-
     private static final boolean WINDOWS =
             System.getProperty("os.name", "").toLowerCase(Locale.ROOT).contains("windows");
 
@@ -101,15 +94,15 @@ public final class FileDisk implements Disk {
 
     @Override
     public DiskFile create(String path) throws IOException {
-        return new ChannelFile(FileChannel.open(
+        return new UninterruptibleFile(
                 resolve(path),
                 Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE),
-                OWNER_ONLY));
+                OWNER_ONLY);
     }
 
     @Override
     public DiskFile open(String path) throws IOException {
-        return new ChannelFile(FileChannel.open(resolve(path), StandardOpenOption.READ, StandardOpenOption.WRITE));
+        return new UninterruptibleFile(resolve(path), Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE));
     }
 
     @Override
@@ -132,8 +125,8 @@ public final class FileDisk implements Disk {
             // Windows cannot open a directory; NTFS journals its names.
             return;
         }
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-            channel.force(true);
+        try (UninterruptibleFile file = new UninterruptibleFile(directory, Set.of(StandardOpenOption.READ))) {
+            file.forceAll();
         }
     }
 
@@ -193,55 +186,5 @@ public final class FileDisk implements Disk {
     @Override
     public String toString() {
         return root.toString();
-    }
-
-    private static final class ChannelFile implements DiskFile {
-        private final FileChannel channel;
-
-        ChannelFile(FileChannel channel) {
-            this.channel = channel;
-        }
-
-        @Override
-        public int read(ByteBuffer target, long position) throws IOException {
-            int start = target.position();
-            int limit = target.limit();
-            try {
-                while (target.position() < limit) {
-                    target.limit(target.isDirect() ? limit : Math.min(limit, target.position() + HEAP_STEP_BYTES));
-                    if (channel.read(target, position + target.position() - start) < 0) {
-                        break;
-                    }
-                }
-            } finally {
-                target.limit(limit);
-            }
-            return target.position() - start;
-        }
-
-        @Override
-        public void write(ByteBuffer source, long position) throws IOException {
-            int start = source.position();
-            int limit = source.limit();
-            while (source.position() < limit) {
-                source.limit(source.isDirect() ? limit : Math.min(limit, source.position() + HEAP_STEP_BYTES));
-                channel.write(source, position + source.position() - start);
-            }
-        }
-
-        @Override
-        public void force() throws IOException {
-            channel.force(false);
-        }
-
-        @Override
-        public long size() throws IOException {
-            return channel.size();
-        }
-
-        @Override
-        public void close() throws IOException {
-            channel.close();
-        }
     }
 }

@@ -7,8 +7,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One daemon thread for tasks that block on the disk. It is never interrupted, because an interrupt closes the file channels
- * that the thread uses.
+ * One daemon thread for tasks that block on the disk.
  *
  * <p>Threads: any.
  */

@@ -67,6 +67,22 @@ class FileDiskTest {
         second.open().log.close();
     }
 
+    @Test
+    void anInterruptClosesNoFile() throws IOException {
+        FileDisk disk = new FileDisk(folder);
+        ByteBuffer read = ByteBuffer.allocate(2);
+        Thread.currentThread().interrupt();
+        try (Disk.DiskFile file = disk.create("file")) {
+            file.write(ByteBuffer.wrap(new byte[] {1, 2}), 0);
+            file.force();
+            disk.forceDirectory("");
+            assertThat(file.read(read, 0)).isEqualTo(file.size());
+        } finally {
+            assertThat(Thread.interrupted()).as("the flag is kept").isTrue();
+        }
+        assertThat(read.array()).containsExactly(1, 2);
+    }
+
     /** Holds the lock of the directory until standard input ends. */
     public static final class Holder {
         private Holder() {}
