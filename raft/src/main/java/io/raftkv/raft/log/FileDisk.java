@@ -2,11 +2,6 @@ package io.raftkv.raft.log;
 
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +13,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A directory of the file system. Only the owner can read the files that are created in it: they contain the data of users.
@@ -138,41 +132,7 @@ public final class FileDisk implements Disk {
 
     @Override
     public Closeable lock(String path) throws IOException {
-        Path file = resolve(path);
-        FileChannel channel =
-                FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
-        try {
-            if (tryLock(channel) == null) {
-                throw new LogException(
-                        file.getParent() + "",
-                        -1,
-                        "the data folder is in use by " + holder(channel),
-                        "stop that process, or use another data folder");
-            }
-            channel.truncate(0);
-            channel.write(
-                    ByteBuffer.wrap(Long.toString(ProcessHandle.current().pid()).getBytes(StandardCharsets.US_ASCII)));
-            return channel;
-        } catch (Throwable e) {
-            channel.close();
-            throw e;
-        }
-    }
-
-    private static @Nullable FileLock tryLock(FileChannel channel) throws IOException {
-        try {
-            return channel.tryLock();
-        } catch (OverlappingFileLockException e) {
-            // This process holds the lock already.
-            return null;
-        }
-    }
-
-    private static String holder(FileChannel channel) throws IOException {
-        ByteBuffer text = ByteBuffer.allocate(20);
-        channel.read(text, 0);
-        String pid = new String(text.array(), 0, text.position(), StandardCharsets.US_ASCII).trim();
-        return pid.isEmpty() ? "another process" : "process " + pid;
+        return FolderLock.acquire(resolve(path));
     }
 
     private Path resolve(String path) {

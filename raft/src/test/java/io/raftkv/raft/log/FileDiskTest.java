@@ -8,9 +8,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftkv.raft.RaftOptions;
 import io.raftkv.raft.core.Entry;
 import io.raftkv.raft.log.Disk.DiskFile;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
@@ -21,6 +25,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class FileDiskTest {
@@ -76,6 +81,7 @@ class FileDiskTest {
             file.write(ByteBuffer.wrap(new byte[] {1, 2}), 0);
             file.force();
             disk.forceDirectory("");
+            disk.lock("LOCK").close();
             assertThat(file.read(read, 0)).isEqualTo(file.size());
         } finally {
             assertThat(Thread.interrupted()).as("the flag is kept").isTrue();
@@ -83,27 +89,41 @@ class FileDiskTest {
         assertThat(read.array()).containsExactly(1, 2);
     }
 
-    /** Holds the lock of the directory until standard input ends. */
+    /** Opens a log, copies its lock file, closes the log and ends. Waits for a line of standard input between the steps. */
     public static final class Holder {
         private Holder() {}
 
         public static void main(String[] args) throws IOException {
+            Path folder = Path.of(args[0]);
             SharedLog log = SharedLog.open(
-                    new FileDisk(Path.of(args[0])),
+                    new FileDisk(folder),
                     "log",
                     SmallLog.options(4096),
                     LogFixture.CLUSTER,
                     LogFixture.SERVER,
                     Runnable::run);
             System.out.println("held");
-            int ended = System.in.read();
+            BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+            in.readLine();
+            Files.copy(
+                    folder.resolve("log/LOCK"),
+                    Files.createDirectories(folder.resolve("copy/log")).resolve("LOCK"));
+            System.out.println("copied");
+            in.readLine();
             log.close();
-            System.exit(ended < 0 ? 0 : 1);
+            System.out.println("closed");
+            in.readLine();
         }
     }
 
+    private static void nextStep(Process holder, String reply) throws IOException {
+        holder.outputWriter().write("\n");
+        holder.outputWriter().flush();
+        assertThat(holder.inputReader().readLine()).isEqualTo(reply);
+    }
+
     @Test
-    void refusesASecondProcess() throws Exception {
+    void refusesASecondProcessAlsoAfterTheFirstHasCopiedItsFolder() throws Exception {
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         Process holder = new ProcessBuilder(
                         java,
@@ -120,11 +140,19 @@ class FileDiskTest {
             assertThatThrownBy(fixture::open)
                     .hasMessageContaining("in use by process " + holder.pid())
                     .hasMessageContaining("stop that process");
+
+            nextStep(holder, "copied");
+            if (OS.LINUX.isCurrentOs()) {
+                assertThatThrownBy(fixture::open).hasMessageContaining("in use by process " + holder.pid());
+            }
+            new FileDisk(folder.resolve("copy")).lock("log/LOCK").close();
+
+            nextStep(holder, "closed");
+            fixture.open().log.close();
         } finally {
             holder.getOutputStream().close();
             assertThat(holder.waitFor(30, TimeUnit.SECONDS)).isTrue();
         }
-        fixture.open().log.close();
     }
 
     @Test
