@@ -1,5 +1,6 @@
 package io.raftkv.kvserver;
 
+import io.raftkv.raft.RaftException;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
 import io.raftkv.config.HostPort;
@@ -360,7 +361,10 @@ final class ReplicaManager implements ShardOpener {
         }
         dropped.whenComplete((nothing, failure) -> {
             dropping.remove(groupId);
-            if (failure != null) {
+            if (failure instanceof RaftException.Stopped
+ || (failure != null && failure.getCause() instanceof RaftException.Stopped)) {
+                LOG.debug("shard {}: not deleted, because this server stops", shard.shard());
+            } else if (failure != null) {
                 onFailure.accept(failure);
             } else {
                 LOG.info("shard {}: moved away, the replica here is deleted", shard.shard());

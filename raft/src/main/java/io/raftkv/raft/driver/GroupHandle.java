@@ -109,7 +109,7 @@ final class GroupHandle implements RaftGroup {
 
     @Override
     public void setListener(GroupListener listener) {
-        loop().runInLoop(() -> {
+        replica.runInLoop(() -> {
             parts.leader.setListener(listener);
             GroupFailure failure = replica.failure();
             if (failure != null) {
@@ -123,19 +123,19 @@ final class GroupHandle implements RaftGroup {
     @Override
     public void transferLeadership(ReplicaId target) {
         Objects.requireNonNull(target, "target");
-        loop().runInLoop(() -> replica.input(new Input.TransferLeadership(target)));
+        replica.runInLoop(() -> replica.input(new Input.TransferLeadership(target)));
     }
 
     @Override
     public void preferLeader(@Nullable ReplicaId preferred) {
-        loop().runInLoop(() -> replica.input(new Input.PreferLeader(preferred)));
+        replica.runInLoop(() -> replica.input(new Input.PreferLeader(preferred)));
     }
 
     @Override
     public void askWhetherRemoved(Set<ReplicaId> members) {
         // Copies the set before the caller can change it.
         Input.AskWhetherRemoved request = new Input.AskWhetherRemoved(members);
-        loop().runInLoop(() -> {
+        replica.runInLoop(() -> {
             if (replica.failure() == null) {
                 replica.input(request);
             } else {

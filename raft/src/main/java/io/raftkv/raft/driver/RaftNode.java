@@ -8,6 +8,7 @@ import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.StateMachine;
 import io.raftkv.raft.log.SharedLog;
 import io.raftkv.raft.replica.ReplicaMetrics.RequestTimes;
+import io.raftkv.raft.replica.UserCode;
 import io.raftkv.raft.rollback.BootEpochTimer;
 import io.raftkv.raft.rollback.BootHandshake;
 import io.raftkv.raft.rollback.BootHistoryWriter;
@@ -64,6 +65,7 @@ public final class RaftNode implements AutoCloseable {
 
     private final AtomicLong cachedBytes = new AtomicLong();
     private final AtomicBoolean stopped = new AtomicBoolean();
+    private volatile boolean isClosed;
 
     private RaftNode(RaftNodeOptions options, DataFolder folder) throws IOException {
         RaftOptions raft = options.raft();
@@ -193,6 +195,10 @@ public final class RaftNode implements AutoCloseable {
      */
     public RaftGroup openGroup(long groupId, ReplicaId self, @Nullable Configuration genesis, StateMachine machine)
             throws IOException {
+        if (isClosed) {
+            // Another process may use the folder by now.
+            throw new IllegalStateException("the server is closed; start it again to open group " + groupId);
+        }
         ReplicaDriver replica = opener.open(groupId, self, genesis, machine);
         NodeDrain current = drain.get();
         if (current != null) {
@@ -219,7 +225,8 @@ public final class RaftNode implements AutoCloseable {
      *
      * <p>The log remembers the incarnation, which cannot be opened again. The group can be opened with a later one.
      *
-     * @return completes on another thread when the data is deleted, durably
+     * @return completes on another thread when the data is deleted, durably. Fails with
+     *     {@link io.raftkv.raft.RaftException.Stopped} if the node stops before
      */
     public CompletionStage<@Nullable Void> dropGroup(long groupId) {
         return opener.drop(groupId);
@@ -292,10 +299,15 @@ public final class RaftNode implements AutoCloseable {
     /** Stops the node, because it can no longer keep its promises. */
     private void fail(Throwable failure) {
         if (stopped.compareAndSet(false, true)) {
-            LOG.error("this server stops: {}", failure.toString(), failure);
-            firstLoop().runInLoop(this::stopSending);
-            replicas.forEachInLoop(replica -> replica.close("the server stopped: " + failure));
-            options.onFailure().accept(failure);
+            try {
+                LOG.error("this server stops: {}", failure.toString(), failure);
+                firstLoop().runInLoop(this::stopSending);
+                replicas.forEachInLoop(replica -> replica.close("the server stopped: " + failure));
+                opener.failDrops();
+            } finally {
+                // Also if memory is too short for the steps above.
+                UserCode.call(options.onFailure(), () -> options.onFailure().accept(failure));
+            }
         }
     }
 
@@ -311,6 +323,7 @@ public final class RaftNode implements AutoCloseable {
     /** Closes all groups, then the transport and the log. Waits for that; do not call this method on an event loop. */
     @Override
     public void close() throws IOException {
+        isClosed = true;
         stopped.set(true);
         // Unlocks the folder even if the event loops do not end.
         try (log;
@@ -319,6 +332,8 @@ public final class RaftNode implements AutoCloseable {
             replicas.groupIds().forEach(this::closeGroup);
             firstLoop().runInLoop(this::stopSending);
             awaitEnd(closing);
+        } finally {
+            opener.failDrops();
         }
     }
 

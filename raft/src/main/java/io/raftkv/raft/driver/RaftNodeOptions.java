@@ -34,7 +34,7 @@ import java.util.function.Supplier;
  * @param memory returns the memory state of this server. Called with each acknowledgement, so it must be cheap
  * @param onInvited receives replicas that a leader has added and that are not open here
  * @param onFailure called once if the node must stop, because the disk failed or memory is exhausted. The node sends no
- *     more replies, and the process should end
+ *     more replies, and the process should end. Called on the thread that has failed, which can be an event loop
  */
 public record RaftNodeOptions(
         long serverId,

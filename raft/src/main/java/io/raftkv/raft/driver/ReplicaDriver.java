@@ -250,7 +250,7 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
                 parts.clock.publish();
             }
             parts.applier.applyCommitted();
-            if (!parts.applier.isLoading()) {
+            if (!parts.applier.isLoading() && !replica.isClosed()) {
                 parts.reads.serve(parts.applier.last().index());
             }
             if (replica.isClosed()) {
@@ -264,6 +264,10 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
             replica.metrics().unapplied(core.unappliedBytes(), node.raft().maxUnappliedBytes);
             if (!parts.applier.isLoading()) {
                 parts.taker.takeIfDue(parts.applier.last());
+            }
+            if (replica.isClosed()) {
+                // The state machine has failed to freeze, or a completion has closed the group.
+                return;
             }
             if (parts.status.isDue()) {
                 parts.sender.tick(core.term());
@@ -324,12 +328,28 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
         node.onFailure().accept(cause);
     }
 
-    /** Closes the replica and fails its pending requests. */
-    void close(String why) {
+    /**
+     * Like {@link #close}, for the embedding program. Threads: any. A call on the loop can come from a callback, while the parts
+     * of the replica are at work. So they are released in a later task.
+     */
+    void closeFromOutside(String why) {
+        if (loop.inLoop()) {
+            stop();
+        }
+        loop.execute(() -> close(why));
+    }
+
+    private void stop() {
         if (!replica.isClosed() && !node.isStopped().getAsBoolean() && replica.isLeader() && core.isHibernating()) {
             wakeFollowers();
         }
         replica.close();
+        parts.leader.close();
+    }
+
+    /** Closes the replica and fails its pending requests. */
+    void close(String why) {
+        stop();
         scheduler.caches().closed(core);
         timer.cancel();
         parts.hibernation.end();
@@ -338,7 +358,6 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
         parts.forwarder.failAll(why);
         parts.reads.close(replica.stopped());
         parts.memberChanges.close(why);
-        parts.leader.close();
         parts.applier.close();
         parts.taker.close(replica.stopped());
         parts.sender.close();

@@ -2,6 +2,7 @@ package io.raftkv.raft.driver;
 
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.EventLoop;
+import io.raftkv.raft.RaftException;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.StateMachine;
 import io.raftkv.raft.core.GroupWrite.LogPosition;
@@ -17,6 +18,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Opens, closes and drops the replicas of a node. {@link RaftNode} documents the methods. Threads: any. */
@@ -28,6 +30,8 @@ final class ReplicaOpener {
     private final OpenReplicas replicas;
     private final List<LoopScheduler> schedulers;
     private final RollbackGuard rollbackGuard;
+    /** The drops that are not durable in the log yet. */
+    private final Set<CompletableFuture<@Nullable Void>> drops = ConcurrentHashMap.newKeySet();
 
     ReplicaOpener(
             NodeResources node, OpenReplicas replicas, List<LoopScheduler> schedulers, RollbackGuard rollbackGuard) {
@@ -146,7 +150,7 @@ final class ReplicaOpener {
     void close(long groupId) {
         ReplicaDriver replica = replicas.remove(groupId);
         if (replica != null) {
-            replica.replica().loop().runInLoop(() -> replica.close("the group was closed"));
+            replica.closeFromOutside("the group was closed");
             if (!node.isStopped().getAsBoolean()) {
                 log.closeGroup(groupId);
             }
@@ -156,6 +160,11 @@ final class ReplicaOpener {
     /** See {@link RaftNode#dropGroup}. */
     CompletionStage<@Nullable Void> drop(long groupId) {
         CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
+        drops.add(done);
+        if (node.isStopped().getAsBoolean()) {
+            failDrops();
+            return done;
+        }
         // The group cannot be opened before its data is deleted.
         boolean wasOpened = !replicas.opened().add(groupId);
         ReplicaDriver replica = replicas.remove(groupId);
@@ -170,8 +179,10 @@ final class ReplicaOpener {
             if (replica != null) {
                 replica.close("the group was dropped");
             }
-            Runnable drop = () ->
-                    log.dropGroup(groupId, () -> options.fileExecutor().execute(() -> deleteFiles(groupId, done)));
+            Runnable drop = () -> log.dropGroup(groupId, () -> {
+                drops.remove(done);
+                options.fileExecutor().execute(() -> deleteFiles(groupId, done));
+            });
             if (replica == null) {
                 drop.run();
             } else {
@@ -180,6 +191,13 @@ final class ReplicaOpener {
             }
         });
         return done;
+    }
+
+    /** Fails the drops that wait for the log, because the node has stopped. */
+    void failDrops() {
+        drops.forEach(drop -> drop.completeExceptionally(
+                new RaftException.Stopped("the server has stopped; drop the group after the next start")));
+        drops.removeIf(CompletableFuture::isDone);
     }
 
     private void deleteFiles(long groupId, CompletableFuture<@Nullable Void> done) {

@@ -20,6 +20,9 @@ import org.slf4j.LoggerFactory;
 public final class MachineRunner {
     private static final Logger LOG = LoggerFactory.getLogger(MachineRunner.class);
 
+    /** Whether the thread runs calls on the executor of a state machine. */
+    private static final ThreadLocal<Boolean> IS_CALLING = ThreadLocal.withInitial(() -> false);
+
     private final Replica replica;
     private final StateMachine machine;
     private final @Nullable DurableState durable;
@@ -94,9 +97,20 @@ public final class MachineRunner {
 
     /** Threads: the executor. */
     private void runCalls() {
-        do {
-            calls.remove().run();
-        } while (unfinished.decrementAndGet() > 0);
+        boolean wasCalling = IS_CALLING.get();
+        IS_CALLING.set(true);
+        try {
+            do {
+                calls.remove().run();
+            } while (unfinished.decrementAndGet() > 0);
+        } finally {
+            IS_CALLING.set(wasCalling);
+        }
+    }
+
+    /** Returns whether the caller runs inside a call on the executor of a state machine. Threads: any. */
+    public static boolean isInsideCall() {
+        return IS_CALLING.get();
     }
 
     private void ended(Runnable outcome) {

@@ -16,6 +16,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One replica, as seen by the classes that do its work: its identity, its {@link RaftCore}, its inputs, and its tasks
@@ -26,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the group's event loop, unless stated otherwise.
  */
 public final class Replica {
+    private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
+
     /** Runs replicas. Implemented by the driver. */
     public interface Driver {
         /** Includes the replica in the next loop iteration. */
@@ -141,7 +145,16 @@ public final class Replica {
         }
     }
 
-    /** Like {@link #runInLoop}. {@code completion} also fails if the replica is closed. Threads: any. */
+    /** Runs a request without a result on the event loop, immediately if possible. Ignores it if the loop has ended. Threads: any. */
+    public void runInLoop(Runnable task) {
+        try {
+            loop.runInLoop(task);
+        } catch (RejectedExecutionException e) {
+            LOG.debug("group {}: ignored a request, because its event loop has ended", groupId);
+        }
+    }
+
+    /** Like {@link #runInLoop(Runnable, Completion)}. {@code completion} also fails if the replica is closed. Threads: any. */
     public void runIfOpen(Runnable task, Completion completion) {
         Objects.requireNonNull(completion, "completion");
         if (loop.inLoop()) {

@@ -1,10 +1,12 @@
 package io.raftkv.raft.server;
 
 import io.raftkv.raft.Configuration;
+import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.StateMachine;
 import io.raftkv.raft.driver.RaftNode;
+import io.raftkv.raft.replica.MachineRunner;
 import java.io.IOException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -52,8 +54,7 @@ import org.slf4j.LoggerFactory;
  * when the cause is repaired. An exception in the code of one group stops only this group, see {@link
  * io.raftkv.raft.GroupFailure}.
  *
- * <p>Threads: any, except that {@link #openGroup}, {@link #drain} and {@link #close} block. Do not call them on the loop of a
- * group.
+ * <p>Threads: any. {@link #openGroup} and {@link #drain} block, so do not call them on the loop of a group.
  */
 public final class RaftServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftServer.class);
@@ -65,7 +66,7 @@ public final class RaftServer implements AutoCloseable {
     private final @Nullable Configuration initial;
 
     private final RaftNode node;
-    private final Resources resources;
+    private final ServerCloser closer;
     private volatile boolean isDrained;
 
     RaftServer(long id, int port, Peers peers, @Nullable Configuration initial, RaftNode node, Resources resources) {
@@ -74,7 +75,7 @@ public final class RaftServer implements AutoCloseable {
         this.peers = peers;
         this.initial = initial;
         this.node = node;
-        this.resources = resources;
+        this.closer = new ServerCloser(() -> drainAndClose(resources));
     }
 
     /** Returns a builder with the default settings. */
@@ -151,7 +152,10 @@ public final class RaftServer implements AutoCloseable {
         return openGroup(groupId, incarnation, Configuration.EMPTY, machine);
     }
 
-    /** Stops this server's replica of a group. Its data stays on disk. The group can be opened again after a restart. */
+    /**
+     * Stops this server's replica of a group. Its data stays on disk. The group can be opened again after a restart. Does not
+     * wait: the pending requests fail in a later task of the group's loop.
+     */
     public void closeGroup(long groupId) {
         node.closeGroup(groupId);
     }
@@ -174,8 +178,13 @@ public final class RaftServer implements AutoCloseable {
      * @param timeoutMs positive
      * @return how many groups this server still leads, because no other voter could take over in time; 0 if the wait was
      *     interrupted
+     * @throws IllegalStateException on an event loop, which would wait for itself
      */
     public int drain(int timeoutMs) {
+        if (isOnLoop()) {
+            throw new IllegalStateException(
+                    "an event loop cannot wait for the drain; use node().drain, which does not block");
+        }
         isDrained = true;
         try {
             return node.drain(timeoutMs).toCompletableFuture().get(2L * timeoutMs, TimeUnit.MILLISECONDS);
@@ -192,13 +201,30 @@ public final class RaftServer implements AutoCloseable {
 
     /**
      * Transfers the leadership of the groups, see {@link #drain}. Then closes all groups, fails their pending requests, ends the
-     * threads and unlocks the data folder. Idempotent.
+     * threads and unlocks the data folder. Idempotent. An interrupt has no effect.
+     *
+     * <p>Waits until that is done, for one minute at most. On an event loop of this server and inside a callback, such as a
+     * completion, it returns at once, and the server closes after the callback. Call it again on another thread to wait.
      */
     @Override
     public void close() throws IOException {
-        if (!isDrained) {
-            drain(node.options().raft().electionMaxMs);
+        closer.begin();
+        if (!isOnLoop() && !WorkerThread.isCurrent() && !MachineRunner.isInsideCall()) {
+            closer.await();
         }
-        resources.close();
+    }
+
+    private void drainAndClose(Resources resources) throws IOException {
+        try {
+            if (!isDrained) {
+                drain(node.options().raft().electionMaxMs);
+            }
+        } finally {
+            resources.close();
+        }
+    }
+
+    private boolean isOnLoop() {
+        return node.options().loops().stream().anyMatch(EventLoop::inLoop);
     }
 }

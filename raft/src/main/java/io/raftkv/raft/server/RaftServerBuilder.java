@@ -16,6 +16,7 @@ import io.raftkv.raft.log.FileDisk;
 import io.raftkv.raft.memory.MemoryDisk;
 import io.raftkv.raft.memory.MemoryNetwork;
 import io.raftkv.raft.replica.RaftObserver;
+import io.raftkv.raft.replica.UserCode;
 import io.raftkv.raft.transport.Transport;
 import io.raftkv.raft.transport.netty.NettyLoops;
 import io.raftkv.raft.transport.netty.NettyTransport;
@@ -245,10 +246,23 @@ public final class RaftServerBuilder {
         return this;
     }
 
-    /** Sets the listener that is called once if the server must stop. The failure is logged in any case. */
+    /**
+     * Sets the listener that is called once if the server must stop. The failure is logged in any case. The listener runs on a
+     * thread of its own, so it may close the server or end the process.
+     */
     public RaftServerBuilder onFailure(Consumer<Throwable> value) {
-        onFailure = value;
+        onFailure = failure -> runAlone(() -> UserCode.call(value, () -> value.accept(failure)));
         return this;
+    }
+
+    private static void runAlone(Runnable listener) {
+        try {
+            Thread thread = new Thread(listener, "raftkv-raft-failure");
+            thread.setDaemon(true);
+            thread.start();
+        } catch (OutOfMemoryError noThread) {
+            listener.run();
+        }
     }
 
     /**

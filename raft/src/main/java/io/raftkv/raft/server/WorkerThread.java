@@ -19,11 +19,24 @@ final class WorkerThread implements Executor, AutoCloseable {
 
     WorkerThread(String name) {
         this.name = name;
-        this.executor = Executors.newSingleThreadExecutor(task -> {
-            Thread thread = new Thread(task, name);
-            thread.setDaemon(true);
-            return thread;
-        });
+        this.executor = Executors.newSingleThreadExecutor(task -> new Worker(task, name));
+    }
+
+    private static final class Worker extends Thread {
+        Worker(Runnable task, String name) {
+            super(task, name);
+            setDaemon(true);
+        }
+    }
+
+    /** Runs one task on a new worker. */
+    static void runOnce(String name, Runnable task) {
+        new Worker(task, name).start();
+    }
+
+    /** Returns whether the caller runs on a worker. */
+    static boolean isCurrent() {
+        return Thread.currentThread() instanceof Worker;
     }
 
     @Override

@@ -256,6 +256,7 @@ class LeadershipTransferTest {
         for (long group = 1; group <= GROUPS; group++) {
             assertThat(ended).isNotDone();
             node(1).node.closeGroup(group);
+            nodes.run();
         }
         assertThat(ended).isCompletedWithValue(GROUPS);
     }

@@ -25,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Named;
@@ -296,5 +297,30 @@ class UserCodeTest {
         ByteArrayOutputStream written = new ByteArrayOutputStream();
         frozen.writeTo(written);
         assertThat(written.toByteArray()).containsExactly(1);
+    }
+
+    @Test
+    void aCompletionMayCloseItsGroupWhileTheGroupFails() {
+        List<String> ended = new ArrayList<>();
+        nodes.link = (from, to, lane) -> false;
+        for (String call : List.of("first", "second")) {
+            leader.changeMembers(ManualNodes.members(1, 2, 3, 4), 1, then(() -> {
+                ended.add(call);
+                leading.node.closeGroup(GROUP);
+            }));
+        }
+        machine(leader).throwsIn("save", new AssertionError("as asked"));
+        leader.takeSnapshot(new Outcome());
+        nodes.run();
+        assertThat(ended).containsExactlyInAnyOrder("first", "second");
+        assertThat(nodes.failures).isEmpty();
+    }
+
+    @Test
+    void aDropEndsIfTheDiskFails() {
+        leading.disk.failNext(SimDisk.Operation.WRITE, 1);
+        CompletableFuture<Void> dropped = leading.node.dropGroup(GROUP).toCompletableFuture();
+        nodes.run();
+        assertThatThrownBy(() -> dropped.getNow(null)).hasCauseInstanceOf(RaftException.Stopped.class);
     }
 }

@@ -1,20 +1,38 @@
 package io.raftkv.raft.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftkv.raft.Bytes;
+import io.raftkv.raft.Completion;
+import io.raftkv.raft.EntryInfo;
+import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.RaftOptions;
 import io.raftkv.raft.StateMachine;
+import io.raftkv.raft.log.LogException;
+import io.raftkv.raft.sim.careless.Unchecked;
 import io.raftkv.testkit.Patience;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A server with real threads and files, inside a program that interrupts and closes it from anywhere. */
 class HostProgramTest {
@@ -58,5 +76,133 @@ class HostProgramTest {
             loop.interrupt();
             assertThat(Patience.get(added)).isEqualTo(sum);
         }
+    }
+
+    private void awaitUnlocked() {
+        await().ignoreExceptionsInstanceOf(LogException.class)
+                .untilAsserted(() -> ServerFolder.open(folder, "Raft server").close());
+    }
+
+    private void closeServer() {
+        try {
+            server.close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Runs a task for each command, and another one while a snapshot is written. */
+    private record Hooked(Executor executor, Runnable onApply, Runnable onWrite) implements StateMachine {
+        @Override
+        public Object apply(EntryInfo entry, Bytes command) {
+            onApply.run();
+            return command;
+        }
+
+        @Override
+        public FrozenState freeze() {
+            return new FrozenState() {
+                @Override
+                public void writeTo(OutputStream out) {
+                    onWrite.run();
+                }
+
+                @Override
+                public void close() {}
+            };
+        }
+
+        @Override
+        public Runnable load(InputStream in) {
+            return () -> {};
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"loop", "executor", "background"})
+    void closesFromItsOwnThreads(String thread) throws Exception {
+        CompletableFuture<Boolean> returned = new CompletableFuture<>();
+        Runnable closing = () -> {
+            closeServer();
+            returned.complete(true);
+        };
+        ExecutorService executor = Executors.newSingleThreadExecutor();
+        try {
+            RaftGroup group = lead(
+                    builder(folder).listen("127.0.0.1:0"),
+                    thread.equals("background")
+                            ? new Hooked(null, () -> {}, closing)
+                            : new Hooked(thread.equals("executor") ? executor : null, closing, () -> {}));
+            Patience.get(group.propose(Sum.add(1)));
+            group.takeSnapshot(new Ignored());
+            assertThat(Patience.get(returned)).isTrue();
+            awaitUnlocked();
+            server.close();
+        } finally {
+            executor.shutdown();
+        }
+    }
+
+    private static final class Ignored implements Completion {
+        @Override
+        public void succeeded(Object result) {}
+
+        @Override
+        public void failed(RaftException failure) {}
+    }
+
+    @Test
+    void closesCompletelyOnAnInterruptedThread() throws Exception {
+        lead(builder(folder), new Sum());
+        Thread.currentThread().interrupt();
+        try {
+            server.close();
+        } finally {
+            assertThat(Thread.interrupted()).as("the flag is kept").isTrue();
+        }
+        ServerFolder.open(folder, "Raft server").close();
+    }
+
+    @Test
+    void theListenerOfAFailureCanWaitForTheEndOfTheServer() throws Exception {
+        CompletableFuture<Throwable> closed = new CompletableFuture<>();
+        RaftGroup group = lead(
+                builder(folder).onFailure(failure -> {
+                    // As System.exit waits for a shutdown hook.
+                    CompletableFuture.runAsync(this::closeServer, task -> new Thread(task).start())
+                            .join();
+                    closed.complete(failure);
+                }),
+                new Hooked(null, () -> Unchecked.raise(new OutOfMemoryError("as asked")), () -> {}));
+        assertThatThrownBy(() -> Patience.get(group.propose(Sum.add(1))))
+                .hasCauseInstanceOf(RaftException.OutcomeUnknown.class);
+        assertThat(Patience.get(closed)).hasRootCauseMessage("as asked");
+        ServerFolder.open(folder, "Raft server").close();
+    }
+
+    @Test
+    void aLoopCannotWaitForADrain() throws Exception {
+        RaftGroup group = lead(builder(folder), new Sum());
+        assertThatThrownBy(() -> Patience.get(CompletableFuture.supplyAsync(() -> server.drain(100), group.loop())))
+                .hasCauseInstanceOf(IllegalStateException.class);
+    }
+
+    @Test
+    void allCallsEndAfterTheServerIsClosed() throws Exception {
+        RaftGroup group = lead(builder(folder), new Sum());
+        server.close();
+        group.transferLeadership(group.self());
+        group.preferLeader(group.self());
+        group.askWhetherRemoved(Set.of(group.self()));
+        group.setListener((leader, term, ready) -> {});
+        assertThat(server.drain(100)).isZero();
+        assertThat(List.of(
+                        group.propose(Sum.add(1)),
+                        group.read(() -> 1),
+                        group.changeMembers(new TreeSet<>(Set.of(group.self())), 1),
+                        server.node().dropGroup(GROUP)))
+                .allSatisfy(call ->
+                        assertThatThrownBy(() -> Patience.get(call)).hasCauseInstanceOf(RaftException.Stopped.class));
+        assertThatThrownBy(() -> server.openGroup(2, new Sum())).hasMessageContaining("the server is closed");
     }
 }

@@ -1,11 +1,11 @@
 package io.raftkv.raft.transport.netty;
 
 import io.netty.channel.EventLoopGroup;
+import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.SingleThreadEventExecutor;
 import io.raftkv.raft.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -15,6 +15,9 @@ import java.util.concurrent.TimeUnit;
  * <p>Threads: any.
  */
 public final class NettyLoop implements EventLoop {
+    /** The longest wait for loops that close something. */
+    static final long CLOSE_SECONDS = 10;
+
     private final io.netty.channel.EventLoop loop;
 
     /** @param loop owned by the caller */
@@ -27,6 +30,12 @@ public final class NettyLoop implements EventLoop {
         List<EventLoop> loops = new ArrayList<>();
         group.forEach(loop -> loops.add(new NettyLoop((io.netty.channel.EventLoop) loop)));
         return List.copyOf(loops);
+    }
+
+    /** Waits for work of {@code group}, unless the caller is one of its loops. Returns false if the time has run out. */
+    static boolean awaitOutside(EventLoopGroup group, Future<?> work) {
+        return all(group).stream().anyMatch(EventLoop::inLoop)
+                || work.awaitUninterruptibly(CLOSE_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Returns Netty's event loop. */

@@ -9,15 +9,17 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Creates event loops for a server that has none to share. Their threads are daemons named
  * {@code raftkv-raft-loop-<n>}.
  *
- * <p>Threads: any. {@link #close} waits, so do not call it on one of the loops.
+ * <p>Threads: any.
  */
 public final class NettyLoops implements AutoCloseable {
-    private static final long CLOSE_SECONDS = 10;
+    private static final Logger LOG = LoggerFactory.getLogger(NettyLoops.class);
 
     private final EventLoopGroup group;
 
@@ -40,9 +42,11 @@ public final class NettyLoops implements AutoCloseable {
         return new NettyTransport(clusterId, serverId, group, addresses, silentMs);
     }
 
-    /** Runs the submitted tasks and ends the threads. */
+    /** Runs the submitted tasks and ends the threads. Waits for that up to 10 s, unless it is called on one of the loops. */
     @Override
     public void close() {
-        group.shutdownGracefully(0, CLOSE_SECONDS, TimeUnit.SECONDS).awaitUninterruptibly();
+        if (!NettyLoop.awaitOutside(group, group.shutdownGracefully(0, NettyLoop.CLOSE_SECONDS, TimeUnit.SECONDS))) {
+            LOG.warn("a task blocks an event loop; the loop ends after that task");
+        }
     }
 }

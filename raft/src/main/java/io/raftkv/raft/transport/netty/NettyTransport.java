@@ -24,6 +24,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Sends frames over TCP. Each server opens one link per lane to each server that it has messages for, and sends only on
@@ -41,6 +43,7 @@ public final class NettyTransport implements Transport {
     /** The first byte of each link. A server that shares its port with another protocol recognises links by it. */
     public static final byte FIRST_BYTE = Handshake.FIRST_BYTE;
 
+    private static final Logger LOG = LoggerFactory.getLogger(NettyTransport.class);
     private static final Lane[] LANES = Lane.values();
 
     private final String clusterId;
@@ -161,9 +164,9 @@ public final class NettyTransport implements Transport {
     public void close() {
         closed = true;
         ChannelGroupFuture closing = channels.close();
-        if (!loops.isShuttingDown()) {
-            // Event loops that are shutting down close their channels, and may not complete this future.
-            closing.awaitUninterruptibly();
+        // Event loops that are shutting down close their channels, and may not complete this future.
+        if (!loops.isShuttingDown() && !NettyLoop.awaitOutside(loops, closing)) {
+            LOG.warn("a task blocks an event loop; its connections are closed after that task");
         }
         links.clear();
     }

@@ -6,6 +6,7 @@ import io.raftkv.raft.GroupStatus;
 import io.raftkv.raft.GroupStatus.Role;
 import io.raftkv.raft.MembershipGoal;
 import io.raftkv.raft.MemoryState;
+import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.RaftMetrics;
 import io.raftkv.raft.RaftOptions;
@@ -272,8 +273,12 @@ public final class SimNode {
                 if (services.containsKey(group)) {
                     services.get(group).close();
                 }
-                node.dropGroup(group)
-                        .whenComplete((done, failure) -> loop.execute(() -> dropped(group, self, failure)));
+                node.dropGroup(group).whenComplete((done, failure) -> {
+                    // A node that has stopped is killed soon.
+                    if (!(failure instanceof RaftException.Stopped)) {
+                        loop.execute(() -> dropped(group, self, failure));
+                    }
+                });
             }
         });
     }
