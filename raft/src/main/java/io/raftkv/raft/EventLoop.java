@@ -40,6 +40,15 @@ public interface EventLoop extends Executor {
     /** Runs {@code task} on this loop after {@code delayNanos}. */
     Scheduled schedule(long delayNanos, Runnable task);
 
+    /**
+     * Like {@link #schedule(long, Runnable)}, and runs {@code ifEnded} instead of {@code task} if the loop ends before. That
+     * happens at once if the loop is ending already. Override this method in a loop that can end, so that calls of sessions end
+     * with it. Threads: the loop.
+     */
+    default Scheduled schedule(long delayNanos, Runnable task, Runnable ifEnded) {
+        return schedule(delayNanos, task);
+    }
+
     /** A task that is scheduled for later. */
     interface Scheduled {
         /** Cancels the task if it has not started. Threads: the loop. */

@@ -1,5 +1,7 @@
 package io.raftkv.raft;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -11,6 +13,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import io.raftkv.raft.replica.UserCode;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -84,13 +87,14 @@ class ArchitectureTest {
 
     /** Clients can then use sessions over any network. */
     @Test
-    void sessionsImportOnlyTheRootPackage() {
+    void sessionsImportOnlyTheRootPackageAndTheGuard() {
         classes()
                 .that()
                 .resideInAPackage("..raft.session..")
                 .should()
-                .onlyDependOnClassesThat()
-                .resideInAnyPackage("io.raftkv.raft", "io.raftkv.raft.session", "java..", "org.jspecify..")
+                .onlyDependOnClassesThat(
+                        resideInAnyPackage("io.raftkv.raft", "io.raftkv.raft.session", "java..", "org.jspecify..")
+                                .or(belongToAnyOf(UserCode.class)))
                 .check(CLASSES);
     }
 

@@ -131,11 +131,14 @@ public final class UserCode {
             this.name = callee.getClass().getName();
         }
 
-        public void run(Action call) {
+        /** Returns whether {@code call} has returned normally. */
+        public boolean run(Action call) {
             try {
                 UserCode.run(call);
+                return true;
             } catch (Threw e) {
                 log(e);
+                return false;
             }
         }
 

@@ -4,11 +4,15 @@ import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
+import io.raftkv.raft.replica.UserCode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,14 +66,18 @@ public final class RaftSession {
     /**
      * Registers a session with the group. Repeated attempts can create several sessions; the unused ones expire.
      *
-     * @param loop runs the work of the session
+     * @param loop runs the work of the session, for example {@link io.raftkv.raft.RaftGroup#loop}. When the loop ends, the calls
+     *     of the session fail
      * @param label describes the client to operators; at most {@link SessionCommand#MAX_LABEL_BYTES}
      * @return fails with a {@link RaftException}, for example Busy if the group has too many sessions
+     * @throws IllegalArgumentException if the label is too long
      */
     public static CompletionStage<RaftSession> open(
             SessionLink link, EventLoop loop, SessionOptions options, String label) {
+        SessionCommand.checkedLabel(label);
         CompletableFuture<RaftSession> opened = new CompletableFuture<>();
-        onLoop(loop, () -> new Registration(link, loop, options, label, opened).start());
+        Registration registration = new Registration(new GuardedLink(link), loop, options, label, opened);
+        onLoop(loop, registration::start, opened::completeExceptionally);
         return opened;
     }
 
@@ -98,21 +106,23 @@ public final class RaftSession {
     /**
      * Executes a command of the wrapped state machine exactly once.
      *
-     * @param completion receives the result or the failure; called exactly once, on the loop of this session
+     * @param completion receives the result or the failure; called exactly once, on the loop of this session, or on
+     *     the calling thread if that loop has ended. An exception from it is logged
      */
     public void run(Bytes command, Completion completion) {
         if (command.length() > options.maxCommandBytes()) {
             throw new IllegalArgumentException("a command of " + command.length()
                     + " bytes is larger than the limit of " + options.maxCommandBytes());
         }
-        onLoop(loop, () -> begin(command, completion));
+        Objects.requireNonNull(completion, "completion");
+        onLoop(loop, () -> begin(command, completion), why -> UserCode.fail(completion, why));
     }
 
     private void begin(Bytes payload, Completion completion) {
         if (ended != null) {
-            completion.failed(ended);
+            UserCode.fail(completion, ended);
         } else if (nextSequence - ackedBelow() >= options.window()) {
-            completion.failed(new RaftException.Busy("too many commands of this session are in progress", 10));
+            UserCode.fail(completion, new RaftException.Busy("too many commands of this session are in progress", 10));
         } else {
             Command command = new Command(nextSequence++, payload, completion);
             commands.add(command);
@@ -142,10 +152,13 @@ public final class RaftSession {
      */
     public CompletionStage<@Nullable Void> close() {
         CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
-        onLoop(loop, () -> {
-            end(new RaftException.Stopped("the session is closed"));
-            new Closing(closed).start();
-        });
+        onLoop(
+                loop,
+                () -> {
+                    end(new RaftException.Stopped("the session is closed"));
+                    new Closing(closed).start();
+                },
+                why -> closed.complete(null));
         return closed;
     }
 
@@ -164,10 +177,7 @@ public final class RaftSession {
     }
 
     private static SessionReply reply(@Nullable Object result) {
-        if (result instanceof SessionReply reply) {
-            return reply;
-        }
-        throw new IllegalArgumentException("a link replied with " + result + " instead of a SessionReply");
+        return (SessionReply) Objects.requireNonNull(result);
     }
 
     /**
@@ -180,11 +190,11 @@ public final class RaftSession {
                 : null;
     }
 
-    private static void onLoop(EventLoop loop, Runnable task) {
-        if (loop.inLoop()) {
-            task.run();
-        } else {
-            loop.execute(task);
+    private static void onLoop(EventLoop loop, Runnable task, Consumer<RaftException> ifEnded) {
+        try {
+            loop.runInLoop(task);
+        } catch (RejectedExecutionException e) {
+            ifEnded.accept(new RaftException.Stopped("the event loop of the session has ended"));
         }
     }
 
@@ -262,7 +272,7 @@ public final class RaftSession {
             switch (reply.status()) {
                 case EXECUTED, REPEATED -> {
                     forgetEnded();
-                    completion.succeeded(reply.result());
+                    UserCode.succeed(completion, reply.result());
                 }
                 case NO_SESSION -> {
                     RaftException expired = new RaftException.SessionExpired(
@@ -280,7 +290,7 @@ public final class RaftSession {
         @Override
         protected void gaveUp(RaftException failure) {
             forgetEnded();
-            completion.failed(failure);
+            UserCode.fail(completion, failure);
         }
     }
 

@@ -3,12 +3,13 @@ package io.raftkv.raft.session;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Repeats a request until it succeeds or its time-out passes, one attempt at a time, with growing pauses. Use it only
- * for requests that may be executed twice: reads, and commands that a {@link SessionMachine} executes once.
+ * Repeats a request until it succeeds, its time-out passes or its loop ends, one attempt at a time, with growing pauses. Use it
+ * only for requests that may be executed twice: reads, and commands that a {@link SessionMachine} executes once.
  *
  * <p>{@link RaftSession} is built on this class. A server that serves clients while another one leads uses it with
  * {@link io.raftkv.raft.RaftGroup#forward}.
@@ -64,8 +65,15 @@ public abstract class RetriedCall implements Completion {
 
     /** Starts the call with its first attempt. */
     public final void start() {
-        deadline = loop.schedule(TimeUnit.MILLISECONDS.toNanos(timeoutMs), this::outOfTime);
-        tryOnce();
+        deadline = loop.schedule(TimeUnit.MILLISECONDS.toNanos(timeoutMs), this::outOfTime, this::loopEnded);
+        if (!isEnded) {
+            tryOnce();
+        }
+    }
+
+    private void loopEnded() {
+        String why = "the event loop of this call has ended";
+        giveUp(mayBeDone() ? new RaftException.OutcomeUnknown(why) : new RaftException.Stopped(why));
     }
 
     private void tryOnce() {
@@ -107,10 +115,10 @@ public abstract class RetriedCall implements Completion {
     }
 
     private void onLoop(Runnable task) {
-        if (loop.inLoop()) {
-            task.run();
-        } else {
-            loop.execute(task);
+        try {
+            loop.runInLoop(task);
+        } catch (RejectedExecutionException loopEnded) {
+            // The end of the loop also ends this call, see start.
         }
     }
 

@@ -74,17 +74,22 @@ public final class SessionCommand {
      * Encodes the request for a new session. If it is sent twice, it creates two sessions, and the unused one expires.
      */
     public static Bytes register(String label, SessionLimits limits) {
-        Bytes text = Bytes.utf8(label);
-        if (text.length() > MAX_LABEL_BYTES) {
-            throw new IllegalArgumentException(
-                    "a label of " + text.length() + " bytes is longer than " + MAX_LABEL_BYTES);
-        }
+        Bytes text = checkedLabel(label);
         ByteBuffer out = ByteBuffer.allocate(LABEL_AT + text.length());
         putHeader(out, REGISTER);
         out.putInt(limits.maxSessions()).putInt(limits.maxResults()).putInt(limits.maxResultBytes());
         out.putLong(limits.maxTotalBytes());
         text.putTo(out);
         return Bytes.wrap(out.array());
+    }
+
+    static Bytes checkedLabel(String label) {
+        Bytes text = Bytes.utf8(label);
+        if (text.length() > MAX_LABEL_BYTES) {
+            throw new IllegalArgumentException(
+                    "a label of " + text.length() + " bytes is longer than " + MAX_LABEL_BYTES);
+        }
+        return text;
     }
 
     /**

@@ -6,6 +6,7 @@ import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.session.SessionReply.Status;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -110,11 +111,17 @@ public final class SessionExpiry implements AutoCloseable {
     /** Stops the periodic check. */
     @Override
     public void close() {
-        group.loop().execute(() -> {
-            isClosed = true;
-            if (next != null) {
-                next.cancel();
-            }
-        });
+        try {
+            group.loop().execute(this::stop);
+        } catch (RejectedExecutionException loopEnded) {
+            // The checks have ended with the loop.
+        }
+    }
+
+    private void stop() {
+        isClosed = true;
+        if (next != null) {
+            next.cancel();
+        }
     }
 }

@@ -11,7 +11,7 @@ import io.raftkv.raft.Completion;
  * command was applied, or with a failure that states whether the command may still be applied. Without a reply from the
  * server, the implementation must complete the call with {@link io.raftkv.raft.RaftException.OutcomeUnknown} after a
  * time-out. It must not repeat a call. It may send each call to another server, for example the leader named by a
- * refusal.
+ * refusal. An exception from a method counts as an attempt with an unknown outcome.
  *
  * <p>Threads: called on the loop of the session; must not block.
  */

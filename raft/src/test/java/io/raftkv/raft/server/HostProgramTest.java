@@ -10,8 +10,16 @@ import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.RaftOptions;
+import io.raftkv.raft.ResultCodec;
 import io.raftkv.raft.StateMachine;
 import io.raftkv.raft.log.LogException;
+import io.raftkv.raft.session.LocalSessionLink;
+import io.raftkv.raft.session.RaftSession;
+import io.raftkv.raft.session.SessionExpiry;
+import io.raftkv.raft.session.SessionLimits;
+import io.raftkv.raft.session.SessionLink;
+import io.raftkv.raft.session.SessionMachine;
+import io.raftkv.raft.session.SessionOptions;
 import io.raftkv.raft.sim.careless.Unchecked;
 import io.raftkv.testkit.Patience;
 import java.io.IOException;
@@ -204,5 +212,26 @@ class HostProgramTest {
                 .allSatisfy(call ->
                         assertThatThrownBy(() -> Patience.get(call)).hasCauseInstanceOf(RaftException.Stopped.class));
         assertThatThrownBy(() -> server.openGroup(2, new Sum())).hasMessageContaining("the server is closed");
+    }
+
+    @Test
+    void callsOfASessionEndWithItsLoop() throws Exception {
+        SessionMachine machine = new SessionMachine(new Hooked(null, () -> {}, () -> {}), ResultCodec.BYTES);
+        RaftGroup group = lead(builder(folder), machine);
+        SessionExpiry expiry = SessionExpiry.start(group, machine, SessionExpiry.DEFAULT_TTL_MS);
+        SessionLink link = new LocalSessionLink(List.of(group), SessionLimits.DEFAULT);
+        SessionOptions patient = new SessionOptions(8, Integer.MAX_VALUE, 100);
+        RaftSession session = Patience.get(RaftSession.open(link, group.loop(), patient, "test"));
+        server.closeGroup(GROUP);
+        CompletionStage<?> repeated = session.run(Sum.add(1));
+        CompletionStage<?> opening = RaftSession.open(link, group.loop(), patient, "second");
+        server.close();
+
+        assertThat(List.of(
+                        repeated, opening, session.run(Sum.add(1)), RaftSession.open(link, group.loop(), patient, "")))
+                .allSatisfy(call ->
+                        assertThatThrownBy(() -> Patience.get(call)).hasCauseInstanceOf(RaftException.Stopped.class));
+        assertThat(Patience.get(session.close())).isNull();
+        expiry.close();
     }
 }

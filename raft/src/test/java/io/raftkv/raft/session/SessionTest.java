@@ -8,6 +8,8 @@ import io.raftkv.raft.Completion;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.session.SessionReply.Status;
+import io.raftkv.raft.sim.careless.Unchecked;
+import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -296,5 +298,47 @@ class SessionTest {
         link.reply(Status.CLOSED, null);
         assertThat(closed).isCompleted();
         assertThat(loop.timers).isEmpty();
+    }
+
+    @Test
+    void aLinkThatThrowsOrRepliesWronglyIsAskedAgain() {
+        RaftSession session = open();
+        link.atOnce = attempt -> Unchecked.raise(new IOException("as asked"));
+        CompletableFuture<@Nullable Object> result = run(session, "a");
+        link.atOnce = null;
+        loop.pass(100);
+        link.open.remove().succeeded("no reply of a session");
+        loop.pass(100);
+        link.reply(Status.REPEATED, "done");
+        assertThat(result).isCompletedWithValue("done");
+    }
+
+    @Test
+    void aLinkThatCompletesAnAttemptTwiceCannotHideTheNextOne() {
+        CompletableFuture<@Nullable Object> result = run(open(), "a");
+        Completion first = link.open.remove();
+        first.failed(NOT_LEADER);
+        loop.pass(100);
+        first.failed(NOT_LEADER);
+        loop.pass(OPTIONS.timeoutMs());
+        assertThat(link.open).hasSize(1);
+        assertThatThrownBy(() -> result.getNow(null)).hasCauseInstanceOf(RaftException.OutcomeUnknown.class);
+    }
+
+    @Test
+    void aCompletionThatThrowsKeepsNoOtherCommandOpen() {
+        RaftSession session = open();
+        session.run(Bytes.utf8("a"), new Completion() {
+            @Override
+            public void succeeded(@Nullable Object result) {}
+
+            @Override
+            public void failed(RaftException failure) {
+                throw Unchecked.raise(new IOException("as asked"));
+            }
+        });
+        CompletableFuture<@Nullable Object> other = run(session, "b");
+        session.close();
+        assertThat(other).isCompletedExceptionally();
     }
 }

@@ -2,6 +2,7 @@ package io.raftkv.raft.transport.netty;
 
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.FutureListener;
 import io.netty.util.concurrent.SingleThreadEventExecutor;
 import io.raftkv.raft.EventLoop;
 import java.util.ArrayList;
@@ -72,5 +73,22 @@ public final class NettyLoop implements EventLoop {
     public Scheduled schedule(long delayNanos, Runnable task) {
         Future<?> scheduled = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
         return () -> scheduled.cancel(false);
+    }
+
+    @Override
+    public Scheduled schedule(long delayNanos, Runnable task, Runnable ifEnded) {
+        if (loop.isShuttingDown()) {
+            ifEnded.run();
+            return () -> {};
+        }
+        Future<?> scheduled = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+        // A loop that ends cancels its timers.
+        FutureListener<Object> listener = done -> {
+            if (done.isCancelled()) {
+                ifEnded.run();
+            }
+        };
+        scheduled.addListener(listener);
+        return () -> scheduled.removeListener(listener).cancel(false);
     }
 }
