@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param snapshotProblem why this replica's last attempt to take a snapshot failed; null if it succeeded or there was none
  * @param failure why this replica stopped by itself; null if it runs. A stopped replica is shown as a learner, with the values of the
  *     moment when it stopped
+ * @param whyNoLeader why {@code leader} is null, for people, such as "no address for server 2"; null if there is a leader
  */
 public record GroupStatus(
         long groupId,
@@ -45,7 +46,54 @@ public record GroupStatus(
         SortedMap<ReplicaId, SnapshotProgress> outgoingSnapshots,
         SortedMap<ReplicaId, Long> unappliedBytes,
         @Nullable String snapshotProblem,
-        @Nullable GroupFailure failure) {
+        @Nullable GroupFailure failure,
+        @Nullable String whyNoLeader) {
+    /** Creates a status without {@link #whyNoLeader}. */
+    public GroupStatus(
+            long groupId,
+            ReplicaId self,
+            Role role,
+            long term,
+            @Nullable ReplicaId leader,
+            long firstIndex,
+            long lastIndex,
+            long commitIndex,
+            long knownCommitIndex,
+            long lastApplied,
+            long snapshotIndex,
+            Configuration configuration,
+            long configurationIndex,
+            boolean isRecovering,
+            boolean holdsLease,
+            SortedMap<ReplicaId, Long> matchIndex,
+            SortedMap<ReplicaId, SnapshotProgress> outgoingSnapshots,
+            SortedMap<ReplicaId, Long> unappliedBytes,
+            @Nullable String snapshotProblem,
+            @Nullable GroupFailure failure) {
+        this(
+                groupId,
+                self,
+                role,
+                term,
+                leader,
+                firstIndex,
+                lastIndex,
+                commitIndex,
+                knownCommitIndex,
+                lastApplied,
+                snapshotIndex,
+                configuration,
+                configurationIndex,
+                isRecovering,
+                holdsLease,
+                matchIndex,
+                outgoingSnapshots,
+                unappliedBytes,
+                snapshotProblem,
+                failure,
+                null);
+    }
+
     /** The roles of a replica (Raft §3.3, §4.2.1, §9.6). */
     public enum Role {
         /** Receives entries from a leader, and votes. */

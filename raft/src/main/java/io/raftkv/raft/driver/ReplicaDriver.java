@@ -97,6 +97,7 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
             parts.failed.receive(from, message);
             return;
         }
+        parts.missingLeader.received(from);
         Message accepted = LowDiskSpace.accepted(node.log(), message);
         if (accepted != null) {
             replica.input(new Input.Receive(from, accepted));
@@ -271,6 +272,7 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
             }
             if (parts.status.isDue()) {
                 parts.sender.tick(core.term());
+                parts.missingLeader.update();
                 parts.status.publish();
             }
             // Last: a replica that reports its leadership must already have the new term in its status.

@@ -14,11 +14,12 @@ import io.raftkv.raft.replica.HostedMachine;
 import io.raftkv.raft.rollback.RollbackGuard;
 import java.io.IOException;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /** Opens, closes and drops the replicas of a node. {@link RaftNode} documents the methods. Threads: any. */
@@ -31,7 +32,7 @@ final class ReplicaOpener {
     private final List<LoopScheduler> schedulers;
     private final RollbackGuard rollbackGuard;
     /** The drops that are not durable in the log yet. */
-    private final Set<CompletableFuture<@Nullable Void>> drops = ConcurrentHashMap.newKeySet();
+    private final Queue<CompletableFuture<@Nullable Void>> drops = new ConcurrentLinkedQueue<>();
 
     ReplicaOpener(
             NodeResources node, OpenReplicas replicas, List<LoopScheduler> schedulers, RollbackGuard rollbackGuard) {
@@ -180,7 +181,7 @@ final class ReplicaOpener {
                 replica.close("the group was dropped");
             }
             Runnable drop = () -> log.dropGroup(groupId, () -> {
-                drops.remove(done);
+                drops.removeIf(pending -> pending == done);
                 options.fileExecutor().execute(() -> deleteFiles(groupId, done));
             });
             if (replica == null) {
@@ -195,9 +196,10 @@ final class ReplicaOpener {
 
     /** Fails the drops that wait for the log, because the node has stopped. */
     void failDrops() {
-        drops.forEach(drop -> drop.completeExceptionally(
-                new RaftException.Stopped("the server has stopped; drop the group after the next start")));
-        drops.removeIf(CompletableFuture::isDone);
+        for (var drop = drops.poll(); drop != null; drop = drops.poll()) {
+            drop.completeExceptionally(
+                    new RaftException.Stopped("the server has stopped; drop the group after the next start"));
+        }
     }
 
     private void deleteFiles(long groupId, CompletableFuture<@Nullable Void> done) {

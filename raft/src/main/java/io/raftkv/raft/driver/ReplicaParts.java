@@ -48,6 +48,7 @@ final class ReplicaParts {
     // Leadership and status.
     final GroupTransfer transfer;
     final LeaderNotifier leader;
+    final MissingLeader missingLeader;
     final StatusPublisher status;
     final FailedReplica failed;
 
@@ -100,7 +101,8 @@ final class ReplicaParts {
         this.transfer =
                 new GroupTransfer(replica, node.transferring(), () -> proposals.areDone() && !applier.isApplying());
         this.leader = new LeaderNotifier(replica.core());
-        this.status = new StatusPublisher(replica, applier, sender, taker);
+        this.missingLeader = new MissingLeader(replica, node.handshake(), electionMaxMs);
+        this.status = new StatusPublisher(replica, applier, sender, taker, missingLeader);
         this.failed = new FailedReplica(replica, scheduler, leader);
     }
 }

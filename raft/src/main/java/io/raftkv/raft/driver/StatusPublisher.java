@@ -26,18 +26,25 @@ final class StatusPublisher {
     private final EntryApplier applier;
     private final SnapshotSender sender;
     private final SnapshotTaker taker;
+    private final MissingLeader missingLeader;
     private volatile GroupStatus last;
     private volatile long transferBytes;
     private long publishedNanos;
     private boolean hadHeartbeat;
 
-    StatusPublisher(Replica replica, EntryApplier applier, SnapshotSender sender, SnapshotTaker taker) {
+    StatusPublisher(
+            Replica replica,
+            EntryApplier applier,
+            SnapshotSender sender,
+            SnapshotTaker taker,
+            MissingLeader missingLeader) {
         this.replica = replica;
         this.loop = replica.loop();
         this.core = replica.core();
         this.applier = applier;
         this.sender = sender;
         this.taker = taker;
+        this.missingLeader = missingLeader;
         this.last = now();
     }
 
@@ -95,7 +102,8 @@ final class StatusPublisher {
                 sender.progress(),
                 unappliedBytes(),
                 taker.problem(),
-                failure);
+                failure,
+                missingLeader.reason());
     }
 
     private SortedMap<ReplicaId, Long> unappliedBytes() {

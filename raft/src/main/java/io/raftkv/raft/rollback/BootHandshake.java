@@ -183,6 +183,11 @@ public final class BootHandshake implements Transport, Transport.Receiver {
         return transport.queuedBytes(server);
     }
 
+    @Override
+    public @Nullable String whyUnreachable(long server) {
+        return transport.whyUnreachable(server);
+    }
+
     /** Closes the transport. Waits for a write in progress; nothing is written afterwards. */
     @Override
     public void close() {

@@ -160,7 +160,10 @@ public final class RaftServer implements AutoCloseable {
         node.closeGroup(groupId);
     }
 
-    /** Sets the address of a server that has joined later or has moved, as {@code host:port}. */
+    /**
+     * Sets the address of a server that has joined later or has moved, as {@code host:port}. Addresses are not stored, so set it
+     * again after each start.
+     */
     public void peer(long server, String address) {
         peers.put(server, address);
     }

@@ -1,6 +1,7 @@
 package io.raftkv.raft.transport;
 
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends frames between servers. A frame contains the messages of all groups from one server to another in one loop
@@ -27,6 +28,14 @@ public interface Transport extends AutoCloseable {
      * new appends for that server.
      */
     long queuedBytes(long server);
+
+    /**
+     * Returns why frames cannot reach {@code server}, for people, such as "no address for server 2". Null if no reason is known.
+     * Threads: any.
+     */
+    default @Nullable String whyUnreachable(long server) {
+        return null;
+    }
 
     @Override
     void close();

@@ -174,6 +174,7 @@ class UserCodeTest {
         nodes.advance(500);
         assertThat(follower.status().failure().index())
                 .isEqualTo(leader.status().lastApplied());
+        assertThat(follower.status().whyNoLeader()).startsWith("this replica has stopped");
         assertThat(nodes.failures).isEmpty();
     }
 

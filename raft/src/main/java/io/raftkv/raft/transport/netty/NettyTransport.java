@@ -161,6 +161,12 @@ public final class NettyTransport implements Transport {
     }
 
     @Override
+    public @Nullable String whyUnreachable(long server) {
+        OutboundLink link = links.get(new LinkKey(server, Lane.CONTROL));
+        return link == null ? null : link.whyDown();
+    }
+
+    @Override
     public void close() {
         closed = true;
         ChannelGroupFuture closing = channels.close();

@@ -57,6 +57,8 @@ final class OutboundLink {
     private volatile boolean unanswered;
     private volatile long unansweredNanos;
     private volatile long lastSendNanos;
+    /** Why the last connection broke or could not be opened; null before the first attempt. */
+    private volatile @Nullable String whyDown;
 
     // Guarded by this.
     private boolean connecting;
@@ -67,12 +69,23 @@ final class OutboundLink {
     private long pauseNanos = FIRST_PAUSE_NANOS;
     private long notBeforeNanos = System.nanoTime();
     private @Nullable String lastReportedFailure;
+    /** When a missing address is logged. A program may set it a moment after the first message. */
+    private final long addressDueNanos;
+
+    private boolean hasReportedAddress;
 
     OutboundLink(NettyTransport transport, long peer, Lane lane) {
         this.transport = transport;
         this.peer = peer;
         this.lane = lane;
         this.silentNanos = TimeUnit.MILLISECONDS.toNanos(transport.silentMs());
+        this.addressDueNanos = System.nanoTime() + silentNanos;
+    }
+
+    /** Returns why no connection is open, or null if one is open or the first attempt has not ended. */
+    @Nullable
+    String whyDown() {
+        return up == null ? whyDown : null;
     }
 
     long queuedBytes() {
@@ -152,6 +165,7 @@ final class OutboundLink {
         }
         InetSocketAddress address = transport.addressOf(peer);
         if (address == null) {
+            noAddress();
             return;
         }
         connecting = true;
@@ -169,6 +183,15 @@ final class OutboundLink {
                 openFailed("cannot connect: unknown host " + address.getHostString());
             }
         });
+    }
+
+    /** Guarded by this. */
+    private void noAddress() {
+        whyDown = "no address for server " + Long.toHexString(peer);
+        if (lane == Lane.CONTROL && !hasReportedAddress && System.nanoTime() - addressDueNanos >= 0) {
+            hasReportedAddress = true;
+            LOG.warn("{}; it receives no messages until this server has its address", whyDown);
+        }
     }
 
     private void connect(InetSocketAddress address) {
@@ -252,9 +275,10 @@ final class OutboundLink {
     private void pause(String why) {
         notBeforeNanos = System.nanoTime() + pauseNanos;
         pauseNanos = Math.min(2 * pauseNanos, silentNanos / 4);
+        whyDown = "no link to " + transport.nameOf(peer) + " (" + why + ")";
         if (!why.equals(lastReportedFailure) && !transport.isClosed()) {
             lastReportedFailure = why;
-            LOG.info("no link to {} ({}); retrying", transport.nameOf(peer), why);
+            LOG.info("{}; retrying", whyDown);
         }
     }
 
