@@ -6,6 +6,7 @@ import io.raftkv.raft.core.Message;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 
 /**
@@ -90,7 +91,11 @@ final class LoopScheduler {
     /** Sends a message for a replica that takes no part in iterations, because it was closed. */
     void send(long groupId, ReplicaId from, ReplicaId to, Message message) {
         messages.add(groupId, from, to, message);
-        plan();
+        try {
+            plan();
+        } catch (RejectedExecutionException loopEnded) {
+            // The server is closed, so the message could not be sent anyway.
+        }
     }
 
     private void plan() {

@@ -10,6 +10,7 @@
  *   <li>{@code clients}: clients, and the key-value store that they use
  *   <li>{@code faults}: crashes, network faults, damaged disks and rare situations
  *   <li>{@code checks}: the properties that must hold
+ *   <li>{@code careless}: a program that throws, interrupts and closes inside its callbacks
  *   <li>{@code planted}: bugs that the simulator must find
  * </ul>
  *
