@@ -106,6 +106,7 @@
     <profile>
       <!-- ./mvnw -Pfull verify: all tests. With -Dgroups=full, only those that ./mvnw verify leaves out. -->
       <id>full</id>
+      <modules><module>examples/kotlin</module></modules>
       <properties><excludedGroups/><surefire.compiler/><surefire.forks>2</surefire.forks></properties>
     </profile>
     <profile>

@@ -1,0 +1,4 @@
+<!-- The program throws on purpose, and reports the effects itself. -->
+<configuration>
+  <root level="OFF"/>
+</configuration>
