@@ -2,17 +2,18 @@ package io.raftkv.raft.log;
 
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.RandomAccessFile;
-import java.nio.channels.OverlappingFileLockException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 
 /**
  * Locks a folder by a file that holds the id of the process.
@@ -30,10 +31,9 @@ final class FolderLock implements Closeable {
     private static final Map<Object, FolderLock> HELD = new HashMap<>();
 
     private final Object key;
-    /** No channel, which an interrupt would close. */
-    private final RandomAccessFile file;
+    private final UninterruptibleFile file;
 
-    private FolderLock(Object key, RandomAccessFile file) {
+    private FolderLock(Object key, UninterruptibleFile file) {
         this.key = key;
         this.file = file;
     }
@@ -47,15 +47,16 @@ final class FolderLock implements Closeable {
         if (Files.exists(path) && HELD.containsKey(keyOf(path))) {
             throw inUse(path, SELF);
         }
-        RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw");
+        UninterruptibleFile file = new UninterruptibleFile(
+                path, Set.of(StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE));
         try {
-            boolean isLocked = tryLock(file);
+            boolean isLocked = file.tryLock();
             String recorded = recordedProcess(file);
             if (!isLocked || (!recorded.equals(SELF) && hasOpen(recorded, path))) {
                 throw inUse(path, recorded);
             }
-            file.setLength(0);
-            file.write(SELF.getBytes(StandardCharsets.US_ASCII));
+            file.clear();
+            file.write(StandardCharsets.US_ASCII.encode(SELF), 0);
             FolderLock lock = new FolderLock(keyOf(path), file);
             HELD.put(lock.key, lock);
             return lock;
@@ -70,19 +71,10 @@ final class FolderLock implements Closeable {
                 Files.readAttributes(path, BasicFileAttributes.class).fileKey(), path.toRealPath());
     }
 
-    private static boolean tryLock(RandomAccessFile file) throws IOException {
-        try {
-            return file.getChannel().tryLock() != null;
-        } catch (OverlappingFileLockException e) {
-            // Another class loader has its own copy of this class.
-            return false;
-        }
-    }
-
     /** Returns a process id, or an empty text. */
-    private static String recordedProcess(RandomAccessFile file) throws IOException {
+    private static String recordedProcess(UninterruptibleFile file) throws IOException {
         byte[] text = new byte[MAX_PID_BYTES];
-        String pid = new String(text, 0, Math.max(0, file.read(text)), StandardCharsets.US_ASCII).trim();
+        String pid = new String(text, 0, file.read(ByteBuffer.wrap(text), 0), StandardCharsets.US_ASCII).trim();
         return pid.matches("[0-9]+") ? pid : "";
     }
 

@@ -4,6 +4,7 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.AsynchronousFileChannel;
+import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileAttribute;
@@ -94,6 +95,20 @@ final class UninterruptibleFile implements Disk.DiskFile {
     /** Like {@link #force}, and also for the metadata (fsync). */
     void forceAll() throws IOException {
         channel.force(true);
+    }
+
+    /** Locks the file until it is closed. Returns false if it is locked already. */
+    boolean tryLock() throws IOException {
+        try {
+            return channel.tryLock() != null;
+        } catch (OverlappingFileLockException byThisProcess) {
+            return false;
+        }
+    }
+
+    /** Truncates the file to no bytes. */
+    void clear() throws IOException {
+        channel.truncate(0);
     }
 
     @Override
