@@ -10,6 +10,7 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <exec.mainClass>counter.CounterExample</exec.mainClass>
   </properties>
 
   <dependencies>
@@ -27,7 +28,6 @@
       <plugin><artifactId>maven-jar-plugin</artifactId><version>3.4.2</version></plugin>
       <plugin>
         <groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.5.0</version>
-        <configuration><mainClass>counter.CounterExample</mainClass></configuration>
       </plugin>
     </plugins>
   </build>

@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -36,6 +37,18 @@ class CounterExampleTest {
         try (Stream<Path> files = Files.walk(folder.resolve("server-1/snapshots"))) {
             assertTrue(files.anyMatch(file -> file.toString().endsWith(".snap")), "a snapshot was taken");
         }
+    }
+
+    @Test
+    @Timeout(180)
+    void growsFromOneServerToThreeAndRestarts() throws Exception {
+        assertEquals("counted 2 on [1.1, 2.1, 3.1]", new GrowthExample(folder, addresses().toList()).run());
+    }
+
+    @Test
+    @Timeout(180)
+    void aSessionDrawsEachTicketOnce() throws Exception {
+        assertEquals(IntStream.rangeClosed(1, 100).mapToObj(Integer::toString).toList(), SessionExample.drawTickets());
     }
 
     private static String run(String[] args) throws Exception {
