@@ -67,6 +67,19 @@ class DocumentsTest {
         assertThat(broken).isEmpty();
     }
 
+    /** The build of the examples compiles and runs these blocks. */
+    @Test
+    void theCodeForSessionsAndMembersComesFromTheExamples() throws IOException {
+        Path examples = ROOT.resolve("examples/counter/src/main/java/counter");
+        String sources = Files.readString(examples.resolve("SessionExample.java"))
+                + Files.readString(examples.resolve("GrowthExample.java"));
+        String manual = Files.readString(ROOT.resolve("docs/raft-library.md"));
+        String sections = manual.substring(manual.indexOf("## Exactly once"), manual.indexOf("**To place many groups"));
+        assertThat(Pattern.compile("(?s)```java(.*?)```").matcher(sections).results())
+                .isNotEmpty()
+                .allSatisfy(block -> assertThat(sources).containsIgnoringWhitespaces(block.group(1)));
+    }
+
     @Test
     void classesOfTheGlossaryAndTheArchitectureExist() throws IOException {
         String sources = String.join("", VerificationDocumentTest.sources().values());
