@@ -1,6 +1,5 @@
 package io.raftkv.kvserver;
 
-import io.raftkv.raft.RaftException;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
 import io.raftkv.config.HostPort;
@@ -23,6 +22,7 @@ import io.raftkv.raft.Configuration;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.GroupStatus;
 import io.raftkv.raft.RaftCounters;
+import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.RaftOptions;
 import io.raftkv.raft.ReplicaId;
@@ -362,7 +362,7 @@ final class ReplicaManager implements ShardOpener {
         dropped.whenComplete((nothing, failure) -> {
             dropping.remove(groupId);
             if (failure instanceof RaftException.Stopped
- || (failure != null && failure.getCause() instanceof RaftException.Stopped)) {
+                    || (failure != null && failure.getCause() instanceof RaftException.Stopped)) {
                 LOG.debug("shard {}: not deleted, because this server stops", shard.shard());
             } else if (failure != null) {
                 onFailure.accept(failure);
