@@ -72,7 +72,6 @@ final class LeaderNotifier {
 
     /** The replica has failed. Called after {@link #close}. */
     void failed(GroupFailure why) {
-        leader = null;
         GroupListener current = listener;
         if (current != null) {
             UserCode.call(current, () -> current.failed(why));
@@ -81,6 +80,7 @@ final class LeaderNotifier {
 
     /** The replica was closed. */
     void close() {
+        leader = null;
         isReady = false;
     }
 }

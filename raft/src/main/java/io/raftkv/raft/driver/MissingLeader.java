@@ -79,6 +79,9 @@ final class MissingLeader {
         if (replica.failure() != null) {
             return "this replica has stopped: " + replica.failure();
         }
+        if (replica.isClosed()) {
+            return "this replica is closed";
+        }
         if (core.leader() != null) {
             return null;
         }

@@ -328,10 +328,9 @@ public final class RaftNode implements AutoCloseable {
         // Unlocks the folder even if the event loops do not end.
         try (log;
                 handshake) {
-            List<ReplicaDriver> closing = List.copyOf(replicas.all());
             replicas.groupIds().forEach(this::closeGroup);
             firstLoop().runInLoop(this::stopSending);
-            awaitEnd(closing);
+            awaitEnd(opener.ending());
         } finally {
             opener.failDrops();
         }
@@ -340,7 +339,7 @@ public final class RaftNode implements AutoCloseable {
     private void awaitEnd(List<ReplicaDriver> closing) throws IOException {
         CountDownLatch idle = new CountDownLatch(schedulers.size() + closing.size());
         schedulers.forEach(scheduler -> scheduler.loop().runInLoop(idle::countDown));
-        closing.forEach(replica -> replica.whenStateIsClosed(idle::countDown));
+        closing.forEach(replica -> replica.stateClosed().thenRun(idle::countDown));
         try {
             if (!idle.await(10, TimeUnit.SECONDS)) {
                 throw new IOException("an event loop or a state machine did not end within 10 s");

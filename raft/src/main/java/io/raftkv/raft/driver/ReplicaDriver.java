@@ -17,6 +17,7 @@ import io.raftkv.raft.replica.UserCode;
 import io.raftkv.raft.transfer.NodeDrain;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,6 +43,7 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
     private final RaftGroup handle;
     private final DeadlineTimer timer;
     private final boolean hasDurableState;
+    private final CompletableFuture<Boolean> stateClosed = new CompletableFuture<>();
     private final long groupId;
     private final ReplicaId self;
     private long observedCommitIndex;
@@ -365,20 +367,20 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
         parts.sender.close();
         parts.receiver.close();
         replica.whenIdle(parts.runner::close);
+        if (parts.runner.isDirect() && !hasDurableState) {
+            stateClosed.complete(true);
+        } else {
+            replica.whenIdle(() -> stateClosed.complete(true));
+        }
+        parts.status.publish();
     }
 
     /**
-     * Runs {@code task} when the replica is closed and its state machine works no more. A state machine on the event loop ends
-     * with that. Threads: any.
+     * Completes when the replica is closed and its state machine works no more. A state machine on the event loop ends with that.
+     * Threads: any.
      */
-    void whenStateIsClosed(Runnable task) {
-        loop.runInLoop(() -> {
-            if (parts.runner.isDirect() && !hasDurableState) {
-                task.run();
-            } else {
-                replica.whenIdle(task);
-            }
-        });
+    CompletableFuture<Boolean> stateClosed() {
+        return stateClosed;
     }
 
     /**

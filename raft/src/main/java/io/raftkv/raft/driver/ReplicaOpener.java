@@ -20,6 +20,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArraySet;
 import org.jspecify.annotations.Nullable;
 
 /** Opens, closes and drops the replicas of a node. {@link RaftNode} documents the methods. Threads: any. */
@@ -33,6 +34,8 @@ final class ReplicaOpener {
     private final RollbackGuard rollbackGuard;
     /** The drops that are not durable in the log yet. */
     private final Queue<CompletableFuture<@Nullable Void>> drops = new ConcurrentLinkedQueue<>();
+
+    private final Set<ReplicaDriver> ending = new CopyOnWriteArraySet<>();
 
     ReplicaOpener(
             NodeResources node, OpenReplicas replicas, List<LoopScheduler> schedulers, RollbackGuard rollbackGuard) {
@@ -147,9 +150,23 @@ final class ReplicaOpener {
         }
     }
 
+    private @Nullable ReplicaDriver remove(long groupId) {
+        ReplicaDriver replica = replicas.remove(groupId);
+        if (replica != null) {
+            ending.add(replica);
+            replica.stateClosed().thenRun(() -> ending.remove(replica));
+        }
+        return replica;
+    }
+
+    /** Returns the replicas that were closed or dropped, and whose state machines may still work. */
+    List<ReplicaDriver> ending() {
+        return List.copyOf(ending);
+    }
+
     /** See {@link RaftNode#closeGroup}. */
     void close(long groupId) {
-        ReplicaDriver replica = replicas.remove(groupId);
+        ReplicaDriver replica = remove(groupId);
         if (replica != null) {
             replica.closeFromOutside("the group was closed");
             if (!node.isStopped().getAsBoolean()) {
@@ -168,7 +185,7 @@ final class ReplicaOpener {
         }
         // The group cannot be opened before its data is deleted.
         boolean wasOpened = !replicas.opened().add(groupId);
-        ReplicaDriver replica = replicas.remove(groupId);
+        ReplicaDriver replica = remove(groupId);
         long incarnation = wasOpened ? 0 : folder.incarnation(groupId);
         if (incarnation > 0) {
             // The id may be known from a recovery mark only, and the log must remember it.

@@ -82,12 +82,13 @@ final class StatusPublisher {
     /** Returns the present status. */
     GroupStatus now() {
         GroupFailure failure = replica.failure();
+        boolean runs = failure == null && !replica.isClosed();
         return new GroupStatus(
                 replica.groupId(),
                 core.self(),
-                failure == null ? core.role() : Role.LEARNER,
+                runs ? core.role() : Role.LEARNER,
                 core.term(),
-                failure == null ? core.leader() : null,
+                runs ? core.leader() : null,
                 core.firstIndex(),
                 core.lastIndex(),
                 core.commitIndex(),
@@ -97,7 +98,7 @@ final class StatusPublisher {
                 core.configuration(),
                 core.configurationIndex(),
                 core.isRecovering(),
-                failure == null && core.holdsLease(loop.nowNanos()),
+                runs && core.holdsLease(loop.nowNanos()),
                 core.matchIndexes(),
                 sender.progress(),
                 unappliedBytes(),

@@ -101,8 +101,16 @@ public final class UserCode {
         call(completion, () -> completion.succeeded(result));
     }
 
+    /** Never throws, not even a fatal error: the caller has further requests to end. */
     public static void fail(Completion completion, RaftException failure) {
-        call(completion, () -> completion.failed(failure));
+        try {
+            run(() -> completion.failed(failure));
+        } catch (Threw e) {
+            LOG.error(
+                    "{} threw an exception; the server continues",
+                    completion.getClass().getName(),
+                    e.thrown());
+        }
     }
 
     public static void fail(Collection<Completion> completions, RaftException failure) {

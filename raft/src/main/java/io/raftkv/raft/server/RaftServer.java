@@ -206,8 +206,9 @@ public final class RaftServer implements AutoCloseable {
      * Transfers the leadership of the groups, see {@link #drain}. Then closes all groups, fails their pending requests, ends the
      * threads and unlocks the data folder. Idempotent. An interrupt has no effect.
      *
-     * <p>Waits until that is done, for one minute at most. On an event loop of this server and inside a callback, such as a
-     * completion, it returns at once, and the server closes after the callback. Call it again on another thread to wait.
+     * <p>Waits until that is done, for one minute at most. On an event loop of this server and inside one of its callbacks, such
+     * as a completion, it returns at once, and the server closes after the callback. Call it again on another thread to wait. Do not call it
+     * in a task of your own on the executor of a state machine: it would wait for that executor.
      */
     @Override
     public void close() throws IOException {

@@ -13,6 +13,8 @@ import io.raftkv.raft.RaftOptions;
 import io.raftkv.raft.ResultCodec;
 import io.raftkv.raft.StateMachine;
 import io.raftkv.raft.log.LogException;
+import io.raftkv.raft.memory.MemoryDisk;
+import io.raftkv.raft.memory.MemoryNetwork;
 import io.raftkv.raft.session.LocalSessionLink;
 import io.raftkv.raft.session.RaftSession;
 import io.raftkv.raft.session.SessionExpiry;
@@ -27,6 +29,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -124,6 +127,67 @@ class HostProgramTest {
         public Runnable load(InputStream in) {
             return () -> {};
         }
+    }
+
+    @Test
+    void closeWaitsForTheMachineOfAGroupThatWasClosedBefore() throws Exception {
+        ExecutorService executor = Executors.newSingleThreadExecutor();
+        CompletableFuture<Void> applying = new CompletableFuture<>();
+        CompletableFuture<Void> mayEnd = new CompletableFuture<>();
+        Runnable slow = () -> {
+            applying.complete(null);
+            mayEnd.join();
+        };
+        try {
+            RaftGroup group = lead(builder(folder), new Hooked(executor, slow, () -> {}));
+            group.propose(Sum.add(1));
+            Patience.get(applying);
+            server.closeGroup(GROUP);
+            CompletableFuture<Void> closed = CompletableFuture.runAsync(this::closeServer);
+            await().until(() -> closed.isDone() || closerWaitsForMachines());
+            assertThat(closed).isNotDone();
+            mayEnd.complete(null);
+            Patience.get(closed);
+            assertThat(group.leader()).isNull();
+            assertThat(group.status().whyNoLeader()).isEqualTo("this replica is closed");
+        } finally {
+            mayEnd.complete(null);
+            executor.shutdown();
+        }
+    }
+
+    private static boolean closerWaitsForMachines() {
+        return Thread.getAllStackTraces().values().stream()
+                .flatMap(Arrays::stream)
+                .anyMatch(frame -> frame.getMethodName().equals("awaitEnd"));
+    }
+
+    @Test
+    void aFatalErrorInOneFailedCompletionLeavesNoOtherOpen() throws Exception {
+        server = builder(folder)
+                .serverId(1)
+                .peer(1, "127.0.0.1:2")
+                .peer(2, "127.0.0.1:1")
+                .inMemory(new MemoryNetwork(), new MemoryDisk())
+                .start();
+        RaftGroup group = server.openGroup(GROUP, new Sum());
+        Completion fatal = new Completion() {
+            @Override
+            public void succeeded(Object result) {}
+
+            @Override
+            public void failed(RaftException failure) {
+                throw new OutOfMemoryError("as asked");
+            }
+        };
+        CompletableFuture<Object> second = CompletableFuture.supplyAsync(
+                        () -> {
+                            group.propose(Sum.add(1), fatal);
+                            return group.propose(Sum.add(1));
+                        },
+                        group.loop())
+                .thenCompose(proposed -> proposed);
+        await().until(second::isCompletedExceptionally);
     }
 
     @ParameterizedTest

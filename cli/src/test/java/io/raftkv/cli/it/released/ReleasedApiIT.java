@@ -45,9 +45,9 @@ class ReleasedApiIT {
             "io.raftkv.raft.memory",
             "io.raftkv.resp");
 
-    /** The entry points of the simulator. Its package has further classes, which are public only for its own parts. */
-    private static final Set<String> SIMULATOR =
-            Set.of("io.raftkv.raft.sim.Simulator", "io.raftkv.raft.sim.SimFailure");
+    /** Promised classes in other packages. Those packages have further classes, which are public only for their own parts. */
+    private static final Set<String> SINGLE_CLASSES =
+            Set.of("io.raftkv.raft.sim.Simulator", "io.raftkv.raft.sim.SimFailure", "io.raftkv.raft.driver.Invitation");
 
     /** A class in the signature of a class file. */
     private static final Pattern OWN_TYPE = Pattern.compile("L(io/raftkv/[\\w/$]+)");
@@ -96,7 +96,7 @@ class ReleasedApiIT {
     /** Returns the released classes of the public packages, and all others that their signatures expose. */
     private static Map<String, JApiClass> api(List<JApiClass> compared) {
         Map<String, JApiClass> released = new HashMap<>();
-        Deque<String> open = new ArrayDeque<>(SIMULATOR);
+        Deque<String> open = new ArrayDeque<>(SINGLE_CLASSES);
         for (JApiClass type : compared) {
             type.getOldClass().ifPresent(old -> {
                 released.put(old.getName(), type);
