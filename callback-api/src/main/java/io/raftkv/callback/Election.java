@@ -1,6 +1,7 @@
 package io.raftkv.callback;
 
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * try (Election election = service.elect("scheduler", "10.0.0.7:9000")) {
- *     while (election.awaitLeadership(Duration.ofDays(1))) {
+ *     while (election.awaitLeadership()) {
  *         runOneJob();
  *     }
  * }
@@ -84,7 +85,7 @@ public final class Election implements AutoCloseable {
         return claim.tenure() != null;
     }
 
-    /** Returns the fencing token while this client leads. It is larger than those of all earlier leaders. See {@link Slots#fencedBy}. */
+    /** Returns the fencing token while this client leads. It is larger than those of all earlier leaders of this election. See {@link Slots#fencedBy}. */
     public OptionalLong token() {
         Claim.Tenure now = claim.tenure();
         return now == null ? OptionalLong.empty() : OptionalLong.of(now.token());
@@ -93,6 +94,11 @@ public final class Election implements AutoCloseable {
     /** Returns for how long {@link #isLeader} stays true at least. Each heartbeat extends this. */
     public Duration remaining() {
         return claim.remaining();
+    }
+
+    /** Waits until this client leads, without a time limit. Returns false if the election or its client is closed. */
+    public boolean awaitLeadership() throws InterruptedException {
+        return awaitLeadership(ChronoUnit.FOREVER.getDuration());
     }
 
     /** Waits until this client leads. Returns false after the time-out, or if the election or its client is closed. */

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *     service.register("10.0.0.7:9000");
  *     LiveList<String> members = service.watchMembers();
  *     Election election = service.elect("scheduler", "10.0.0.7:9000");
- *     while (election.awaitLeadership(Duration.ofDays(1))) {
+ *     while (election.awaitLeadership()) {
  *         assignJobs(members.get());
  *     }
  * }

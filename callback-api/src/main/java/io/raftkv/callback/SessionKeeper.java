@@ -300,6 +300,9 @@ final class SessionKeeper implements EventSession.Listener {
                     CompletableFuture.allOf(all.stream().map(Dependent::stop).toArray(CompletableFuture<?>[]::new)));
         });
         stopped.thenCompose(nothing -> onLoop(this::closeSession)).whenComplete((nothing, failure) -> {
+            if (failure != null) { // The loop has ended before, and callers may still wait.
+                each(Dependent::stop);
+            }
             coordinator.close();
             closed.complete(null);
         });

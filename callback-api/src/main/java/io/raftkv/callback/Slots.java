@@ -116,7 +116,7 @@ public final class Slots {
      * @return the slot with its new version; nothing if it had another version, and is unchanged
      */
     public Optional<Slot> compareAndSet(int index, long version, String text) {
-        return unlessChanged(put(index, text, "IFVERSION", Long.toString(version)))
+        return unlessChanged(put(index, text, "IFVERSION", checkedVersion(version)))
                 .map(written(text));
     }
 
@@ -133,7 +133,7 @@ public final class Slots {
 
     /** Empties a slot if it has this version. Returns whether it had. */
     public boolean compareAndClear(int index, long version) {
-        return unlessChanged(write(List.of("IFVERSION", Long.toString(version)), "SLOT.DEL", service, checked(index)))
+        return unlessChanged(write(List.of("IFVERSION", checkedVersion(version)), "SLOT.DEL", service, checked(index)))
                 .isPresent();
     }
 
@@ -180,6 +180,13 @@ public final class Slots {
         all.addAll(options);
         all.addAll(conditions);
         return all.toArray(String[]::new);
+    }
+
+    private static String checkedVersion(long version) {
+        if (version < EMPTY) {
+            throw new IllegalArgumentException("version " + version + " is negative; allowed: from 0 up");
+        }
+        return Long.toString(version);
     }
 
     private static String checked(int index) {

@@ -21,6 +21,7 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import picocli.CommandLine;
@@ -106,10 +107,16 @@ public final class Main {
         if (args.length > 0 && !args[0].startsWith("-") && !commands.contains(args[0])) {
             return unknown(args[0], commands, console);
         }
+        boolean runsProgram = args.length > 0 && RUNNERS.contains(args[0].toLowerCase(Locale.ROOT));
+        if (runsProgram && args.length > 2 && !List.of(args).contains("--")) {
+            // Options of the program, such as -h, would count as those of raftkv.
+            console.err().println("raftkv: write -- between NAME and the program\nTry: raftkv " + args[0] + " --help");
+            return ExitCode.USAGE;
+        }
         CommandLine line = commands.under(main, args);
         prepare(line, console);
         // An argument such as @body.json belongs to the program that these commands run.
-        line.setExpandAtFiles(args.length == 0 || !RUNNERS.contains(args[0].toLowerCase(Locale.ROOT)));
+        line.setExpandAtFiles(!runsProgram);
         line.getCommandSpec()
                 .addOption(CommandLine.Model.OptionSpec.builder("-v", "--version")
                         .type(boolean.class)

@@ -289,6 +289,18 @@ class RecipesTest {
     }
 
     @Test
+    void closeWakesAWaiterAlsoIfTheConnectionWasClosedFirst() throws Exception {
+        ServiceClient holder = connect();
+        holder.lock("l");
+        ServiceClient other = connect();
+        var waiter = threads.submit(() -> other.lock("l"));
+        await().until(() -> waiting(holder) == 1);
+        other.coordinator().close();
+        other.close();
+        assertThatThrownBy(waiter::get).hasMessageContaining("CLOSED");
+    }
+
+    @Test
     void aClientHasOneRegistrationAtATime() {
         ServiceClient client = connect();
         LiveList<String> members = client.watchMembers();

@@ -18,7 +18,7 @@ import picocli.CommandLine.Command;
         },
         footer = {
             "",
-            "Ends when the program does, with its exit code. 124: --wait has passed. 127: the program cannot be started.",
+            "Ends when the program does, with its exit code. 124: --wait has passed before the first win. 127: the program cannot be started.",
             "Example: raftkv elect scheduler -- ./scheduler --port 9000"
         })
 public final class ElectCommand extends RoleCommand {
@@ -32,7 +32,11 @@ public final class ElectCommand extends RoleCommand {
         if (!election.isLeader()) {
             say("waiting to lead " + name);
         }
-        while (election.awaitLeadership(patience)) {
+        if (!election.awaitLeadership(patience)) {
+            say("another process leads " + name);
+            return NOT_IN_TIME;
+        }
+        while (election.awaitLeadership()) {
             OptionalLong token = election.token();
             if (token.isPresent()) {
                 say("leading " + name + " with token " + token.getAsLong());
@@ -44,8 +48,7 @@ public final class ElectCommand extends RoleCommand {
                 say("waiting to lead " + name + " again");
             }
         }
-        say("another process leads " + name);
-        return NOT_IN_TIME;
+        return LOST;
     }
 
     /** After a pause of this process, it can lead again with another token. Others may have led in between. */

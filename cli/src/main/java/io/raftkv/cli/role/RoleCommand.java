@@ -14,14 +14,17 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /**
  * What {@code raftkv elect} and {@code raftkv lock} share: their options, and running a program for as long as a lease allows.
@@ -77,8 +80,15 @@ abstract class RoleCommand implements Callable<Integer> {
     @Parameters(index = "0", paramLabel = "NAME", description = "Up to 256 bytes.")
     String name = "";
 
-    @Parameters(index = "1..*", arity = "1..*", paramLabel = "COMMAND", description = "The program and its arguments.")
+    @Parameters(
+            index = "1..*",
+            arity = "1..*",
+            paramLabel = "COMMAND",
+            description = "The program and its arguments, after --.")
     private final List<String> command = new ArrayList<>();
+
+    @Spec
+    private @Nullable CommandSpec spec;
 
     private final Console console;
     private Duration stopping = Duration.ZERO;
@@ -93,6 +103,11 @@ abstract class RoleCommand implements Callable<Integer> {
 
     @Override
     public final Integer call() {
+        List<String> given =
+                Objects.requireNonNull(spec).commandLine().getParseResult().originalArgs();
+        if (!command.equals(given.subList(given.indexOf("--") + 1, given.size()))) {
+            throw new IllegalArgumentException("write -- between NAME and the program");
+        }
         Duration timeout = ClusterOptions.duration("--session-timeout", sessionTimeout);
         stopping = Duration.ofNanos((long) (STOPPING_SHARE * timeout.toNanos()));
         graceTime = ClusterOptions.duration("--grace", grace);
@@ -135,6 +150,7 @@ abstract class RoleCommand implements Callable<Integer> {
     final Optional<Integer> supervise(long token, Supplier<Duration> remaining) throws InterruptedException {
         Supplier<Duration> safe = () -> remaining.get().minus(stopping);
         if (safe.get().isNegative()) {
+            say("the coordinator does not confirm " + name + "; not starting " + command.get(0));
             return Optional.empty();
         }
         try (ChildProgram program = new ChildProgram(command, Map.of("RAFTKV_TOKEN", Long.toString(token)))) {
@@ -143,7 +159,11 @@ abstract class RoleCommand implements Callable<Integer> {
                     return Optional.of(program.exitCode());
                 }
             } catch (InterruptedException signal) {
-                stop(program, remaining);
+                long startNanos = System.nanoTime();
+                stop(
+                        program,
+                        () -> Collections.min(
+                                List.of(remaining.get(), graceTime.minusNanos(System.nanoTime() - startNanos))));
                 throw signal;
             }
             say("the coordinator does not confirm " + name + "; stopping " + command.get(0));
@@ -155,11 +175,8 @@ abstract class RoleCommand implements Callable<Integer> {
         }
     }
 
-    private void stop(ChildProgram program, Supplier<Duration> remaining) throws InterruptedException {
-        long startNanos = System.nanoTime();
+    private void stop(ChildProgram program, Supplier<Duration> rest) throws InterruptedException {
         program.terminate();
-        Supplier<Duration> rest =
-                () -> Collections.min(List.of(remaining.get(), graceTime.minusNanos(System.nanoTime() - startNanos)));
         if (!endsWithin(program, rest)) {
             say(command.get(0) + " has not ended after SIGTERM; sending SIGKILL");
         }

@@ -91,6 +91,9 @@ class RoleCommandsIT {
                 raftkv("lock", "job", "--", "sh", "-c", "printf '<%s>' \"$@\"; exit 7", "-", file, "--wait", "a b");
         assertThat(exitCode(lock)).isEqualTo(7);
         assertThat(output(lock)).isEqualTo("<" + file + "><--wait><a b>");
+        assertThat(exitCode(raftkv("lock", "job", "df", "-h"))).isEqualTo(2);
+        assertThat(exitCode(raftkv("lock", "job", "echo", "--label", "x", "--", "y")))
+                .isEqualTo(2);
         assertThat(exitCode(raftkv("elect", "--wait", "0", "job", "--", "/no/such/program")))
                 .isEqualTo(127);
     }
@@ -112,6 +115,17 @@ class RoleCommandsIT {
         second.destroyForcibly();
         assertThat(awaitStarts(3)).extracting(Start::runs).containsExactly(false, false, true);
         assertThat(awaitStarts(3)).extracting(Start::token).isSorted().doesNotHaveDuplicates();
+    }
+
+    @Test
+    void noProcessEscapesWhileTheProgramStartsMany() throws Exception {
+        Path starts = folder.resolve("starts");
+        String forks = "while :; do sleep 20 & echo \"0 $!\" >> \"$0\"; sleep 0.005; done";
+        Process lock = raftkv("lock", "job", "--", "sh", "-c", forks, starts.toString());
+        patiently().until(() -> Files.readAllLines(starts).size() > 10);
+        lock.destroy();
+        assertThat(exitCode(lock)).isEqualTo(143);
+        assertThat(awaitStarts(Files.readAllLines(starts).size())).noneMatch(Start::runs);
     }
 
     @Test

@@ -147,7 +147,7 @@ final class RoleQueues {
     }
 
     private static int bytesOf(Role role, Bytes label) {
-        return CLAIM_BYTES + role.name().length() + label.length();
+        return CLAIM_BYTES + Bytes.utf8(role.name()).length() + label.length();
     }
 
     /** Returns a {@link Service#holderRow} for each election, or for each lock. */

@@ -5,7 +5,6 @@ import io.raftkv.callback.FencedLock;
 import io.raftkv.callback.LiveList;
 import io.raftkv.callback.ServiceClient;
 import io.raftkv.callback.Slot;
-import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 
@@ -30,7 +29,7 @@ public final class Recipes {
             service.register(address); // Returns by itself after a lost session.
             LiveList<String> members = service.watchMembers();
             Election election = service.elect("scheduler", address);
-            while (election.awaitLeadership(Duration.ofDays(1))) {
+            while (election.awaitLeadership()) {
                 assignJobs(members.get()); // On one instance at a time.
             }
         }
@@ -43,7 +42,7 @@ public final class Recipes {
 
     static void lead(ServiceClient service, String address, Iterator<Runnable> jobs) throws InterruptedException {
         try (Election election = service.elect("scheduler", address)) {
-            while (election.awaitLeadership(Duration.ofDays(1)) && jobs.hasNext()) {
+            while (election.awaitLeadership() && jobs.hasNext()) {
                 jobs.next().run();
             }
         }
