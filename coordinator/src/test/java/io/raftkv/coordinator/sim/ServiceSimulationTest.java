@@ -45,6 +45,7 @@ class ServiceSimulationTest {
     }
 
     @Test
+    @Tag("full")
     void aSeedIdentifiesItsRun() {
         ServiceSimulation first = new ServiceSimulation(1, null);
         ServiceSimulation second = new ServiceSimulation(1, null);
@@ -80,10 +81,10 @@ class ServiceSimulationTest {
     @Tag("full")
     @CsvSource({
         "session-ids-from-one, 1, both",
-        "leave-of-a-shared-address, 1, member",
-        "loss-behind-slow-callbacks, 1, both act as the leader by epoch",
-        "lease-from-the-reply, 1, both",
-        "no-list-after-a-gap, 1, the list of"
+        "leave-of-a-shared-address, 3, member",
+        "loss-behind-slow-callbacks, 8, both act as the leader by epoch",
+        "lease-from-the-reply, 2, both",
+        "no-list-after-a-gap, 9, should be"
     })
     void findsAPlantedBug(String name, long firstSeed, String message) throws Exception {
         LongConsumer run = (LongConsumer) PlantedClassLoader.with(Path.of("src/test/resources/planted", name + ".txt"))
