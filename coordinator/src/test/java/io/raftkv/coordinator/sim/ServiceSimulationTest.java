@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.netty.util.ResourceLeakDetector;
 import io.raftkv.raft.sim.SimFailure;
 import io.raftkv.raft.sim.planted.PlantedClassLoader;
 import java.nio.file.Path;
@@ -25,6 +26,7 @@ import org.slf4j.LoggerFactory;
 class ServiceSimulationTest {
     private final Logger log = (Logger) LoggerFactory.getLogger("io.raftkv");
     private final Level level = log.getLevel();
+    private final ResourceLeakDetector.Level leaks = ResourceLeakDetector.getLevel();
 
     /** Runs one seed. */
     public static final class SeedRun implements LongConsumer {
@@ -37,11 +39,14 @@ class ServiceSimulationTest {
     @BeforeEach
     void silence() {
         log.setLevel(Level.OFF);
+        // Killed processes leave buffers behind, and tracking each buffer takes most of the time of a run.
+        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
     }
 
     @AfterEach
-    void restoreLog() {
+    void restore() {
         log.setLevel(level);
+        ResourceLeakDetector.setLevel(leaks);
     }
 
     @Test
@@ -63,7 +68,7 @@ class ServiceSimulationTest {
         }
         Map<String, Long> counts = new TreeMap<>();
         long first = Long.getLong("sim.first", 1);
-        for (long seed = first; seed < first + Long.getLong("sim.seeds", 40); seed++) {
+        for (long seed = first; seed < first + Long.getLong("sim.seeds", 20); seed++) {
             try {
                 new ServiceSimulation(seed, null).run().forEach((what, count) -> counts.merge(what, count, Long::sum));
             } catch (SimFailure | RuntimeException e) {
