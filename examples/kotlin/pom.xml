@@ -13,6 +13,7 @@
   <description>A Kotlin program on the Raft library, whose callbacks throw checked exceptions</description>
 
   <properties>
+    <raftkv.javaModule>io.raftkv.examples.kotlin</raftkv.javaModule>
     <kotlin.version>2.2.21</kotlin.version>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
