@@ -14,6 +14,8 @@
 
   <properties>
     <raftkv.javaModule>io.raftkv.examples.kotlin</raftkv.javaModule>
+    <!-- The daemon of the compiler would outlive the build. -->
+    <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
     <kotlin.version>2.2.21</kotlin.version>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
