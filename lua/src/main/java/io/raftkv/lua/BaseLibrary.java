@@ -14,6 +14,9 @@ final class BaseLibrary {
 
     private static final LuaString METATABLE = LuaString.of("__metatable");
     private static final LuaString TO_STRING = LuaString.of("__tostring");
+    private static final LuaString TRUE = LuaString.constant("true");
+    private static final LuaString FALSE = LuaString.constant("false");
+    private static final LuaString NULL = LuaString.constant("userdata: (nil)");
     /** Results of {@code collectgarbage}, which has no effect. */
     private static final Map<String, Object> COLLECTOR =
             Map.of("stop", 0.0, "restart", 0.0, "collect", 0.0, "step", false, "setpause", 200.0, "setstepmul", 200.0);
@@ -42,7 +45,7 @@ final class BaseLibrary {
                 .set("setmetatable", LuaFunction.of(BaseLibrary::setMetatable))
                 .set("tonumber", LuaFunction.of(BaseLibrary::toNumber))
                 .set("tostring", LuaFunction.of(call -> toString(call.run, call.any(1))))
-                .set("type", LuaFunction.of(call -> LuaString.of(Operations.type(call.any(1)))))
+                .set("type", LuaFunction.of(call -> Operations.typeName(call.any(1))))
                 .set("unpack", LuaFunction.of(BaseLibrary::unpack))
                 .set("xpcall", LuaFunction.of(call -> call.run.protect(call.any(1), call.any(2))));
     }
@@ -161,12 +164,12 @@ final class BaseLibrary {
             return text;
         }
         if (value == null || value instanceof Boolean) {
-            return LuaString.of(value == null ? "nil" : value.toString());
+            return value == null ? Operations.typeName(null) : Operations.truth(value) ? TRUE : FALSE;
         }
         if (value == LuaGlobals.NULL) {
-            return LuaString.of("userdata: (nil)");
+            return NULL;
         }
-        return LuaString.of(Operations.type(value) + ": " + run.address(value));
+        return LuaString.owned(Operations.type(value) + ": " + run.address(value));
     }
 
     private static @Nullable Object unpack(LuaCall call) {

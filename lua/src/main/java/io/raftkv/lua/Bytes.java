@@ -10,8 +10,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: one at a time.
  */
 final class Bytes {
+    private static final int FIRST_SIZE = 32;
+
     private final @Nullable Budget budget;
-    private byte[] bytes = new byte[32];
+    private byte[] bytes = new byte[FIRST_SIZE];
     private int length;
 
     Bytes() {
@@ -55,6 +57,7 @@ final class Bytes {
         int size = (int) Math.min(Math.max(needed, 2L * bytes.length), Integer.MAX_VALUE - 16);
         if (budget != null) {
             budget.string(size);
+            budget.holdBytes(size - bytes.length);
         }
         bytes = Arrays.copyOf(bytes, size);
     }
@@ -68,13 +71,15 @@ final class Bytes {
         length = size;
     }
 
+    /** Returns the string. With a budget, this ends the use of the buffer. */
     LuaString toLuaString() {
         if (length == 0) {
             return LuaString.EMPTY;
         }
         if (budget != null) {
             budget.string(length);
+            budget.holdBytes(FIRST_SIZE - bytes.length);
         }
-        return new LuaString(Arrays.copyOf(bytes, length));
+        return LuaString.owned(Arrays.copyOf(bytes, length));
     }
 }

@@ -1,5 +1,7 @@
 package io.raftkv.lua;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * A function of a script with the variables of its outer functions.
  *
@@ -10,9 +12,19 @@ final class Closure extends LuaFunction {
 
     final Prototype prototype;
     final Cell[] upvalues;
+    /** Stands for the code if the run has compiled it. Other code belongs to the host. */
+    final @Nullable Ballast code;
 
-    Closure(Prototype prototype, Cell[] upvalues) {
+    Closure(Prototype prototype, Cell[] upvalues, @Nullable Ballast code) {
         this.prototype = prototype;
         this.upvalues = upvalues;
+        this.code = code;
+    }
+
+    @Override
+    void addTo(Census census) {
+        census.addBytes(BYTES);
+        census.add(upvalues);
+        census.add(code);
     }
 }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threads: one at a time.
  */
-final class Coroutine {
+final class Coroutine extends Counted {
     private static final int BYTES = 120;
 
     /** States, with the names that scripts see. */
@@ -19,6 +19,9 @@ final class Coroutine {
         NORMAL,
         DEAD;
 
+        @SuppressWarnings("ImmutableEnumChecker") // Only its hash is set later.
+        final LuaString text = LuaString.constant(toString());
+
         @Override
         public String toString() {
             return name().toLowerCase(Locale.ROOT);
@@ -27,7 +30,11 @@ final class Coroutine {
 
     private final LuaRun run;
     private final Closure function;
-    private LuaCall top;
+    /** The innermost call that waits: of this coroutine, or of its resumer while this coroutine is active. */
+    private LuaCall waiting;
+    /** The coroutine of the resumer. */
+    private @Nullable Coroutine outer;
+
     private boolean started;
     private int javaCalls;
     private @Nullable Object[] yielded = LuaCall.NO_VALUES;
@@ -37,11 +44,20 @@ final class Coroutine {
         run.budget.allocate(BYTES);
         this.run = run;
         this.function = function;
-        this.top = new LuaCall(run, null);
+        this.waiting = new LuaCall(run, null);
     }
 
     Status status() {
         return status;
+    }
+
+    @Override
+    void addTo(Census census) {
+        census.addBytes(BYTES);
+        census.add(function);
+        census.add(yielded);
+        census.add(outer);
+        waiting.addAsInnermost(census);
     }
 
     /** Runs until the next yield or the end. Throws the error that ends the coroutine. */
@@ -55,7 +71,9 @@ final class Coroutine {
         }
         LuaCall resumer = run.top;
         int calls = run.javaCalls++;
-        Coroutine outer = run.coroutine;
+        LuaCall own = waiting;
+        waiting = resumer;
+        outer = run.coroutine;
         if (outer != null) {
             outer.status = Status.NORMAL;
         }
@@ -63,9 +81,8 @@ final class Coroutine {
         javaCalls = run.javaCalls;
         status = Status.RUNNING;
         try {
-            Object result = proceed(arguments);
+            Object result = proceed(own, arguments);
             if (result == LuaCall.YIELD) {
-                top = run.top;
                 status = Status.SUSPENDED;
                 return yielded;
             }
@@ -77,16 +94,18 @@ final class Coroutine {
             status = Status.DEAD;
             throw e;
         } finally {
+            waiting = run.top;
             run.top = resumer;
             run.javaCalls = calls;
             run.coroutine = outer;
             if (outer != null) {
                 outer.status = Status.RUNNING;
             }
+            outer = null;
         }
     }
 
-    private @Nullable Object proceed(@Nullable Object[] arguments) {
+    private @Nullable Object proceed(LuaCall top, @Nullable Object[] arguments) {
         run.top = top;
         if (started) {
             top.results(arguments);

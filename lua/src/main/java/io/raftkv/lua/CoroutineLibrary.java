@@ -15,7 +15,7 @@ final class CoroutineLibrary {
                 .add("create", CoroutineLibrary::create)
                 .add("resume", CoroutineLibrary::resume)
                 .add("running", call -> call.run.coroutine)
-                .add("status", call -> LuaString.of(coroutine(call).status().toString()))
+                .add("status", call -> coroutine(call).status().text)
                 .add("wrap", CoroutineLibrary::wrap)
                 .add("yield", Coroutine::suspend)
                 .table();
@@ -50,13 +50,14 @@ final class CoroutineLibrary {
 
     private static Object wrap(LuaCall call) {
         Coroutine coroutine = create(call);
-        return LuaFunction.of(next -> {
+        LuaFunction.Body resume = next -> {
             try {
                 return coroutine.resume(next.from(1));
             } catch (LuaError e) {
                 LuaString message = Operations.toText(e.value());
                 throw message == null ? e : new LuaError(Operations.concat(next.run, next.run.position(1), message));
             }
-        });
+        };
+        return LuaFunction.capturing(call.run, resume, coroutine);
     }
 }

@@ -373,6 +373,6 @@ final class Interpreter {
         for (int i = 0; i < sources.length; i++) {
             upvalues[i] = sources[i] >= 0 ? cell(r[sources[i]]) : outer.upvalues[~sources[i]];
         }
-        return new Closure(inner.prototype(), upvalues);
+        return new Closure(inner.prototype(), upvalues, outer.code);
     }
 }

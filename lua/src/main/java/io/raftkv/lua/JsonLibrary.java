@@ -49,14 +49,17 @@ final class JsonLibrary {
                     options.decodeInvalidNumbers = JsonOptions.bool(call, 1, options.decodeInvalidNumbers);
                     return options.decodeInvalidNumbers;
                 })
-                .add("new", call -> {
-                    JsonOptions options = new JsonOptions();
-                    return fill(new Library(call.run.table()), any -> options);
-                })
+                .add("new", JsonLibrary::copy)
                 .add("null", LuaGlobals.NULL)
                 .add("_NAME", LuaString.of("cjson"))
                 .add("_VERSION", LuaString.of("2.1.0"))
                 .table();
+    }
+
+    /** Creates a library with settings of its own. */
+    private static LuaTable copy(LuaCall call) {
+        JsonOptions options = new JsonOptions();
+        return fill(new Library(call.run.table(), body -> LuaFunction.capturing(call.run, body)), any -> options);
     }
 
     private static LuaCall limit(LuaCall call, int arguments) {

@@ -394,7 +394,7 @@ final class Lexer {
         while (digit(at(position)) || letter(at(position))) {
             position++;
         }
-        LuaString name = new LuaString(Arrays.copyOfRange(text, start, position));
+        LuaString name = LuaString.owned(Arrays.copyOfRange(text, start, position));
         Token reserved = RESERVED.get(name);
         if (reserved != null) {
             return reserved;

@@ -1,6 +1,8 @@
 package io.raftkv.lua;
 
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -13,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threads: one at a time, until the host function returns.
  */
-public final class LuaCall {
+public final class LuaCall extends Counted {
     static final @Nullable Object[] NO_VALUES = {};
     /** Result of a host function that suspends its coroutine. */
     static final Object YIELD = new Object();
@@ -46,6 +48,14 @@ public final class LuaCall {
     /** Calls that this one replaced. */
     int tailCalls;
 
+    /** What Java code works with in this call: the arguments or results of a function that it calls, or captures. */
+    @Nullable
+    Object inUse;
+    /** The bytes in the buffers of a host function. */
+    long heldBytes;
+    /** The values that a host function has created. It may not have connected them yet. */
+    private @Nullable List<Object> held;
+
     LuaCall(LuaRun run, @Nullable LuaCall caller) {
         this.run = run;
         this.caller = caller;
@@ -67,8 +77,39 @@ public final class LuaCall {
         call.fromJava = false;
         call.tailCalls = 0;
         call.pc = 0;
+        call.inUse = null;
+        call.heldBytes = 0;
+        call.held = null;
         run.top = call;
         return call;
+    }
+
+    /** Lets a value count as reachable until this call returns. */
+    void hold(Object value) {
+        if (held == null) {
+            held = new ArrayList<>();
+        }
+        held.add(value);
+    }
+
+    /** Adds the innermost call of the script or of a coroutine. Frees the calls that have returned to it, with their values. */
+    void addAsInnermost(Census census) {
+        callee = null;
+        census.add(this);
+    }
+
+    @Override
+    void addTo(Census census) {
+        census.addBytes(CALL_BYTES + heldBytes);
+        census.add(caller);
+        census.add(function);
+        census.add(r);
+        census.add(varargs);
+        census.add(inUse);
+        if (held != null) {
+            census.addArray((long) held.size() * Census.REFERENCE_BYTES);
+            held.forEach(census::add);
+        }
     }
 
     /** Makes room for registers. The others keep their values. */

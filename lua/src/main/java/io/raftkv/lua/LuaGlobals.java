@@ -40,7 +40,7 @@ public final class LuaGlobals {
     }
 
     Library library() {
-        return new Library(table());
+        return new Library(table(), LuaFunction::of);
     }
 
     /** Sets a global variable of all runs that are created later. */

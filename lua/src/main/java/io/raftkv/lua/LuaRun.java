@@ -1,7 +1,10 @@
 package io.raftkv.lua;
 
 import java.nio.charset.StandardCharsets;
-import java.util.IdentityHashMap;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,16 +32,22 @@ public final class LuaRun {
     /** A call by Java code, or an error that ends a call, takes as long as so many instructions. */
     private static final int JAVA_CALL_STEPS = 20;
 
-    /** Addresses begin where those of a C program could be. */
-    private static final long FIRST_ADDRESS = 0x7f0000000000L;
+    /** Bytes for each byte of a text: while it is compiled, and at most in its code. */
+    private static final int COMPILER_BYTES = 32;
+
+    private static final int CODE_BYTES = 16;
+    /** Bytes of a function without code. */
+    private static final int PROTOTYPE_BYTES = 256;
 
     final Budget budget;
     final LuaTable globals;
     private final LuaGlobals shared;
     private final long steps;
-    private final long bytes;
     private final @Nullable Object host;
-    private final IdentityHashMap<Object, Long> addresses = new IdentityHashMap<>();
+    private final Addresses addresses = new Addresses();
+    /** Values that the host refers to. */
+    private final List<Object> kept = new ArrayList<>();
+
     final RandomNumbers random = new RandomNumbers();
     final JsonOptions json = new JsonOptions();
 
@@ -59,9 +68,23 @@ public final class LuaRun {
 
     /** Creates a run with an object that host functions get from {@link #host()}. */
     public LuaRun(LuaGlobals globals, long steps, long bytes, @Nullable Object host) {
-        this.budget = new Budget(steps, bytes);
+        this(globals, steps, bytes, null, host);
+    }
+
+    /**
+     * Creates a run whose memory the host limits. Values that the script cannot reach any more do not count.
+     *
+     * @param memory gets an estimate of the heap that the run holds, with the allocation that it is about to make. The first call comes
+     *     after 1 MiB of allocations, and each further one when they reach half of the last estimate. Moments and numbers are the same
+     *     on each machine. It may block. Its exceptions end the run, and no script can catch them.
+     */
+    public LuaRun(LuaGlobals globals, long maxSteps, LongConsumer memory, @Nullable Object host) {
+        this(globals, maxSteps, LiveBytes.MIN_INTERVAL, memory, host);
+    }
+
+    private LuaRun(LuaGlobals globals, long steps, long bytes, @Nullable LongConsumer memory, @Nullable Object host) {
+        this.budget = new Budget(steps, bytes, memory == null ? null : new LiveBytes(this, memory));
         this.steps = steps;
-        this.bytes = bytes;
         this.host = host;
         this.shared = globals;
         this.globals = globals.copy(budget);
@@ -78,9 +101,9 @@ public final class LuaRun {
         return steps - budget.steps;
     }
 
-    /** Returns the allocated bytes until now, also those of values that are not in use any more. */
+    /** Returns the allocated bytes until now, without those that a count has found to be unreachable. */
     public long bytes() {
-        return bytes - budget.bytes;
+        return budget.used();
     }
 
     /**
@@ -96,6 +119,11 @@ public final class LuaRun {
         budget.step(count);
     }
 
+    /** Lets a value count as reachable until the run ends, because the host refers to it. */
+    public void keep(Object value) {
+        kept.add(value);
+    }
+
     /** Sets a global variable, also if scripts must not do so. */
     public void setGlobal(String name, @Nullable Object value) {
         globals.setAlways(LuaString.of(name), value);
@@ -108,12 +136,12 @@ public final class LuaRun {
 
     /** Creates an empty table. */
     public LuaTable table() {
-        return new LuaTable(budget);
+        return budget.hold(new LuaTable(budget));
     }
 
     /** Creates a table with the values 1 to n. */
     public LuaTable list(@Nullable Object... values) {
-        LuaTable table = new LuaTable(budget, values.length, 0);
+        LuaTable table = budget.hold(new LuaTable(budget, values.length, 0));
         for (int i = 0; i < values.length; i++) {
             table.set(i + 1, values[i]);
         }
@@ -123,13 +151,14 @@ public final class LuaRun {
     /** Creates a string, and counts its bytes. Keeps the array. */
     public LuaString string(byte[] content) {
         budget.string(content.length);
-        return new LuaString(content);
+        return budget.hold(LuaString.owned(content));
     }
 
     /** Returns a number as printf shows it with the format {@code %.17g}. Counts the work. */
     public LuaString string(double number) {
         budget.step(Numbers.formatSteps(number));
-        return LuaString.of(Numbers.general(number, 17, false));
+        budget.allocateLive(LuaString.SHORT_BYTES);
+        return LuaString.owned(Numbers.general(number, 17, false));
     }
 
     /** Creates a string with the UTF-8 bytes of a text, and counts them. */
@@ -156,7 +185,7 @@ public final class LuaRun {
 
     /** Returns a script as a function of this run. */
     public LuaFunction load(LuaScript script) {
-        return new Closure(script.prototype, new Cell[0]);
+        return new Closure(script.prototype, new Cell[0], null);
     }
 
     /** Calls a function, also from within a host function. Has the same results and errors as for a script. */
@@ -197,9 +226,11 @@ public final class LuaRun {
         }
         budget.step(JAVA_CALL_STEPS);
         javaCalls++;
+        caller.inUse = values;
         LuaCall call = caller.enter(target);
         call.fromJava = true;
         Object result = begin(call, target, values);
+        caller.inUse = result;
         top = caller;
         javaCalls--;
         return result;
@@ -243,6 +274,9 @@ public final class LuaRun {
     private @Nullable Object handle(Object handler, LuaError error) {
         handlingError = true;
         Object value = error.value();
+        if (value != null) {
+            budget.hold(value);
+        }
         for (int i = 0; i < RESERVE; i++) {
             try {
                 return LuaCall.first(invoke(handler, value));
@@ -309,15 +343,32 @@ public final class LuaRun {
 
     /** Returns a number for {@code tostring}, which is the same on all replicas. */
     String address(Object value) {
-        budget.allocate(64);
-        long address = addresses.computeIfAbsent(value, v -> FIRST_ADDRESS + 64L * addresses.size());
-        return "0x" + Long.toHexString(address);
+        budget.allocate(Addresses.BYTES);
+        return addresses.of(value);
+    }
+
+    /** Returns a string with a part of these bytes. */
+    LuaString part(byte[] source, int from, int to) {
+        budget.string(to - from);
+        return LuaString.owned(Arrays.copyOfRange(source, from, to));
+    }
+
+    /** Adds all that this run can reach. */
+    void addTo(Census census) {
+        census.add(globals);
+        census.add(coroutine);
+        kept.forEach(census::add);
+        top.addAsInnermost(census);
+        census.complete();
+        addresses.addTo(census);
     }
 
     /** Compiles a text at run time. */
     LuaFunction compile(byte[] text, String chunk) {
         budget.step(text.length * 4L);
-        budget.allocate(text.length * 32L + chunk.length());
-        return load(LuaScript.compile(text, chunk));
+        budget.allocate((long) text.length * COMPILER_BYTES + chunk.length());
+        budget.allocateLive(PROTOTYPE_BYTES);
+        Ballast code = new Ballast(PROTOTYPE_BYTES + (long) text.length * CODE_BYTES + chunk.length());
+        return new Closure(Parser.parse(text, chunk), new Cell[0], code);
     }
 }

@@ -19,6 +19,19 @@ public final class LuaScript {
      * @throws LuaError if the syntax is wrong, with the message of Lua 5.1
      */
     public static LuaScript compile(byte[] text, String chunk) {
-        return new LuaScript(Parser.parse(text, chunk));
+        Prototype prototype = Parser.parse(text, chunk);
+        share(prototype);
+        return new LuaScript(prototype);
+    }
+
+    private static void share(Prototype prototype) {
+        for (Object constant : prototype.constants()) {
+            if (constant instanceof LuaString string) {
+                string.share();
+            }
+        }
+        for (Prototype.Inner inner : prototype.functions()) {
+            share(inner.prototype());
+        }
     }
 }

@@ -11,7 +11,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: all.
  */
 public final class LuaString implements Comparable<LuaString> {
-    static final LuaString EMPTY = new LuaString(new byte[0]);
+    static final LuaString EMPTY = constant("");
+
+    /** About the bytes of a string that contains a number. */
+    static final int SHORT_BYTES = 56;
+
+    /** Values of {@link #mark}. Runs may share a foreign string, so it has no mark and counts for each reference. */
+    private static final byte FOREIGN = -1;
+
+    private static final byte CONSTANT = -2;
+    private static final byte OWNED = 0;
 
     /**
      * Differs in each process, so that nobody can prepare strings with equal hashes. No result depends on a hash, because
@@ -21,10 +30,45 @@ public final class LuaString implements Comparable<LuaString> {
 
     final byte[] bytes;
     private int hash;
+    /** For a string that one run owns, the mark of the last {@link Census} that found it. */
+    private byte mark;
 
     /** Keeps the array, which must not change afterwards. */
     public LuaString(byte[] bytes) {
+        this(bytes, FOREIGN);
+    }
+
+    private LuaString(byte[] bytes, byte mark) {
         this.bytes = bytes;
+        this.mark = mark;
+    }
+
+    /** Returns a string that only one run uses. Keeps the array. */
+    static LuaString owned(byte[] bytes) {
+        return new LuaString(bytes, OWNED);
+    }
+
+    static LuaString owned(String text) {
+        return owned(text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Returns a string for a static field. Its bytes count for no run. */
+    public static LuaString constant(String text) {
+        return new LuaString(text.getBytes(StandardCharsets.UTF_8), CONSTANT);
+    }
+
+    /** Makes this string a constant, before several runs can see it. */
+    void share() {
+        mark = CONSTANT;
+    }
+
+    /** Returns whether the count with this mark must add the string. */
+    boolean countsFor(byte census) {
+        if (mark < OWNED || mark == census) {
+            return mark == FOREIGN;
+        }
+        mark = census;
+        return true;
     }
 
     /** Returns the string with the UTF-8 bytes of a text. */

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threads: one at a time. A read-only table may be shared by all threads.
  */
-public final class LuaTable {
+public final class LuaTable extends Counted {
     private static final Object[] NO_VALUES = {};
     private static final int[] NO_LINKS = {};
     private static final int MAX_ARRAY_BITS = 26;
@@ -21,6 +21,7 @@ public final class LuaTable {
     /** Bytes of a table without content, of a place in the array part and in the hash part, with a boxed number. */
     static final int TABLE_BYTES = 56;
 
+    private static final int HEAP_BYTES = 40;
     private static final int ARRAY_BYTES = 20;
     private static final int HASH_BYTES = 48;
 
@@ -66,6 +67,20 @@ public final class LuaTable {
         copy.used = used;
         copy.metatable = metatable;
         return copy;
+    }
+
+    @Override
+    boolean belongsTo(Budget owner) {
+        return budget == owner;
+    }
+
+    @Override
+    void addTo(Census census) {
+        census.addBytes(HEAP_BYTES);
+        census.add(array);
+        census.add(entries);
+        census.addArray((long) links.length * Integer.BYTES);
+        census.add(metatable);
     }
 
     /** Refuses all later changes of this table. */
@@ -165,7 +180,7 @@ public final class LuaTable {
     public void set(int key, @Nullable Object value) {
         requireWritable();
         if (key - 1 >= 0 && key <= array.length) {
-            array[key - 1] = value;
+            replace(array, key - 1, value);
         } else {
             setHashed((double) key, value);
         }
@@ -185,15 +200,24 @@ public final class LuaTable {
         }
     }
 
+    /** Arithmetic counts no bytes, so the box of a number counts when a table begins to keep it. */
+    private void replace(@Nullable Object[] part, int index, @Nullable Object value) {
+        if (value instanceof Double && !(part[index] instanceof Double)) {
+            budget.allocateLive(Census.NUMBER_BYTES);
+        }
+        part[index] = value;
+    }
+
     private void setHashed(Object key, @Nullable Object value) {
         int entry = find(key);
         if (entry >= 0) {
-            entries[2 * entry + 1] = value;
+            replace(entries, 2 * entry + 1, value);
         } else if (value != null) {
             if (used == links.length >> 1) {
                 rehash(key);
                 set(key, value);
             } else {
+                budget.allocateLive(Census.NUMBER_BYTES);
                 append(key, value);
             }
         }

@@ -1,6 +1,5 @@
 package io.raftkv.lua;
 
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -95,7 +94,7 @@ final class MessagePackReader {
         require(length);
         int from = position;
         position += (int) length;
-        return call.run.string(Arrays.copyOfRange(data, from, position));
+        return call.run.budget.hold(call.run.part(data, from, position));
     }
 
     private LuaTable array(long length, int depth) {

@@ -1,7 +1,10 @@
 package io.raftkv.lua;
 
 import java.util.Arrays;
+import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +31,10 @@ final class Operations {
         LuaString.of("__mod"),
         LuaString.of("__pow")
     };
+
+    private static final Map<String, LuaString> TYPE_NAMES = Stream.of(
+                    "nil", "number", "string", "table", "function", "boolean", "thread", "userdata")
+            .collect(Collectors.toUnmodifiableMap(name -> name, LuaString::constant));
 
     private static final int MAX_LOOP = 100;
 
@@ -59,6 +66,10 @@ final class Operations {
         return value instanceof Coroutine ? "thread" : "userdata";
     }
 
+    static LuaString typeName(@Nullable Object value) {
+        return Objects.requireNonNull(TYPE_NAMES.get(type(value)));
+    }
+
     static boolean rawEquals(@Nullable Object x, @Nullable Object y) {
         if (x instanceof Double a) {
             return y instanceof Double b && (double) a == b;
@@ -82,6 +93,7 @@ final class Operations {
     static @Nullable LuaString toText(LuaRun run, @Nullable Object value) {
         if (value instanceof Double number) {
             run.budget.step(Numbers.formatSteps(number));
+            run.budget.allocateLive(LuaString.SHORT_BYTES);
         }
         return toText(value);
     }
@@ -91,7 +103,7 @@ final class Operations {
         if (value instanceof LuaString string) {
             return string;
         }
-        return value instanceof Double number ? LuaString.of(Numbers.format(number)) : null;
+        return value instanceof Double number ? LuaString.owned(Numbers.format(number)) : null;
     }
 
     /** Returns a message behind its position. Counts the bytes, because a script can keep the messages of many errors. */
@@ -99,7 +111,7 @@ final class Operations {
         run.budget.string((long) position.length() + message.length());
         byte[] bytes = Arrays.copyOf(position.bytes, position.length() + message.length());
         System.arraycopy(message.bytes, 0, bytes, position.length(), message.length());
-        return new LuaString(bytes);
+        return LuaString.owned(bytes);
     }
 
     /** Returns a metamethod, or null. */
@@ -349,7 +361,7 @@ final class Operations {
             System.arraycopy(part, 0, bytes, position, part.length);
             position += part.length;
         }
-        return new LuaString(bytes);
+        return LuaString.owned(bytes);
     }
 
     private static @Nullable Object concatByMetamethod(LuaRun run, @Nullable Object[] r, int left) {

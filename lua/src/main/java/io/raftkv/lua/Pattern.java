@@ -344,6 +344,7 @@ final class Pattern {
     @Nullable
     Object[] values(int from, int to) {
         @Nullable Object[] values = new Object[captures == 0 ? 1 : captures];
+        call.inUse = values;
         for (int i = 0; i < values.length; i++) {
             values[i] = value(i, from, to);
         }
@@ -354,6 +355,7 @@ final class Pattern {
     @Nullable
     Object[] valuesAfter(Object first, Object second) {
         @Nullable Object[] values = new Object[captures + 2];
+        call.inUse = values;
         values[0] = first;
         values[1] = second;
         for (int i = 0; i < captures; i++) {
@@ -383,7 +385,6 @@ final class Pattern {
     }
 
     private LuaString part(int from, int length) {
-        budget.string(length);
-        return new LuaString(Arrays.copyOfRange(text, from, from + length));
+        return call.run.part(text, from, from + length);
     }
 }

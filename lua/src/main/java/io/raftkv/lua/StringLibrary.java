@@ -45,7 +45,7 @@ final class StringLibrary {
         LuaString s = call.string(1);
         long from = Math.max(1, position(call.integer(2), s.length()));
         long to = Math.min(s.length(), position(call.integer(3, -1), s.length()));
-        return from > to ? LuaString.EMPTY : call.run.string(Arrays.copyOfRange(s.bytes, (int) from - 1, (int) to));
+        return from > to ? LuaString.EMPTY : call.run.part(s.bytes, (int) from - 1, (int) to);
     }
 
     private static Object bytes(LuaCall call) {
@@ -88,7 +88,7 @@ final class StringLibrary {
                 converted[i] ^= 0x20;
             }
         }
-        return new LuaString(converted);
+        return LuaString.owned(converted);
     }
 
     private static Object reverse(LuaCall call) {
@@ -98,7 +98,7 @@ final class StringLibrary {
         for (int i = 0; i < bytes.length; i++) {
             reversed[i] = bytes[bytes.length - 1 - i];
         }
-        return new LuaString(reversed);
+        return LuaString.owned(reversed);
     }
 
     private static Object repeat(LuaCall call) {
@@ -117,7 +117,7 @@ final class StringLibrary {
         for (int done = bytes.length; done < repeated.length; done *= 2) {
             System.arraycopy(repeated, 0, repeated, done, Math.min(done, repeated.length - done));
         }
-        return new LuaString(repeated);
+        return LuaString.owned(repeated);
     }
 
     // Patterns
@@ -180,7 +180,7 @@ final class StringLibrary {
         LuaString text = call.string(1);
         LuaString pattern = call.string(2);
         int[] position = {0};
-        return LuaFunction.of(next -> {
+        LuaFunction.Body iterator = next -> {
             Pattern matcher = new Pattern(next, text, pattern);
             for (int s = position[0]; s <= text.length(); s++) {
                 int end = matcher.match(s, 0);
@@ -191,7 +191,8 @@ final class StringLibrary {
             }
             position[0] = text.length() + 1;
             return null;
-        });
+        };
+        return LuaFunction.capturing(call.run, iterator, text, pattern);
     }
 
     private static Object substitute(LuaCall call) {

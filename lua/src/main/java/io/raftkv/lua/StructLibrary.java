@@ -1,7 +1,6 @@
 package io.raftkv.lua;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -216,7 +215,7 @@ final class StructLibrary {
                         size = previousSize(call, values);
                         requireData(call, data, position, size);
                     }
-                    values.add(call.run.string(Arrays.copyOfRange(data, from, from + size)));
+                    values.add(call.run.budget.hold(call.run.part(data, from, from + size)));
                 }
                 case 's' -> {
                     int end = from;
@@ -227,7 +226,7 @@ final class StructLibrary {
                     if (end == data.length) {
                         throw call.error("unfinished string in data");
                     }
-                    values.add(call.run.string(Arrays.copyOfRange(data, from, end)));
+                    values.add(call.run.budget.hold(call.run.part(data, from, end)));
                     size = end - from + 1;
                 }
                 default -> format.control();
