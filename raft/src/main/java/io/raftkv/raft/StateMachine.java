@@ -24,6 +24,7 @@ public interface StateMachine {
      *
      * @param entry the entry that contains the command. Its times are never less than in an earlier entry
      * @return the result, which is passed to the proposer if it waits on this replica
+     * @throws ApplyElsewhere to get the same command again on another thread
      * @throws RuntimeException or any other {@link Throwable} stops this replica, but not its server. To refuse a command, return a result that says
      *     so, on all replicas. The command stays in the log, so the replica stops again after a restart, see
      *     {@link GroupFailure}

@@ -160,7 +160,7 @@ final class EntryApplier {
         EntryBatch one = new EntryBatch(last.index());
         one.add(entry, proposals.takeCompletions(entry));
         last = new EntryInfo(entry.index(), entry.timeMs(), entry.clusterTimeMs());
-        one.applyTo(machine, applied -> {});
+        one.applyTo(machine, false, applied -> {});
         Throwable cause = one.cause();
         if (cause != null) {
             one.failRest(notApplied(one.failure()));
@@ -198,7 +198,7 @@ final class EntryApplier {
         Map<Bytes, Bytes> position = durable == null ? Map.of() : position(core.snapshotAt(last));
         runner.call(
                 () -> {
-                    if (!next.applyTo(machine, this::observed)) {
+                    if (!next.applyTo(machine, true, this::observed)) {
                         runner.breaks();
                     } else if (durable != null) {
                         durable.commit(position);

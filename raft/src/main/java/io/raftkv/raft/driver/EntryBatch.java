@@ -1,5 +1,6 @@
 package io.raftkv.raft.driver;
 
+import io.raftkv.raft.ApplyElsewhere;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.GroupFailure;
@@ -49,17 +50,23 @@ final class EntryBatch {
 
     /**
      * Applies the entries until a command fails. Each command is completed before the next one is applied. Returns whether
-     * none has failed.
+     * none has failed. After {@link ApplyElsewhere}, the next call continues with the command that has thrown it.
      *
+     * @param mayMove whether {@link ApplyElsewhere} is passed on. Otherwise it is a failure
      * @param observer receives each entry that was applied
      */
-    boolean applyTo(StateMachine machine, Consumer<Entry> observer) {
-        for (Part part : parts) {
+    boolean applyTo(StateMachine machine, boolean mayMove, Consumer<Entry> observer) {
+        while (applied < parts.size()) {
+            Part part = parts.get(applied);
             if (part.entry().type() == Entry.Type.COMMANDS) {
                 try {
                     apply(part, machine);
                 } catch (Throwable e) {
-                    cause = e instanceof UserCode.Threw user ? user.thrown() : e;
+                    Throwable thrown = e instanceof UserCode.Threw user ? user.thrown() : e;
+                    if (mayMove && thrown instanceof ApplyElsewhere move) {
+                        throw move;
+                    }
+                    cause = thrown;
                     return false;
                 }
             }
@@ -74,6 +81,9 @@ final class EntryBatch {
         Entry entry = part.entry();
         EntryInfo info = new EntryInfo(entry.index(), entry.timeMs(), entry.clusterTimeMs());
         CommandBatch.forEach(entry.payload(), (position, command) -> {
+            if (position < commands) {
+                return;
+            }
             commands = position;
             Object result = UserCode.get(() -> machine.apply(info, command));
             commands++;

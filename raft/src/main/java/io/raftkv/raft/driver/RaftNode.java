@@ -162,6 +162,11 @@ public final class RaftNode implements AutoCloseable {
 
     // Groups.
 
+    /** Returns the event loop that a group has, or will have when it is opened. */
+    public EventLoop loopOf(long groupId) {
+        return LoopScheduler.of(groupId, schedulers).loop();
+    }
+
     /**
      * Returns the incarnation of this server's replica on disk, even after damage to the log. 0 if there is none, or if
      * the group was opened since the start.

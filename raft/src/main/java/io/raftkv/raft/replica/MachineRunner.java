@@ -1,5 +1,6 @@
 package io.raftkv.raft.replica;
 
+import io.raftkv.raft.ApplyElsewhere;
 import io.raftkv.raft.DurableState;
 import io.raftkv.raft.StateMachine;
 import java.util.Queue;
@@ -90,6 +91,9 @@ public final class MachineRunner {
         try {
             result = UserCode.get(call);
         } catch (UserCode.Threw e) {
+            if (executor != null && e.thrown() instanceof ApplyElsewhere move) {
+                throw move;
+            }
             return () -> failed.accept(e.thrown());
         }
         return () -> done.accept(result);
@@ -101,10 +105,30 @@ public final class MachineRunner {
         IS_CALLING.set(true);
         try {
             do {
-                calls.remove().run();
+                if (!runFirst()) {
+                    return;
+                }
             } while (unfinished.decrementAndGet() > 0);
         } finally {
             IS_CALLING.set(wasCalling);
+        }
+    }
+
+    /** Runs the first call. Returns false if another executor repeats it, and continues with the others. */
+    private boolean runFirst() {
+        try {
+            calls.element().run();
+            calls.remove();
+            return true;
+        } catch (ApplyElsewhere move) {
+            try {
+                UserCode.run(() -> move.executor().execute(this::runCalls));
+                return false;
+            } catch (UserCode.Threw e) {
+                LOG.error("group {}: the executor of a long command has refused it", replica.groupId(), e.thrown());
+                breaks();
+                return runFirst();
+            }
         }
     }
 

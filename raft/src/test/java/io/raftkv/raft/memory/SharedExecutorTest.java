@@ -3,6 +3,7 @@ package io.raftkv.raft.memory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftkv.raft.ApplyElsewhere;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.EntryInfo;
@@ -20,6 +21,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -101,6 +103,42 @@ class SharedExecutorTest {
         }
         assertThat(commands).hasValue(1);
         thread.shutdown();
+    }
+
+    /** The commands before it are not applied again, and later ones wait. */
+    @Test
+    @Timeout(180)
+    void aCommandInTheMiddleOfAnEntryContinuesElsewhere() throws Exception {
+        ExecutorService home = Executors.newSingleThreadExecutor();
+        ExecutorService away = Executors.newSingleThreadExecutor();
+        Thread awayThread = away.submit(Thread::currentThread).get();
+        Counter counter = new Counter(home) {
+            @Override
+            public Object apply(EntryInfo entry, Bytes command) {
+                if (command.toUtf8().equals("long") && Thread.currentThread() != awayThread) {
+                    throw new ApplyElsewhere(away);
+                }
+                return super.apply(entry, command);
+            }
+        };
+        try (RaftServer server = server()) {
+            RaftGroup group = server.openGroup(1, counter);
+            CompletableFuture<Void> leads = new CompletableFuture<>();
+            awaitLeader(group, leads);
+            leads.get();
+            List<CompletableFuture<Object>> results = CompletableFuture.supplyAsync(
+                            () -> Stream.of("+", "+", "long", "+")
+                                    .map(Bytes::utf8)
+                                    .map(command -> group.propose(command).toCompletableFuture())
+                                    .toList(),
+                            group.loop())
+                    .get();
+            assertThat(results.stream().map(CompletableFuture::join)).containsExactly(1L, 2L, 3L, 4L);
+            assertThat(counter.hasOverlapped).isFalse();
+        } finally {
+            home.shutdown();
+            away.shutdown();
+        }
     }
 
     private static RaftServer server() throws IOException {

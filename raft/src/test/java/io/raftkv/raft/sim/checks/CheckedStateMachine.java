@@ -1,5 +1,6 @@
 package io.raftkv.raft.sim.checks;
 
+import io.raftkv.raft.ApplyElsewhere;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.DurableState;
 import io.raftkv.raft.EntryInfo;
@@ -74,10 +75,15 @@ public final class CheckedStateMachine implements StateMachine {
     }
 
     private CheckedStateMachine(
-            SimThread loop, StateMachine machine, WorkloadFunctions functions, double applyNanos, Listener listener) {
+            SimThread loop,
+            SimThread ofExecutor,
+            StateMachine machine,
+            WorkloadFunctions functions,
+            double applyNanos,
+            Listener listener) {
         this.loop = loop;
         this.machine = machine;
-        this.thread = machine.executor() == null ? loop : (SimThread) machine.executor();
+        this.thread = machine.executor() == null ? loop : ofExecutor;
         this.durable = machine.durableState() == null ? null : new CheckedDurableState(machine.durableState());
         this.functions = functions;
         this.applyNanos = applyNanos;
@@ -106,7 +112,7 @@ public final class CheckedStateMachine implements StateMachine {
                 return workload.result(applied);
             }
         };
-        return new CheckedStateMachine(loop, machine, functions, applyNanos, listener);
+        return new CheckedStateMachine(loop, (SimThread) host.thread(), machine, functions, applyNanos, listener);
     }
 
     @Override
@@ -202,7 +208,13 @@ public final class CheckedStateMachine implements StateMachine {
         ordinal = index == last.index() ? ordinal + 1 : 1;
         last = entry;
         thread.spend(loop.world.exponential(applyNanos));
-        Object result = machine.apply(entry, command);
+        Object result;
+        try {
+            result = machine.apply(entry, command);
+        } catch (ApplyElsewhere e) {
+            ordinal--;
+            throw e;
+        }
         listener.result(index, ordinal, functions.result(result));
         if (!frozen && index % functions.hashEvery() == 0) {
             listener.state(index, ordinal, functions.hash());
