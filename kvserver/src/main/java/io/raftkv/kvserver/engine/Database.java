@@ -31,7 +31,8 @@ final class Database {
         other.take(before);
     }
 
-    private void take(Database other) {
+    /** Takes the keys of another database. */
+    void take(Database other) {
         keys = other.keys;
         deadlines = other.deadlines;
         size = other.size;

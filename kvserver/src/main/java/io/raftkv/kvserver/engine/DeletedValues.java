@@ -13,8 +13,10 @@ final class DeletedValues {
     /** Marks a leaf without keys. It contains nothing to be freed, so it is not read. No place has this bit either. */
     private static final long LEAF = 1L << 62;
 
+    private static final int UNDONE_AT_ONCE = 1_000;
+
     private final Pages pages;
-    private final PlaceList places = new PlaceList();
+    private PlaceList places = new PlaceList();
 
     DeletedValues(Pages pages) {
         this.pages = pages;
@@ -51,12 +53,38 @@ final class DeletedValues {
         return places.isEmpty();
     }
 
+    /** Removes all trees, until {@link #takeBack}. */
+    PlaceList setAside() {
+        PlaceList aside = places;
+        places = new PlaceList();
+        return aside;
+    }
+
+    void takeBack(PlaceList aside) {
+        places.forEach(aside::add);
+        places = aside;
+    }
+
+    /** Frees all pages that are newer than the savepoint, and forgets the others. An old page refers only to old pages. */
+    void freeUnheld() {
+        while (!places.isEmpty()) {
+            tidy(UNDONE_AT_ONCE, true);
+            pages.relieve();
+        }
+    }
+
     /** Frees pages. Returns the steps that are left. */
     int tidy(int maxSteps) {
+        return tidy(maxSteps, false);
+    }
+
+    private int tidy(int maxSteps, boolean skipsHeld) {
         int steps = maxSteps;
         while (steps > 0 && !places.isEmpty()) {
             long next = places.remove();
-            if ((next & ~OF_KEYS) >= LEAF) {
+            if (skipsHeld && pages.isHeld(next & ~(OF_KEYS | LEAF))) {
+                continue;
+            } else if ((next & ~OF_KEYS) >= LEAF) {
                 pages.release(next & ~LEAF);
                 steps--;
                 continue;

@@ -12,6 +12,9 @@ final class EditableRows extends StoredRows {
     /** For a single page before it is stored. */
     private final byte[] packed;
 
+    /** The rank of the last change by rank. */
+    private long lastRank;
+
     EditableRows(KeyspaceTx tx, Key key, Type type) {
         super(tx, key, type);
         this.tx = tx;
@@ -26,6 +29,13 @@ final class EditableRows extends StoredRows {
         if (!exists) {
             throw new IllegalStateException("the command has removed key " + key);
         }
+    }
+
+    /** Returns the bytes of the page that a change may copy. Changes at the ends, or beside the last one, share their pages. */
+    private int copiedAt(long rank) {
+        boolean isNear = rank == 0 || rank >= count - 1 || Math.abs(rank - lastRank) <= 1;
+        lastRank = rank;
+        return isNear ? 0 : TreeEditor.MAX_LEAF_BYTES;
     }
 
     @Override
@@ -44,7 +54,7 @@ final class EditableRows extends StoredRows {
             moveToTree();
             found = editor.find(root, row, row.length);
         }
-        storeInTree(found, row, value);
+        storeInTree(found, row, value, TreeEditor.MAX_LEAF_BYTES);
         return !found;
     }
 
@@ -72,7 +82,7 @@ final class EditableRows extends StoredRows {
             moveToTree();
         }
         editor.at(root, rank);
-        storeInTree(replace, NO_KEY, value);
+        storeInTree(replace, NO_KEY, value, copiedAt(rank));
     }
 
     /** Returns false if the page would be too long. */
@@ -115,7 +125,7 @@ final class EditableRows extends StoredRows {
     }
 
     /** Stores a value in the row to which the editor has gone. */
-    private void storeInTree(boolean replace, byte[] row, byte[] value) {
+    private void storeInTree(boolean replace, byte[] row, byte[] value, int copied) {
         long more;
         if (replace) {
             more = (long) value.length - editor.valueLength();
@@ -129,7 +139,12 @@ final class EditableRows extends StoredRows {
             }
         }
         System.arraycopy(value, 0, editor.array(), editor.valueAt(), value.length);
-        tx.storeTree(key, editor.root(), more, count + (replace ? 0 : 1));
+        tx.storeTree(
+                key,
+                editor.root(),
+                more,
+                count + (replace ? 0 : 1),
+                copied + LogicalBytes.ofRow(row.length, value.length));
     }
 
     @Override
@@ -140,7 +155,7 @@ final class EditableRows extends StoredRows {
             if (!editor.find(root, row, row.length)) {
                 return false;
             }
-            removeFromTree();
+            removeFromTree(TreeEditor.MAX_LEAF_BYTES);
             return true;
         }
         int i = findPacked(row);
@@ -158,7 +173,7 @@ final class EditableRows extends StoredRows {
         checkRank(rank, count - 1);
         if (hasTree) {
             editor.at(root, rank);
-            removeFromTree();
+            removeFromTree(copiedAt(rank));
         } else {
             removePacked((int) rank);
         }
@@ -174,10 +189,10 @@ final class EditableRows extends StoredRows {
         tx.storePacked(key, Page.length(packed, 0), -bytes);
     }
 
-    private void removeFromTree() {
+    private void removeFromTree(int copied) {
         tx.steps.change();
         long bytes = LogicalBytes.ofRow(editor.keyLength(), editor.valueLength());
         editor.remove();
-        tx.storeTree(key, editor.root(), -bytes, count - 1);
+        tx.storeTree(key, editor.root(), -bytes, count - 1, copied);
     }
 }

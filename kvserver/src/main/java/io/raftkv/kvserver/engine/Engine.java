@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loop of the shard, unless stated otherwise.
  */
 public interface Engine {
-    /** The most steps of one command on the loop. */
+    /** The most steps of a read on the loop, and of a write before feature level 4. */
     long MAX_STEPS = 100_000;
 
     /**
@@ -29,6 +29,21 @@ public interface Engine {
 
     /** Completes the changes of the last command. */
     void end();
+
+    /** Sets what counts and limits the work of later commands, or null. Must not be called under a savepoint. */
+    void measure(@Nullable Meter meter);
+
+    /** Notes the present state, so that later commands can be undone. No state may be frozen or saved until the savepoint ends. */
+    Savepoint save();
+
+    /** A state to which the engine can go back. Exactly one of the methods ends it. */
+    interface Savepoint {
+        /** Keeps all changes. */
+        void keep();
+
+        /** Takes back all changes, also those of a command that an exception has ended. */
+        void undo();
+    }
 
     /** Receives the keys that commands change, create or remove. */
     interface Listener {

@@ -15,18 +15,21 @@ import java.nio.ByteOrder;
  *       when the table is complete. So each table that the reader can see contains these arrays.
  * </ul>
  *
- * <p>The head of a slot has only the lower 32 bits of a generation. So no page may be 2^32 generations old. Each frozen state lets the pages of
- * one slab become younger, as far as all open frozen states still hold the same pages. So a pass over all slabs ends long before. Only a state
- * that stays open while 2^32 others are frozen would prevent that, which takes more than a year.
+ * <p>The head of a slot has only the lower 32 bits of a generation. So no page may be 2^32 generations old. Each frozen state, and each thousandth
+ * savepoint, lets the pages of one slab become younger, as far as all open frozen states still hold the same pages. So a pass over all slabs
+ * ends long before. Only a state that stays open for 2^32 scripts of its shard would prevent that.
  */
 final class HeapPages extends Pages {
     private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.nativeOrder());
+
+    private static final int SAVEPOINTS_PER_SLAB = 1_024;
 
     private final Slabs slabs = new Slabs();
     /** The difference between two generations. */
     private final long step;
 
     private long generation;
+    private int savepoints;
     /** The slab whose pages become younger next. */
     private int nextSlab;
 
@@ -69,6 +72,14 @@ final class HeapPages extends Pages {
         slabs.updateHeads(nextSlab++, head -> generationOf(head) < oldest ? (int) oldest : head);
         generation += step;
         return ended;
+    }
+
+    @Override
+    long endShortGeneration() {
+        if (++savepoints % SAVEPOINTS_PER_SLAB == 0) {
+            return endGeneration();
+        }
+        return generation++;
     }
 
     @Override

@@ -35,6 +35,9 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
     private final IntFunction<Database> databases;
     private Engine.@Nullable Listener listener;
 
+    /** Null without a savepoint. */
+    private @Nullable NewPages newPages;
+
     private final byte[] moved = new byte[MAX_ROW_BYTES];
     private long index;
 
@@ -51,6 +54,26 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
 
     void listen(Engine.@Nullable Listener newListener) {
         listener = newListener;
+    }
+
+    /** Sets the estimate of the pages that a savepoint costs, or null at its end. */
+    void count(@Nullable NewPages estimate) {
+        newPages = estimate;
+        if (steps.meter != null) {
+            steps.meter.count(estimate);
+        }
+    }
+
+    /** Forgets a command that will be undone. */
+    void abandon() {
+        created.clear();
+        located = null;
+    }
+
+    private void wroteTree(Key key, long more, long most) {
+        if (newPages != null) {
+            newPages.changed(database.number, key, more, most);
+        }
     }
 
     void beginCommand(Database newDatabase, long newIndex, long newTimeMs, long maxSteps) {
@@ -116,6 +139,7 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
             int at = replace(key, Type.STRING, true, StoredValue.STRING_TREE_BYTES);
             StoredValue.setNumber(keysEditor.array(), at, root);
             StoredValue.setNumber(keysEditor.array(), at + Long.BYTES, value.length);
+            wroteTree(key, value.length, value.length);
         }
         account(0, 0, value.length);
     }
@@ -167,6 +191,7 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
         if (StoredValue.hasTree(old)) {
             account(0, 0, -StoredValue.number(a, payload + Long.BYTES));
             deleted.add(StoredValue.number(a, payload));
+            wroteTree(key, 0, 0);
         } else {
             account(
                     0,
@@ -186,12 +211,22 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
         database.expiring += expiring;
         database.bytes += bytes;
         totals.add(keys, expiring, bytes);
+        grow(bytes);
         if (keys != 0 || expiring != 0) {
             totals.set(database);
         }
     }
 
+    private void grow(long bytes) {
+        if (steps.meter != null) {
+            steps.meter.grow(bytes);
+        }
+    }
+
     private void changed(Key key) {
+        if (newPages != null) {
+            newPages.changed(database.number, key);
+        }
         database.keys = keysEditor.root();
         database.changes++;
         if (listener != null) {
@@ -248,8 +283,12 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
         account(0, 0, moreBytes);
     }
 
-    /** Stores the root of a tree of rows. */
-    void storeTree(Key key, long root, long moreBytes, long count) {
+    /**
+     * Stores the root of a tree of rows.
+     *
+     * @param written the bytes that the change may have added or copied
+     */
+    void storeTree(Key key, long root, long moreBytes, long count, long written) {
         find(key);
         long bytes = foundBytes();
         int at = resize(key, true, StoredValue.ROWS_TREE_BYTES);
@@ -257,6 +296,7 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
         StoredValue.setNumber(a, at, root);
         StoredValue.setNumber(a, at + Long.BYTES, bytes + moreBytes);
         StoredValue.setNumber(a, at + 2 * Long.BYTES, count);
+        wroteTree(key, NewPages.ofRows(written), NewPages.ofRows(bytes + moreBytes));
         account(0, 0, moreBytes);
     }
 
@@ -283,11 +323,12 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
     @Override
     public void write(Key key, long offset, byte[] part) {
         steps.addCall(part.length);
+        pages.relieve();
         boolean found = findLive(key);
         if (found) {
             checkType(Type.STRING);
         }
-        steps.change();
+        steps.change(part.length);
         if (!found) {
             replace(key, Type.STRING, false, 0);
             find(key);
@@ -308,6 +349,10 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
             int at = resize(key, true, StoredValue.STRING_TREE_BYTES);
             StoredValue.setNumber(keysEditor.array(), at, root);
             StoredValue.setNumber(keysEditor.array(), at + Long.BYTES, length);
+            // A gap takes no memory. But any part may be the first one in its piece.
+            long stored = part.length + (offset == oldLength ? 0L : LongStrings.PIECE_BYTES);
+            grow(stored - (length - oldLength));
+            wroteTree(key, stored, length);
         }
         account(0, 0, length - oldLength);
     }
@@ -400,6 +445,9 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
         System.arraycopy(foundArray(), payloadAt() - StoredValue.HEAD_BYTES, moved, 0, length);
         StoredValue.setNumber(moved, 0, StoredValue.withVersion(head, index));
         removeRow(key);
+        if (newPages != null) {
+            newPages.moved(database.number, key);
+        }
         return length;
     }
 
@@ -469,6 +517,9 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
     }
 
     private void replaced(int number) {
+        if (newPages != null) {
+            newPages.movedAll();
+        }
         if (listener != null) {
             listener.replaced(number);
         }

@@ -175,10 +175,10 @@ class KeyspaceView implements View {
         }
         checkType(Type.STRING);
         if (StoredValue.hasTree(head)) {
-            steps.addCall(payloadNumber(1));
+            steps.addRead(payloadNumber(1));
             return longStrings.read(payloadNumber(0), 0, payloadNumber(1));
         }
-        steps.addCall(payloadLength());
+        steps.addRead(payloadLength());
         return Arrays.copyOfRange(array, payloadAt(), payloadAt() + payloadLength());
     }
 
@@ -204,6 +204,8 @@ class KeyspaceView implements View {
         }
         if (!found) {
             return new byte[0];
+        } else if (to - from > PIECE_BYTES) {
+            steps.allocate(to - from);
         }
         return StoredValue.hasTree(head)
                 ? longStrings.read(payloadNumber(0), from, to)
@@ -285,6 +287,11 @@ class KeyspaceView implements View {
     @Override
     public long hits() {
         return hits;
+    }
+
+    @Override
+    public void allocate(long bytes) {
+        steps.allocate(bytes);
     }
 
     @Override

@@ -139,10 +139,22 @@ public final class PageEngine implements Engine {
         work += 1 + tx.steps.taken();
         logTimeMs = Math.max(logTimeMs, timeMs);
         if (!deleted.isEmpty() || !pages.isTidy()) {
-            free(TIDY_STEPS_PER_COMMAND);
+            // A script that writes and deletes large values must not be quicker than this.
+            free((int) Math.min(Engine.MAX_STEPS, TIDY_STEPS_PER_COMMAND + tx.steps.taken()));
         }
         tx.beginCommand(database(database), index, timeMs, maxSteps);
         return tx;
+    }
+
+    @Override
+    public void measure(@Nullable Meter meter) {
+        tx.steps.meter = meter;
+    }
+
+    @Override
+    public Savepoint save() {
+        end();
+        return new SavedState(pages, deleted, tx, totals, databases.values());
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.raftkv.kvserver.engine;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -28,8 +29,11 @@ abstract class Pages {
     private final ArrayDeque<Hold> closed = new ArrayDeque<>();
 
     private long changes;
-    /** The generation that the newest open frozen state ended, or {@link #NOTHING_HELD}. */
+    /** The generation that the savepoint or the newest open frozen state ended, or {@link #NOTHING_HELD}. */
     private long lastHeld = NOTHING_HELD;
+
+    /** The pages that the savepoint holds and the writer has released; null without a savepoint. */
+    private @Nullable PlaceList saved;
 
     /** The pages that a frozen state holds. */
     static final class Hold {
@@ -64,6 +68,11 @@ abstract class Pages {
 
     /** Ends the present generation and returns it. */
     abstract long endGeneration();
+
+    /** Like {@link #endGeneration}, for a savepoint. Each script has one, so this must be quick. */
+    long endShortGeneration() {
+        return endGeneration();
+    }
 
     /** Frees a page that nothing holds. */
     abstract void free(long place);
@@ -114,11 +123,40 @@ abstract class Pages {
     /** Frees a page that is no longer in use, now or when no frozen state holds it. */
     final void release(long place) {
         changes++;
-        if (isHeld(place)) {
+        if (!isHeld(place)) {
+            free(place);
+        } else if (saved != null) {
+            saved.add(place);
+        } else {
             holds.get(holds.size() - 1).released.add(place);
             keep(place);
-        } else {
-            free(place);
+        }
+    }
+
+    /** Holds all pages in use for a savepoint. No state may be frozen before {@link #keepChanges} or {@link #undoChanges}. */
+    final void save() {
+        lastHeld = endShortGeneration();
+        saved = new PlaceList();
+    }
+
+    /** Ends the savepoint, and releases the pages that only it has needed. */
+    final void keepChanges() {
+        PlaceList released = Objects.requireNonNull(saved);
+        undoChanges();
+        while (!released.isEmpty()) {
+            release(released.remove());
+        }
+    }
+
+    /** Ends the savepoint. Its pages are in use again. The caller has freed all newer ones. */
+    final void undoChanges() {
+        saved = null;
+        findLastHeld();
+    }
+
+    private void findLastHeld() {
+        if (saved == null) {
+            lastHeld = holds.isEmpty() ? NOTHING_HELD : holds.get(holds.size() - 1).generation;
         }
     }
 
@@ -138,7 +176,7 @@ abstract class Pages {
     /** Ends a hold. {@link #tidy} frees its pages. */
     final void close(Hold hold) {
         if (holds.remove(hold)) {
-            lastHeld = holds.isEmpty() ? NOTHING_HELD : holds.get(holds.size() - 1).generation;
+            findLastHeld();
             closed.add(hold);
         }
     }

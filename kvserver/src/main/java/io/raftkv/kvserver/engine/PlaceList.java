@@ -5,18 +5,20 @@ import org.jspecify.annotations.Nullable;
 
 /** A stack of places that grows in small steps, because a copy of millions of places would take too long. */
 final class PlaceList {
-    private static final int PART_PLACES = 1_000;
+    private static final int FIRST_PLACES = 16;
+    private static final int MAX_PART_PLACES = 1_024;
 
     private @Nullable Part last;
     private long size;
 
     private static final class Part {
-        final long[] places = new long[PART_PLACES];
+        final long[] places;
         int used;
         final @Nullable Part previous;
 
         Part(@Nullable Part previous) {
             this.previous = previous;
+            places = new long[previous == null ? FIRST_PLACES : Math.min(2 * previous.places.length, MAX_PART_PLACES)];
         }
     }
 
@@ -30,7 +32,7 @@ final class PlaceList {
 
     void add(long place) {
         Part part = last;
-        if (part == null || part.used == PART_PLACES) {
+        if (part == null || part.used == part.places.length) {
             part = new Part(part);
             last = part;
         }

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.engine;
 
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,5 +80,10 @@ public interface Rows {
 
         /** Returns a copy of the value in the row. */
         byte[] value();
+
+        /** Returns whether the current row has this value, without a copy. */
+        default boolean hasValue(byte[] value) {
+            return Arrays.equals(value(), value);
+        }
     }
 }

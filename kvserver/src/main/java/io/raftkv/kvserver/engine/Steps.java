@@ -1,5 +1,7 @@
 package io.raftkv.kvserver.engine;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * Counts the steps of one command. The number depends only on the content of the database, never on pages, so that all replicas refuse the
  * same commands:
@@ -18,16 +20,25 @@ final class Steps {
     private long taken;
     private boolean changed;
 
+    /** Counts the same work for the whole write; null for reads, and for writes before feature level 4. */
+    @Nullable
+    Meter meter;
+
     void begin(long newLimit) {
         limit = newLimit;
         taken = 0;
         changed = false;
+        if (meter != null) {
+            meter.beginCommand();
+        }
     }
 
     void add(long more) {
         taken = Math.min(MAX, taken + Math.min(MAX, more));
         if (taken > limit && !changed) {
             throw TooManyStepsException.INSTANCE;
+        } else if (meter != null) {
+            meter.step(more);
         }
     }
 
@@ -36,19 +47,39 @@ final class Steps {
         add(1 + (bytes >>> KIB_BITS));
     }
 
+    /** Counts a call that returns a copy of {@code bytes}, which the command may keep. */
+    void addRead(long bytes) {
+        addCall(bytes);
+        allocate(bytes);
+    }
+
+    void allocate(long bytes) {
+        if (meter != null) {
+            meter.copy(bytes);
+        }
+    }
+
     void addCopy(long bytes) {
         add(bytes >>> KIB_BITS);
     }
 
-    /** Must be called before each change. From then on, the command is never ended. */
+    /** Must be called before each change. From then on, the command is ended only under a savepoint. */
     void change() {
+        change(0);
+    }
+
+    /** Like {@link #change()}, for a change that stores {@code bytes}. */
+    void change(long bytes) {
+        if (meter != null) {
+            meter.change(bytes);
+        }
         changed = true;
     }
 
     /** Counts a call that changes and copies {@code bytes}. Must be called before the change. */
     void addChange(long bytes) {
         addCall(bytes);
-        changed = true;
+        change(bytes);
     }
 
     long taken() {

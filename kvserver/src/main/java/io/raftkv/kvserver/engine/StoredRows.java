@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.engine;
 
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -105,7 +106,7 @@ class StoredRows implements Rows {
             view.steps.add(1);
             return null;
         }
-        view.steps.addCall(reader.valueLength());
+        view.steps.addRead(reader.valueLength());
         return reader.value();
     }
 
@@ -270,6 +271,7 @@ class StoredRows implements Rows {
         public byte[] row() {
             TreeReader row = current();
             view.steps.addCopy(row.keyLength());
+            view.steps.allocate(row.keyLength());
             return row.key();
         }
 
@@ -282,7 +284,18 @@ class StoredRows implements Rows {
         public byte[] value() {
             TreeReader row = current();
             view.steps.addCopy(row.valueLength());
+            view.steps.allocate(row.valueLength());
             return row.value();
+        }
+
+        @Override
+        public boolean hasValue(byte[] value) {
+            TreeReader row = current();
+            if (row.valueLength() != value.length) {
+                return false;
+            }
+            view.steps.addCopy(value.length);
+            return Arrays.equals(row.array(), row.valueAt(), row.valueAt() + value.length, value, 0, value.length);
         }
     }
 }

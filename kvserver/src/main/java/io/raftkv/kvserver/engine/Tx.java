@@ -2,7 +2,7 @@ package io.raftkv.kvserver.engine;
 
 /**
  * The keys of one database in one shard, as one command of the log changes them. After the first change, {@link TooManyStepsException} is not
- * thrown any more: a command has its whole effect or none.
+ * thrown any more: a command has its whole effect or none. The same holds for {@link LimitException}, except under a savepoint.
  *
  * <p>Threads: the loop of the shard.
  */

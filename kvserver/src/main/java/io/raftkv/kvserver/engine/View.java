@@ -17,6 +17,9 @@ public interface View {
     /** The deadline of a key that never expires. */
     long NO_DEADLINE = Long.MAX_VALUE;
 
+    /** A command that works through a string reads so many bytes at once. They do not count as its memory. */
+    int PIECE_BYTES = 64 * 1024;
+
     /** Returns the number of this database. */
     int database();
 
@@ -106,4 +109,11 @@ public interface View {
      * @throws TooManyStepsException if the command would take more steps than allowed
      */
     void step(long more);
+
+    /**
+     * Counts memory that the command is about to take, besides the rows that it reads. Call it before the first change.
+     *
+     * @throws LimitException if the write would need more memory than allowed
+     */
+    default void allocate(long bytes) {}
 }

@@ -108,6 +108,28 @@ public final class ModelEngine implements Engine {
     }
 
     @Override
+    public void measure(@Nullable Meter meter) {}
+
+    @Override
+    public Savepoint save() {
+        Map<Integer, TreeMap<Key, Value>> saved = new TreeMap<>();
+        databases.forEach((number, keys) -> {
+            saved.put(number, new TreeMap<>(keys));
+            saved.get(number).replaceAll((key, value) -> value.copy());
+        });
+        return new Savepoint() {
+            @Override
+            public void keep() {}
+
+            @Override
+            public void undo() {
+                databases.clear();
+                databases.putAll(saved);
+            }
+        };
+    }
+
+    @Override
     public void listen(@Nullable Listener changed) {
         listener = changed;
     }

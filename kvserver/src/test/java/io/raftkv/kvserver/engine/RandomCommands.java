@@ -1,7 +1,7 @@
 package io.raftkv.kvserver.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.raftkv.kvserver.engine.ModelDatabase.Value;
 import java.nio.ByteBuffer;
@@ -11,6 +11,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
 /** Executes random commands on an engine and on a model, and compares both. */
 final class RandomCommands {
@@ -201,7 +202,7 @@ final class RandomCommands {
         byte[] part = random.nextInt(10) == 0 ? new byte[random.nextInt(10_000)] : value();
         int offset = random.nextInt(3) == 0 ? random.nextInt(20_000) : random.nextInt(100);
         if (old != null && old.type != Type.STRING) {
-            assertThatThrownBy(() -> tx.write(key, offset, part)).isInstanceOf(WrongTypeException.class);
+            assertWrongType(() -> tx.write(key, offset, part));
             return;
         }
         tx.write(key, offset, part);
@@ -221,7 +222,7 @@ final class RandomCommands {
             return;
         }
         if (old != null && old.type != type) {
-            assertThatThrownBy(() -> tx.create(key, type)).isInstanceOf(WrongTypeException.class);
+            assertWrongType(() -> tx.create(key, type));
             return;
         }
         Rows rows = tx.create(key, type);
@@ -360,9 +361,9 @@ final class RandomCommands {
             assertThat(view.length(key)).isEqualTo(length);
             assertThat(view.get(key, length / 3, length / 2))
                     .isEqualTo(Arrays.copyOfRange(value.string, length / 3, length / 2));
-            assertThatThrownBy(() -> view.rows(key, Type.HASH)).isInstanceOf(WrongTypeException.class);
+            assertWrongType(() -> view.rows(key, Type.HASH));
         } else {
-            assertThatThrownBy(() -> view.get(key)).isInstanceOf(WrongTypeException.class);
+            assertWrongType(() -> view.get(key));
             assertRows(view.rows(key, value.type), value);
         }
     }
@@ -392,5 +393,13 @@ final class RandomCommands {
         }
         assertThat(up.next()).isFalse();
         assertThat(i).isZero();
+    }
+
+    private static void assertWrongType(ThrowingCallable call) {
+        Throwable thrown = catchThrowable(call);
+        if (thrown instanceof LimitException limit) {
+            throw limit;
+        }
+        assertThat(thrown).isInstanceOf(WrongTypeException.class);
     }
 }

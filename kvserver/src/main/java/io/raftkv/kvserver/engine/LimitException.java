@@ -1,0 +1,17 @@
+package io.raftkv.kvserver.engine;
+
+/** Ends a write that has reached a limit which Redis does not have. The write then changes nothing. Scripts cannot catch it. */
+public final class LimitException extends RuntimeException {
+    /** The write takes more steps than its {@link Meter} allows. */
+    public static final LimitException STEPS = new LimitException("ERR too many steps");
+
+    /** The write needs more memory than its {@link Meter} allows. */
+    public static final LimitException BYTES = new LimitException("OOM too many bytes");
+
+    private static final long serialVersionUID = 1L;
+
+    /** @param error the reply to the write */
+    public LimitException(String error) {
+        super(error, null, false, false);
+    }
+}

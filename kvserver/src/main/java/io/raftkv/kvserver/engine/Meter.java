@@ -1,0 +1,144 @@
+package io.raftkv.kvserver.engine;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts the steps and the memory of one write: a command, a transaction or a script. The numbers depend only on the commands and on the
+ * content of the database, never on pages. So all replicas stop the same writes.
+ *
+ * <p>Under a savepoint, {@link LimitException} ends a write at any call. Otherwise it is thrown only before the first change.
+ *
+ * <p>Threads: the loop of the shard.
+ */
+public final class Meter {
+    /** The heap of a copied row besides its bytes: the head of the array, and the objects that refer to it. */
+    private static final int COPY_BYTES = 48;
+
+    /** Larger numbers count as this one, so that no sum overflows. */
+    private static final long MAX = 1L << 60;
+
+    private final long largeBytes;
+    private final Runnable onLarge;
+
+    private long maxSteps;
+    private long maxBytes;
+    private long steps;
+
+    /** What the present command has copied from the engine. */
+    private long copied;
+
+    private long held;
+    private long ofScript;
+    private long grown;
+
+    private boolean hasChanged;
+    private boolean isLarge;
+
+    /** Null without a savepoint. */
+    private @Nullable NewPages newPages;
+
+    /** @param onLarge runs once for each write that needs more than {@code largeBytes}, before it takes them; may wait */
+    public Meter(long largeBytes, Runnable onLarge) {
+        this.largeBytes = largeBytes;
+        this.onLarge = onLarge;
+    }
+
+    /** Begins a write. */
+    public void begin(long newMaxSteps, long newMaxBytes) {
+        maxSteps = newMaxSteps;
+        maxBytes = newMaxBytes;
+        steps = 0;
+        copied = 0;
+        held = 0;
+        ofScript = 0;
+        grown = 0;
+        hasChanged = false;
+        isLarge = false;
+    }
+
+    /** Returns the steps until now. */
+    public long steps() {
+        return steps;
+    }
+
+    /** Returns how many more steps are allowed. */
+    public long stepsLeft() {
+        return Math.max(0, maxSteps - steps);
+    }
+
+    /** Returns by how many bytes the data have grown. The gaps of strings do not count. */
+    public long grown() {
+        return grown;
+    }
+
+    /** The write was undone. */
+    public void forgetGrowth() {
+        grown = 0;
+    }
+
+    /** Counts steps. */
+    public void step(long more) {
+        steps = Math.min(MAX, steps + Math.min(MAX, more));
+        if (steps > maxSteps && mayStop()) {
+            throw LimitException.STEPS;
+        }
+    }
+
+    /** Counts the last steps of a write that has reached a limit. */
+    public void stopAfter(long more) {
+        steps += Math.max(0, more);
+    }
+
+    /** Counts memory that is in use until the write ends, such as a reply. */
+    public void hold(long bytes) {
+        copied = 0;
+        held += bytes;
+        check(0);
+    }
+
+    /** Sets the memory of the script that runs. */
+    public void holdForScript(long bytes) {
+        copied = 0;
+        ofScript = bytes;
+        check(0);
+    }
+
+    /** Sets the estimate of the pages that a savepoint costs, or null at its end. */
+    void count(@Nullable NewPages pages) {
+        newPages = pages;
+    }
+
+    void beginCommand() {
+        copied = 0;
+    }
+
+    /** Counts an array that the present command may keep until it ends. */
+    void copy(long bytes) {
+        copied = Math.min(MAX, copied + Math.min(MAX, bytes) + COPY_BYTES);
+        check(0);
+    }
+
+    /** Called before each change. A command that cannot be undone must have room to store all that it has copied. */
+    void change(long bytes) {
+        check(newPages == null ? Math.max(bytes, copied) : bytes);
+        hasChanged = true;
+    }
+
+    void grow(long bytes) {
+        grown += bytes;
+    }
+
+    private boolean mayStop() {
+        return newPages != null || !hasChanged;
+    }
+
+    private void check(long more) {
+        long bytes = copied + held + ofScript + more + (newPages == null ? 0 : newPages.bytes());
+        if (bytes > maxBytes && mayStop()) {
+            throw LimitException.BYTES;
+        } else if (bytes > largeBytes && bytes <= maxBytes && !isLarge) {
+            isLarge = true;
+            onLarge.run();
+        }
+    }
+}
