@@ -160,8 +160,26 @@ public record ServerConfig(
         AdminAddress admin,
 
         @Setting(text = Exposure.INSECURE, defaultValue = "false")
-        boolean insecure) {
+        boolean insecure,
+
+        @Setting(
+                text =
+                        "The most steps of one command, transaction or script. A step is about one instruction of Lua. Above it, the"
+                                + " write fails and changes nothing. The default ends an endless script after some 20 s.",
+                min = 1_000,
+                max = Integer.MAX_VALUE,
+                defaultValue = "" + DEFAULT_WRITE_STEPS)
+        int maxWriteSteps,
+
+        @Setting(
+                text =
+                        "The most memory for one command, transaction or script: its new data, temporary values and replies. Above it,"
+                                + " or if the heap would be more than 90 % full, the write fails and changes nothing.",
+                defaultValue = DEFAULT_WRITE_BYTES)
+        MemoryLimit maxWriteBytes) {
     static final int MIB = 1024 * 1024;
+    static final int DEFAULT_WRITE_STEPS = 1_000_000_000;
+    static final String DEFAULT_WRITE_BYTES = "90%";
 
     /** The table of all settings. */
     public static final ConfigTable<ServerConfig> SETTINGS = new ConfigTable<>(
@@ -180,6 +198,61 @@ public record ServerConfig(
         if (coordinators.isEmpty()) {
             throw new ConfigException("coordinator", "is missing; allowed: at least one address");
         }
+    }
+
+    /** Creates a configuration with the default limits of writes. Prefer {@link #builder}. */
+    public ServerConfig(
+            HostPort listen,
+            HostPort announce,
+            Path data,
+            List<HostPort> coordinators,
+            String service,
+            int sessionTimeoutMs,
+            int requestTimeoutMs,
+            int maxKeyBytes,
+            int maxValueBytes,
+            MemoryLimit maxMemory,
+            StorageEngine engine,
+            int clientSessionTtlMs,
+            int fillBytesPerSecond,
+            RaftTimes raft,
+            DefaultPassword password,
+            int maxConnections,
+            int ioThreads,
+            EventClasses keyspaceEvents,
+            boolean shareKeyspaceEvents,
+            int plain,
+            String masterName,
+            TlsSettings tls,
+            AdminAddress admin,
+            boolean insecure) {
+        this(
+                listen,
+                announce,
+                data,
+                coordinators,
+                service,
+                sessionTimeoutMs,
+                requestTimeoutMs,
+                maxKeyBytes,
+                maxValueBytes,
+                maxMemory,
+                engine,
+                clientSessionTtlMs,
+                fillBytesPerSecond,
+                raft,
+                password,
+                maxConnections,
+                ioThreads,
+                keyspaceEvents,
+                shareKeyspaceEvents,
+                plain,
+                masterName,
+                tls,
+                admin,
+                insecure,
+                DEFAULT_WRITE_STEPS,
+                MemoryLimit.parse(DEFAULT_WRITE_BYTES));
     }
 
     /** Starts with the defaults. The setting {@code ip} has none. */

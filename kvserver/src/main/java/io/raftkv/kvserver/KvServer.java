@@ -82,6 +82,7 @@ public final class KvServer implements AutoCloseable {
         this.folder = folder;
         long heapBytes = Runtime.getRuntime().maxMemory();
         ServerMemory memory = new ServerMemory(config.maxMemory().of(heapBytes), heapBytes);
+        memory.limitWrites(config.maxWriteSteps(), config.maxWriteBytes().of(heapBytes));
         PeerConnector peers = new PeerConnector(security.toMembers());
         this.table = new ShardTable(folder.serverId(), config.announce(), memory, peers);
         this.loops = SocketIo.newLoops(loopCount(config), new DefaultThreadFactory("raftkv-kvserver-loop"));

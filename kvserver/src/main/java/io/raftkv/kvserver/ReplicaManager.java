@@ -2,24 +2,26 @@ package io.raftkv.kvserver;
 
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.config.StorageEngine;
 import io.raftkv.kvserver.cluster.ShardOpener;
 import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.command.Allowance;
 import io.raftkv.kvserver.command.AnswerCodec;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.rocksdb.ShardStores;
 import io.raftkv.kvserver.shard.DataLoops;
 import io.raftkv.kvserver.shard.LeaderView;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.kvserver.shard.ShardLoop;
 import io.raftkv.kvserver.shard.ShardStateMachine;
 import io.raftkv.net.tls.PeerKey;
 import io.raftkv.protocol.ClusterKey;
 import io.raftkv.protocol.Genesis;
 import io.raftkv.protocol.Placement;
 import io.raftkv.raft.Configuration;
-import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.GroupStatus;
 import io.raftkv.raft.RaftCounters;
 import io.raftkv.raft.RaftException;
@@ -45,6 +47,8 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -85,6 +89,9 @@ final class ReplicaManager implements ShardOpener {
     private final RaftCounters counters = new RaftCounters();
     /** Null if the data of all shards are in memory. Then the event loops can do all work. */
     private @Nullable DataLoops dataLoops = Boolean.getBoolean(DATA_LOOPS) ? new DataLoops() : null;
+    /** Has a thread for each shard that executes a long write. */
+    private final ExecutorService longWrites =
+            Executors.newCachedThreadPool(new DefaultThreadFactory("raftkv-kvserver-long-write", true));
     /** The shards on disk; null if there are none. */
     private @Nullable ShardStores stores;
 
@@ -196,7 +203,7 @@ final class ReplicaManager implements ShardOpener {
             o.heartbeatMs = config.raft().heartbeatMs();
             o.electionMinMs = config.raft().electionMinMs();
             o.electionMaxMs = config.raft().electionMaxMs();
-            o.maxCommandBytes = maxCommandBytes;
+            o.maxCommandBytes = maxCommandBytes + Allowance.MAX_BYTES;
             o.maxPendingBytes = Math.max(o.maxPendingBytes, 2L * maxCommandBytes);
             o.maxLogQueueBytes = Math.max(o.maxLogQueueBytes, 2L * maxCommandBytes);
             o.maxHeldBytes = Math.max(o.maxHeldBytes, 2L * maxCommandBytes);
@@ -290,17 +297,17 @@ final class ReplicaManager implements ShardOpener {
     /** A replica that was on disk stays there, because a snapshot of its data may not exist. */
     private ShardStateMachine createState(long groupId) throws IOException {
         int shard = ShardGroup.shardOf(groupId);
-        EventLoop dataLoop = dataLoops == null ? null : dataLoops.of(shard);
+        ShardLoop loop = new ShardLoop(dataLoops == null ? node().loopOf(groupId) : dataLoops.of(shard), longWrites);
         ShardStores disk = stores;
-        if (disk == null || dataLoop == null || config.engine() == StorageEngine.MEMORY && !disk.contains(groupId)) {
-            return new ShardStateMachine(dataLoop);
+        if (disk == null || config.engine() == StorageEngine.MEMORY && !disk.contains(groupId)) {
+            return new ShardStateMachine(loop);
         }
         if (config.engine() == StorageEngine.MEMORY) {
             LOG.warn(
                     "shard {}: the data stays on disk, although the engine is 'memory'; move the shard away and back to change that",
                     shard);
         }
-        return new ShardStateMachine(dataLoop, rest -> disk.open(groupId, rest));
+        return new ShardStateMachine(loop, rest -> disk.open(groupId, rest));
     }
 
     /** Notes that a leader has added a replica on this server, and opens it on the control thread. */
@@ -420,6 +427,7 @@ final class ReplicaManager implements ShardOpener {
                 server.close();
             }
         } finally {
+            longWrites.shutdown();
             if (dataLoops != null) {
                 dataLoops.close();
             }

@@ -179,6 +179,9 @@ public record ClusterView(
         if (!waiting.isEmpty()) {
             state.add("writes wait for the disk of " + String.join(", ", waiting));
         }
+        if (!leader.longWrite().isEmpty()) {
+            state.add("executing " + leader.longWrite());
+        }
         if (!leader.move().isEmpty()) {
             state.add(leader.move());
         }

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  *     entries because its memory is exhausted
  * @param requests how many requests the replica has received
  * @param waitsForDisk whether the writes of the replica wait for the disk of its server
+ * @param longWrite the write for which the replica waits, such as "EVAL for 12 s"; or empty
  * @param move why the shard is not yet on the servers that the map assigns; empty otherwise, and for followers
  */
 public record ReplicaStatus(
@@ -40,6 +41,7 @@ public record ReplicaStatus(
         long requests,
         long keys,
         boolean waitsForDisk,
+        String longWrite,
         String state,
         String move) {
     /** Smaller backlogs are normal under load. Bytes. */
@@ -94,6 +96,7 @@ public record ReplicaStatus(
                 fields.get("requests").isNull() ? 0 : fields.number("requests"), // Older releases do not send it.
                 fields.number("keys"),
                 !fields.get("waits-for-disk").isNull() && fields.number("waits-for-disk") > 0,
+                fields.get("long-write").isNull() ? "" : text(fields, "long-write"),
                 text(fields, "state"),
                 text(fields, "move"));
     }

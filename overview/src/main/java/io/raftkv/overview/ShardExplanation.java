@@ -39,6 +39,10 @@ public final class ShardExplanation {
             lines.add("Writes wait for the disk of " + String.join(" and ", waiting)
                     + ". Look for other programs that use it, or move shards to other servers.");
         }
+        if (!leader.longWrite().isEmpty()) {
+            lines.add("It has been executing " + leader.longWrite()
+                    + ". Its other commands wait until that ends, or reaches maxWriteSteps.");
+        }
         lines.add(place);
         lines.add(shard.leader() + " is its leader in term " + leader.term() + ".");
         leader.members().keySet().forEach(member -> lines.add(member(view, shard, leader, member)));

@@ -4,9 +4,23 @@ package io.raftkv.rdb;
 public final class BadDumpException extends Exception {
     private static final long serialVersionUID = 1L;
 
+    private boolean isTooLarge;
+
     /** @param message the text of the error reply */
     BadDumpException(String message) {
         super(message, null, false, false); // A reply, not a defect: no stack trace.
+    }
+
+    static BadDumpException tooLarge(long maxBytes) {
+        BadDumpException e =
+                new BadDumpException("ERR the value in this payload would take more than " + maxBytes + " bytes");
+        e.isTooLarge = true;
+        return e;
+    }
+
+    /** Returns whether the payload may be sound, and only needs more memory than allowed. */
+    public boolean isTooLarge() {
+        return isTooLarge;
     }
 
     static BadDumpException format() {

@@ -10,17 +10,24 @@ import java.util.List;
  * <p>A damaged payload causes an exception, and never a large array.
  */
 public final class DumpInput {
-    /** The most memory that one payload may take, because compressed strings may become 88 times longer. */
-    private static final int MAX_HEAP_BYTES = 64 << 20;
+    /** The most memory that one payload may take by default, because compressed strings may become 88 times longer. */
+    public static final int MAX_HEAP_BYTES = 64 << 20;
 
     private static final int HEAP_BYTES_PER_STRING = 32;
     private static final int END_OF_LIST = 0xff;
 
     private final ByteReader in;
+    private final int maxHeapBytes;
     private long heapBytes;
 
     /** @throws BadDumpException if the version is too new or the checksum is wrong */
     public DumpInput(byte[] payload) throws BadDumpException {
+        this(payload, MAX_HEAP_BYTES);
+    }
+
+    /** @param maxHeapBytes the most memory that the decoded payload may take */
+    public DumpInput(byte[] payload, int maxHeapBytes) throws BadDumpException {
+        this.maxHeapBytes = maxHeapBytes;
         int end = payload.length - DumpOutput.FOOTER_BYTES;
         if (end < 0) {
             throw new BadDumpException("ERR DUMP payload version or checksum are wrong");
@@ -124,9 +131,8 @@ public final class DumpInput {
 
     private void take(long bytes) throws BadDumpException {
         heapBytes += bytes + HEAP_BYTES_PER_STRING;
-        if (bytes > MAX_HEAP_BYTES || heapBytes > MAX_HEAP_BYTES) {
-            throw new BadDumpException(
-                    "ERR the value in this payload would take more than " + MAX_HEAP_BYTES + " bytes");
+        if (bytes > maxHeapBytes || heapBytes > maxHeapBytes) {
+            throw BadDumpException.tooLarge(maxHeapBytes);
         }
     }
 

@@ -43,7 +43,12 @@ public sealed interface RdbValue {
      * @throws BadDumpException if the payload is damaged, too new or too large
      */
     static RdbValue read(byte[] payload) throws BadDumpException {
-        DumpInput in = new DumpInput(payload);
+        return read(payload, DumpInput.MAX_HEAP_BYTES);
+    }
+
+    /** Like {@link #read(byte[])}, with another limit for the memory of the value. */
+    static RdbValue read(byte[] payload, int maxHeapBytes) throws BadDumpException {
+        DumpInput in = new DumpInput(payload, maxHeapBytes);
         int code = in.type();
         return switch (code) {
             case RdbCode.STRING -> new Text(in.string());

@@ -19,16 +19,20 @@ public final class Args {
     private final long seed;
     private final @Nullable Calls calls;
 
+    /** The memory that the command may take; 0 if it has no {@link Allowance}. */
+    private final long maxBytes;
+
     /**
      * @param args owned by this object from now on
      * @param level the feature level of the log entry; a change in the effect of a command needs a new level
      * @param seed for {@link #random}; equal on all replicas
      */
     public Args(byte[][] args, int level, long seed) {
-        this(args, level, seed, null);
+        this(args, level, seed, null, 0);
     }
 
-    Args(byte[][] args, int level, long seed, @Nullable Calls calls) {
+    Args(byte[][] args, int level, long seed, @Nullable Calls calls, long maxBytes) {
+        this.maxBytes = maxBytes;
         this.args = args;
         this.level = level;
         this.seed = seed;
@@ -49,6 +53,25 @@ public final class Args {
         return level;
     }
 
+    /** Returns the arguments of a read whose reply may take so much memory. */
+    public Args withMaxBytes(long bytes) {
+        return new Args(args, level, seed, calls, bytes);
+    }
+
+    /** Returns the memory that the command may take, or {@code early} before {@link Allowance#LEVEL}. */
+    long maxBytes(long early) {
+        return isWhole() ? maxBytes : early;
+    }
+
+    /** Returns whether a limit ends the whole transaction or script of this command. */
+    boolean isWhole() {
+        return maxBytes > 0;
+    }
+
+    boolean hasCalls() {
+        return calls != null;
+    }
+
     /** Returns the means to call other commands, for scripts. The transaction of the caller ends with the first call. */
     Calls calls() {
         return Objects.requireNonNull(calls, "only scripts call other commands");
@@ -61,7 +84,7 @@ public final class Args {
 
     /** Returns the arguments without the first ones. The next one becomes the name. */
     Args without(int first) {
-        return new Args(Arrays.copyOfRange(args, first, args.length), level, seed, calls);
+        return new Args(Arrays.copyOfRange(args, first, args.length), level, seed, calls, maxBytes);
     }
 
     /** Returns an argument. The command may store the array, but must not change it. */

@@ -12,8 +12,6 @@ final class BitmapCommands {
     private static final String BAD_BIT = "ERR bit is not an integer or out of range";
     private static final String BAD_OFFSET = "ERR bit offset is not an integer or out of range";
     private static final long END_OFFSET = StringCommands.MAX_BYTES * Byte.SIZE;
-    /** BITOP combines this many bytes of each string at once. */
-    private static final int PIECE_BYTES = 64 * 1024;
 
     private BitmapCommands() {}
 
@@ -163,11 +161,12 @@ final class BitmapCommands {
             length = Math.max(length, tx.length(sources[i]));
         }
         tx.step((sources.length + 1) * (length / 1024)); // Short strings are padded.
+        tx.allocate(length / 2); // Counts twice, as all that a command copies before it stores it.
         if (!isSource || length == 0) {
             tx.remove(target);
         }
-        for (long from = 0; from < length; from += PIECE_BYTES) {
-            int size = (int) Math.min(PIECE_BYTES, length - from);
+        for (long from = 0; from < length; from += View.PIECE_BYTES) {
+            int size = (int) Math.min(View.PIECE_BYTES, length - from);
             byte[] result = combine(tx, operation, sources, from, size);
             // Zeros after the present end take no memory if they are not written.
             if (from + size == length || !Arrays.equals(result, piece(tx, target, from, size))) {

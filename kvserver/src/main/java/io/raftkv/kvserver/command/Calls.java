@@ -3,7 +3,9 @@ package io.raftkv.kvserver.command;
 import io.raftkv.access.MissingRight;
 import io.raftkv.access.User;
 import io.raftkv.kvserver.command.script.Scripts;
+import io.raftkv.kvserver.engine.Meter;
 import io.raftkv.resp.RespValue;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Executes commands on behalf of a command, as parts of the same log entry.
@@ -25,6 +27,16 @@ interface Calls {
 
     /** Counts steps of the caller itself, for the limit of a transaction. */
     void step(long count);
+
+    /** Returns what limits the whole write; null before {@link Allowance#LEVEL}. */
+    @Nullable
+    Meter meter();
+
+    /** Returns whether the servers were above {@code maxmemory} when the write was proposed. */
+    boolean isMemoryFull();
+
+    /** Returns the cluster time in µs since 1970. Each call in a shard returns a later one. */
+    long nextMicros();
 
     /** Returns the cluster time of the entry, in ms since 1970. */
     long timeMs();

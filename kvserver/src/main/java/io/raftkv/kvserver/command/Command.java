@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.command;
 
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.engine.LimitException;
 import io.raftkv.kvserver.engine.PageEngine;
 import io.raftkv.kvserver.engine.TooManyStepsException;
 import io.raftkv.kvserver.engine.Tx;
@@ -8,6 +9,7 @@ import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.engine.WrongTypeException;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.CommandSpec;
+import io.raftkv.resp.Glob;
 import io.raftkv.resp.RespValue;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -327,19 +329,28 @@ public final class Command {
     /** Executes the command as a part of the log. */
     RespValue run(Tx tx, Args args) {
         try {
-            return write.run(tx, args);
+            RespValue reply = write.run(tx, args);
+            return reply == Glob.SPENT ? ownError(reply, args) : reply;
         } catch (CommandException e) {
-            return e.reply();
+            return e.isLimit() ? ownError(e.reply(), args) : e.reply();
         } catch (WrongTypeException e) {
             return Errors.WRONG_TYPE_REPLY;
         } catch (TooManyStepsException e) {
-            return Errors.TOO_MANY_STEPS_REPLY;
-        } catch (IllegalStateException e) {
-            throw e; // The engine has found a broken invariant.
+            return EarlyLimits.TOO_MANY_STEPS_REPLY;
+        } catch (LimitException | IllegalStateException e) {
+            throw e; // The write is over, or the engine has found a broken invariant.
         } catch (RuntimeException e) {
             // A defect of this command. It has the same effect on all replicas, and would stop the shard for good.
             LOG.error("command {} failed; the client receives an error", spec.name(), e);
             return RespValue.error("ERR '" + spec.name() + "' failed on the server, see its log");
         }
+    }
+
+    /** Returns an error that Redis does not have, unless it must end the whole write. */
+    static RespValue ownError(RespValue error, Args args) {
+        if (args.isWhole()) {
+            throw new LimitException(error.errorMessage());
+        }
+        return error;
     }
 }

@@ -5,8 +5,6 @@ import io.raftkv.access.User;
 import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.Key;
-import io.raftkv.kvserver.engine.TooManyStepsException;
-import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.EntryInfo;
@@ -18,16 +16,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.SortedSet;
-import java.util.TreeMap;
-import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,21 +37,21 @@ public final class CommandLog {
     /** The most keys that one entry removes because they have expired. */
     public static final int MAX_EXPIRED = 1_000;
 
-    /** Steps of all commands of a transaction together. */
-    private static final long TRANSACTION_STEPS = 10 * Engine.MAX_STEPS;
+    /** The short writes of one entry after which the shard leaves its event loop, in steps. */
+    private static final long QUICK_ENTRY_STEPS = 5 * WholeWrites.QUICK_STEPS;
 
-    /** All replicas keep the replies until the transaction ends, so they count as steps too. */
-    private static final int REPLY_BYTES_PER_STEP = 64;
-
-    /** Replies of a pipeline after which it ends early. All replicas keep the replies in the session of the client. */
-    private static final long PIPELINE_REPLY_BYTES = 256 << 10;
+    /** Stands before {@link #lastMicros} in the state. The first version has the number of scripts there. */
+    private static final int SECOND_VERSION = -2;
 
     /** Users whose rights are kept, because the next script often has the same user. */
     private static final int MAX_USERS = 100;
 
     private static final byte[] NAME = {};
 
-    /** Receives what commands have changed, for clients that wait for changes. */
+    /**
+     * Receives what commands have changed, for clients that wait for changes. A command of a transaction or a script may be undone later. So
+     * clients may learn of it only by {@link #whenKept}.
+     */
     public interface Observer {
         /** Returns whether the changes of the next entry are needed. Otherwise commands do not collect them. */
         default boolean isNeeded() {
@@ -100,27 +92,71 @@ public final class CommandLog {
 
     private @Nullable ScriptListener scriptListener;
     private final Map<Bytes, User> users = new LinkedHashMap<>();
-    private final Changes changes = new Changes();
     private @Nullable Observer observer;
-    /** The observer, or null if it does not need the changes of the present entry. */
-    private @Nullable Observer active;
+    private final LongWork longWork;
 
+    // The state outside the engine.
     private Scripts scripts = new Scripts();
     private ReplicaChecksum checksum = new ReplicaChecksum();
-    private volatile @Nullable String difference;
-    /** The steps of all commands until now. */
-    private long steps;
-    /** The steps of all commands before the last write. */
-    private long stepsBefore;
 
+    /** The last result of TIME, or 0. */
+    private long lastMicros;
+
+    private volatile @Nullable String difference;
     private int highestLevel = FeatureLevel.FIRST;
     private long lastIndex;
 
-    private final EntryGrowth growth = new EntryGrowth();
+    /** Whether the last call of {@link #apply} has thrown, so that the next one has the same command. */
+    private boolean isUnfinished;
+
+    /** {@link #steps} before the last write, and before its entry. */
+    private long stepsBefore;
+
+    private long stepsBeforeEntry;
+
+    // Each Execution continues with these fields.
+    final ChangedKeys changes = new ChangedKeys();
+    final EntryGrowth growth = new EntryGrowth();
+    final WholeWrites writes;
+
+    /** The steps of all commands until now. */
+    long steps;
+
     /** The number of commands of the entry that were executed before. */
-    private int place;
-    /** Whether commands of the entry that use several databases are refused. */
-    private boolean isInOneDatabase;
+    int place;
+
+    /** Creates a log that executes long writes on the thread of {@link #apply}. */
+    public CommandLog() {
+        this(LongWork.IN_PLACE);
+    }
+
+    public CommandLog(LongWork longWork) {
+        this.longWork = longWork;
+        this.writes = new WholeWrites(longWork, this::save);
+    }
+
+    /** Returns a task that takes back what a transaction or a script changes outside the engine. */
+    private Runnable save() {
+        int savedPlace = place;
+        long savedMicros = lastMicros;
+        ReplicaChecksum savedChecksum = checksum.copy();
+        scripts.save();
+        return () -> {
+            place = savedPlace;
+            lastMicros = savedMicros;
+            checksum = savedChecksum;
+            scripts.undo();
+        };
+    }
+
+    /**
+     * Runs an effect that clients can see, such as an event. Within a transaction or a script, it runs only when that was kept.
+     *
+     * @param bytes the memory that the effect refers to
+     */
+    public void whenKept(long bytes, Runnable effect) {
+        writes.whenKept(bytes, effect);
+    }
 
     /** Sets the receiver of the changes of later entries. Without one, commands do not collect their changes. */
     public void observe(@Nullable Observer newObserver) {
@@ -148,23 +184,42 @@ public final class CommandLog {
      * @throws IllegalStateException if a newer release has written the command, or if the log is damaged
      */
     public RespValue apply(EntryInfo entry, Bytes bytes, Engine engine) {
-        place = entry.index() == lastIndex ? place + 1 : 0;
-        lastIndex = entry.index();
-        growth.add(place == 0, bytes.length());
-        stepsBefore = steps;
+        if (!isUnfinished) {
+            place = entry.index() == lastIndex ? place + 1 : 0;
+            lastIndex = entry.index();
+            growth.begin(place == 0, bytes.length());
+            stepsBefore = steps;
+            stepsBeforeEntry = place == 0 ? steps : stepsBeforeEntry;
+        }
+        isUnfinished = true;
+        if (steps - stepsBeforeEntry > QUICK_ENTRY_STEPS) {
+            longWork.leaveHome();
+        }
+        RespValue reply = apply(entry, bytes, Allowance.DEFAULT, engine);
+        isUnfinished = false;
+        return reply;
+    }
+
+    private RespValue apply(EntryInfo entry, Bytes bytes, Allowance allowance, Engine engine) {
         LoggedCommand.Reader in = new LoggedCommand.Reader(bytes);
         int level = in.u8();
         highestLevel = Math.max(highestLevel, level);
-        active = observer != null && observer.isNeeded() ? observer : null;
-        engine.listen(active == null ? null : changes);
         int number = in.varint();
         int database = in.varint();
-        isInOneDatabase = database == 1 && (number == LoggedCommand.TRANSACTION || number == LoggedCommand.PIPELINE);
-        if (level <= FeatureLevel.own()
-                && (number < LoggedCommand.FIRST_INTERNAL || number > LoggedCommand.LAST_INTERNAL)) {
-            return execute(entry, level, number, database, in.args(NAME), engine, Engine.MAX_STEPS);
+        if (level > FeatureLevel.own()) {
+            throw unknown(level, number);
+        } else if (number == LoggedCommand.ALLOWANCE && level >= Allowance.LEVEL) {
+            Allowance own = Allowance.read(database, in);
+            return apply(entry, in.rest(), own, engine);
         }
-        return switch (level > FeatureLevel.own() ? 0 : number) {
+        growth.allow(level >= Allowance.LEVEL ? allowance.bytes() : EarlyLimits.ENTRY_BYTES);
+        Observer active = observer != null && observer.isNeeded() ? observer : null;
+        engine.listen(active == null ? null : changes);
+        Execution execution = new Execution(this, entry, level, allowance, engine, active);
+        if (number < LoggedCommand.FIRST_INTERNAL || number > LoggedCommand.LAST_INTERNAL) {
+            return execution.command(number, database, in.args(), bytes.length());
+        }
+        return switch (number) {
             case LoggedCommand.TIME -> {
                 engine.begin(database, entry.index(), entry.clusterTimeMs());
                 yield RespValue.ok();
@@ -172,24 +227,28 @@ public final class CommandLog {
             case LoggedCommand.NO_MEMORY -> NO_MEMORY_REPLY;
             case LoggedCommand.EXPIRE -> {
                 int removed = engine.removeExpired(entry.clusterTimeMs(), MAX_EXPIRED);
-                changes.reportExpired();
+                if (active != null) {
+                    changes.reportExpired(active);
+                }
                 yield RespValue.integer(removed);
             }
             case LoggedCommand.FLUSH -> {
                 engine.begin(database, entry.index(), entry.clusterTimeMs()).clear();
                 engine.end();
-                changes.reportReplaced();
+                if (active != null) {
+                    changes.reportReplaced(active);
+                }
                 yield RespValue.ok();
             }
             case LoggedCommand.MARK -> {
-                byte[][] args = in.args(NAME);
+                byte[][] args = in.args();
                 checksum.mark(entry.index(), Decimal.valueOf(args[1]), Decimal.valueOf(args[2]));
                 difference = checksum.difference();
                 yield RespValue.ok();
             }
-            case LoggedCommand.SCRIPTS -> ScriptCommands.store(scripts, in.args(NAME));
-            case LoggedCommand.TRANSACTION -> transaction(entry, level, in.args(NAME), engine);
-            case LoggedCommand.PIPELINE -> pipeline(entry, level, in.args(NAME), engine);
+            case LoggedCommand.SCRIPTS -> ScriptCommands.store(scripts, in.args());
+            case LoggedCommand.TRANSACTION -> execution.transaction(database == 1, in.args(), bytes.length());
+            case LoggedCommand.PIPELINE -> execution.pipeline(database == 1, in.args());
             default -> throw unknown(level, number);
         };
     }
@@ -199,160 +258,32 @@ public final class CommandLog {
         return highestLevel;
     }
 
-    private static IllegalStateException unknown(int level, int number) {
+    static IllegalStateException unknown(int level, int number) {
         return new IllegalStateException("a newer release has written command " + number + " of feature level " + level
                 + "; this server supports level " + FeatureLevel.own() + ", upgrade it");
     }
 
-    private RespValue execute(
-            EntryInfo entry, int level, int number, int database, byte[][] args, Engine engine, long maxSteps) {
-        Command command = DataCommands.find(number);
-        if (command == null) {
-            throw unknown(level, number);
-        }
-        if (growth.isTooFast() && command.needsMemory()) {
-            return NO_MEMORY_REPLY;
-        }
-        CommandException refusal = isInOneDatabase ? PlainDatabases.refusal(command, args) : null;
-        if (refusal != null) {
-            return refusal.reply();
-        }
-        long bytesBefore = engine.bytes();
-        if (active != null && command.isWrite()) {
-            active.executing(database, command, args, entry.clusterTimeMs());
-        }
-        long seed = entry.index() * 0x9E3779B97F4A7C15L + place;
-        RespValue reply = command.run(
-                engine.begin(database, entry.index(), entry.clusterTimeMs(), maxSteps),
-                new Args(
-                        args, level, seed, command.isScript() ? new EntryCalls(entry, level, database, engine) : null));
-        engine.end();
-        steps += engine.lastSteps();
-        growth.add(command, engine.bytes() - bytesBefore);
-        if (scriptListener != null && (number == MessageCommands.PUBLISH || number == MessageCommands.SHARD_PUBLISH)) {
-            scriptListener.published(database, number == MessageCommands.SHARD_PUBLISH, args[1], args[2]);
-        }
-        checksum.add(reply, engine.size(), engine.bytes());
-        changes.report(database, command, args);
-        return reply;
+    @Nullable
+    ScriptListener scriptListener() {
+        return scriptListener;
     }
 
-    /** What the present command has changed. */
-    private final class Changes implements Engine.Listener {
-        private final SortedMap<Integer, Set<Key>> keys = new TreeMap<>();
-        private final SortedSet<Integer> replaced = new TreeSet<>();
-
-        @Override
-        public void changed(int database, Key key) {
-            keys.computeIfAbsent(database, number -> new LinkedHashSet<>()).add(key);
-        }
-
-        @Override
-        public void replaced(int database) {
-            replaced.add(database);
-        }
-
-        void report(int ofCommand, Command command, byte[][] args) {
-            Set<Key> own = keys.get(ofCommand);
-            if (active != null && (own == null || own.isEmpty())) {
-                active.executed(ofCommand, command, args, Set.of());
-            }
-            report((receiver, database, changed) -> receiver.executed(database, command, args, changed));
-            reportReplaced();
-        }
-
-        void reportExpired() {
-            report(Observer::expired);
-        }
-
-        private void report(Report report) {
-            Observer receiver = active;
-            for (Map.Entry<Integer, Set<Key>> changed : keys.entrySet()) {
-                if (receiver != null && !changed.getValue().isEmpty()) {
-                    report.to(receiver, changed.getKey(), changed.getValue());
-                }
-                changed.getValue().clear();
-            }
-        }
-
-        void reportReplaced() {
-            Observer receiver = active;
-            if (receiver != null) {
-                replaced.forEach(receiver::replaced);
-            }
-            replaced.clear();
-        }
+    ReplicaChecksum checksum() {
+        return checksum;
     }
 
-    private interface Report {
-        void to(Observer receiver, int database, Set<Key> changed);
+    /** Returns a time in µs that is later than all earlier results, and at least {@code timeMs}. */
+    long nextMicros(long timeMs) {
+        lastMicros = Math.max(lastMicros + 1, TimeUnit.MILLISECONDS.toMicros(timeMs));
+        return lastMicros;
     }
 
-    /** Executes the commands that a script calls. */
-    private final class EntryCalls implements Calls {
-        private final EntryInfo entry;
-        private final int level;
-        private final Engine engine;
-        private int database;
-
-        EntryCalls(EntryInfo entry, int level, int database, Engine engine) {
-            this.entry = entry;
-            this.level = level;
-            this.database = database;
-            this.engine = engine;
+    /** Returns the user with the rights that {@link ScriptRights} has written to the log. */
+    User user(byte[] rights) {
+        if (users.size() > MAX_USERS) {
+            users.clear();
         }
-
-        @Override
-        public RespValue call(Command command, byte[][] args) {
-            place++;
-            return execute(entry, level, command.number(), database, args, engine, Engine.MAX_STEPS);
-        }
-
-        @Override
-        public int database() {
-            return database;
-        }
-
-        @Override
-        public void select(int number) {
-            database = number;
-        }
-
-        @Override
-        public long steps() {
-            return steps;
-        }
-
-        @Override
-        public void step(long count) {
-            steps += count;
-        }
-
-        @Override
-        public long timeMs() {
-            return entry.clusterTimeMs();
-        }
-
-        @Override
-        public User user(byte[] rights) {
-            if (users.size() > MAX_USERS) {
-                users.clear();
-            }
-            return users.computeIfAbsent(
-                    Bytes.wrap(rights), key -> User.parse(new String(rights, StandardCharsets.UTF_8)));
-        }
-
-        @Override
-        public void refused(User user, MissingRight missing) {
-            if (scriptListener != null) {
-                scriptListener.refused(user.name(), missing);
-            }
-        }
-
-        @Override
-        public Scripts scripts() {
-            return scripts;
-        }
+        return users.computeIfAbsent(Bytes.wrap(rights), key -> User.parse(new String(rights, StandardCharsets.UTF_8)));
     }
 
     /** Returns the scripts and functions of the shard. */
@@ -382,9 +313,14 @@ public final class CommandLog {
     public State freeze() {
         ReplicaChecksum sum = checksum.copy();
         Scripts.Output stored = scripts.freeze();
+        long micros = lastMicros;
         return target -> {
             DataOutputStream out = new DataOutputStream(target);
             sum.writeTo(out);
+            if (micros != 0) {
+                out.writeInt(SECOND_VERSION);
+                out.writeLong(micros);
+            }
             stored.writeTo(out);
             out.flush();
         };
@@ -394,6 +330,7 @@ public final class CommandLog {
     public void clear() {
         scripts = new Scripts();
         checksum = new ReplicaChecksum();
+        lastMicros = 0;
         difference = null;
     }
 
@@ -405,81 +342,14 @@ public final class CommandLog {
     public Runnable read(InputStream source) throws IOException {
         DataInputStream in = new DataInputStream(source);
         ReplicaChecksum sum = ReplicaChecksum.read(in);
-        Scripts stored = Scripts.read(in);
+        int first = in.readInt();
+        long micros = first == SECOND_VERSION ? in.readLong() : 0;
+        Scripts stored = Scripts.read(first == SECOND_VERSION ? in.readInt() : first, in);
         return () -> {
             checksum = sum;
             scripts = stored;
+            lastMicros = micros;
             difference = null;
         };
-    }
-
-    private RespValue transaction(EntryInfo entry, int level, byte[][] args, Engine engine) {
-        // The length of the entry limits the number of watched keys.
-        Tx tx = engine.begin(0, entry.index(), entry.clusterTimeMs(), Long.MAX_VALUE);
-        int at = 2;
-        for (long watched = Decimal.valueOf(args[1]); watched > 0; watched--, at += 3) {
-            tx.select((int) Decimal.valueOf(args[at]));
-            if (tx.version(Key.of(args[at + 1])) != Decimal.valueOf(args[at + 2])) {
-                return RespValue.nullArray();
-            }
-        }
-        List<RespValue> replies = new ArrayList<>(args.length - at);
-        long left = TRANSACTION_STEPS;
-        for (; at < args.length; at++) {
-            if (left <= 0) {
-                replies.add(Errors.TOO_MANY_STEPS_REPLY);
-                continue;
-            }
-            long before = steps;
-            LoggedCommand.Reader in = new LoggedCommand.Reader(Bytes.wrap(args[at]));
-            in.u8();
-            int number = in.varint();
-            int database = in.varint();
-            RespValue reply =
-                    execute(entry, level, number, database, in.args(NAME), engine, Math.min(left, Engine.MAX_STEPS));
-            replies.add(reply);
-            left -= steps - before + reply.heapBytes() / REPLY_BYTES_PER_STEP;
-            place++;
-        }
-        return RespValue.array(replies);
-    }
-
-    private RespValue pipeline(EntryInfo entry, int level, byte[][] args, Engine engine) {
-        List<RespValue> replies = new ArrayList<>(args.length - 1);
-        long before = steps;
-        long replyBytes = 0;
-        for (int at = 1; at < args.length; at++) {
-            LoggedCommand.Reader in = new LoggedCommand.Reader(Bytes.wrap(args[at]));
-            in.u8();
-            int number = in.varint();
-            int database = in.varint();
-            byte[][] ofCommand = in.args(NAME);
-            if (at > 1
-                    && (steps - before >= Engine.MAX_STEPS
-                            || replyBytes + knownReplyBytes(entry, level, number, database, ofCommand, engine)
-                                    > PIPELINE_REPLY_BYTES)) {
-                break;
-            }
-            RespValue reply = execute(entry, level, number, database, ofCommand, engine, Engine.MAX_STEPS);
-            replies.add(reply);
-            replyBytes += reply.heapBytes();
-            place++;
-        }
-        return RespValue.array(replies);
-    }
-
-    /** Returns an upper limit for the reply to a read, before it is executed. The reply to a write is not known. */
-    private static long knownReplyBytes(
-            EntryInfo entry, int level, int number, int database, byte[][] args, Engine engine) {
-        Command command = DataCommands.find(number);
-        if (command == null || command.isWrite()) {
-            return 0;
-        }
-        try {
-            return command.replyBytes(
-                    engine.begin(database, entry.index(), entry.clusterTimeMs()), new Args(args, level, 0));
-        } catch (TooManyStepsException e) {
-            return Long.MAX_VALUE / 2;
-        }
     }
 }

@@ -10,7 +10,6 @@ import java.util.List;
 
 /** The commands on whole databases, and on several of them. Only clients without cluster support have more than one database. */
 final class DatabaseCommands {
-    private static final int MAX_KEYS_BYTES = 64 << 20;
     /** How often RANDOMKEY looks for a key, because the chosen key may have expired. */
     private static final int MAX_TRIES = 100;
 
@@ -35,7 +34,7 @@ final class DatabaseCommands {
     }
 
     private static RespValue keys(View view, Args args) {
-        return walk(view, new KeysRequest(args.get(1), MAX_KEYS_BYTES), 0);
+        return walk(view, new KeysRequest(args.get(1), args.maxBytes(EarlyLimits.KEYS_BYTES)), 0);
     }
 
     private static RespValue scan(View view, Args args) throws CommandException {

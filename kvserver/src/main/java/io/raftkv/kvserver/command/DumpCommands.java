@@ -52,7 +52,7 @@ final class DumpCommands {
         if (ttl < 0) {
             throw new CommandException("ERR Invalid TTL value, must be >= 0");
         }
-        ValueRestorer.Value value = ValueRestorer.read(args.get(3));
+        ValueRestorer.Value value = ValueRestorer.read(args.get(3), args.maxBytes(EarlyLimits.RESTORE_BYTES));
         tx.remove(key);
         long deadlineMs = isDate ? ttl : ttl + tx.timeMs(); // Negative after an overflow, as in Redis.
         if (ttl == 0) {

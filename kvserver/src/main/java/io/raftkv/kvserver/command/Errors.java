@@ -1,6 +1,5 @@
 package io.raftkv.kvserver.command;
 
-import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.resp.RespValue;
 
 /** Redis's error texts, word for word: clients match them. */
@@ -14,9 +13,6 @@ final class Errors {
 
     static final RespValue WRONG_TYPE_REPLY =
             RespValue.error("WRONGTYPE Operation against a key holding the wrong kind of value");
-    static final RespValue TOO_MANY_STEPS_REPLY =
-            RespValue.error("ERR the command was refused because it would take more than " + Engine.MAX_STEPS
-                    + " steps at once; use it on smaller values");
 
     private Errors() {}
 

@@ -6,6 +6,8 @@ import java.util.List;
 
 /** Commands without keys that may be a part of a transaction. On their own, they do not reach a shard. */
 final class KeylessCommands {
+    static final int TIME = 237;
+
     private KeylessCommands() {}
 
     static List<Command> rows() {
@@ -13,7 +15,7 @@ final class KeylessCommands {
                 Command.read(235, "ping", KeylessCommands::ping).since(2),
                 Command.read(236, "echo", (view, args) -> RespValue.bulk(args.get(1)))
                         .since(2),
-                Command.read(237, "time", KeylessCommands::time).since(2),
+                Command.read(TIME, "time", KeylessCommands::time).since(2),
                 // EXEC ends the watches in any case.
                 Command.read(238, "unwatch", (view, args) -> RespValue.ok()).since(2));
     }
@@ -27,8 +29,8 @@ final class KeylessCommands {
 
     /** Returns the cluster time in seconds and microseconds. */
     private static RespValue time(View view, Args args) {
+        long micros = args.hasCalls() && args.isWhole() ? args.calls().nextMicros() : view.timeMs() * 1_000;
         return RespValue.array(
-                RespValue.bulk(Long.toString(view.timeMs() / 1_000)),
-                RespValue.bulk(Long.toString(view.timeMs() % 1_000 * 1_000)));
+                RespValue.bulk(Long.toString(micros / 1_000_000)), RespValue.bulk(Long.toString(micros % 1_000_000)));
     }
 }

@@ -7,7 +7,6 @@ import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -224,7 +223,7 @@ final class ListCommands {
         }
 
         boolean isEqual() {
-            return at.length() == wanted.length && Arrays.equals(at.value(), wanted);
+            return at.hasValue(wanted);
         }
     }
 
@@ -320,6 +319,7 @@ final class ListCommands {
         Matches matches = new Matches(list, args.get(3), count < 0);
         while ((count == 0 || ranks.size() != Math.abs(count)) && matches.next()) {
             if (matches.isEqual()) {
+                tx.allocate(0);
                 ranks.add(matches.rank);
             }
         }

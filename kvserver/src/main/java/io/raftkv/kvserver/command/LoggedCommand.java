@@ -2,6 +2,7 @@ package io.raftkv.kvserver.command;
 
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.session.SessionCommand;
+import java.nio.ByteBuffer;
 
 /**
  * The bytes of a command in the log, after the header of a {@link SessionCommand}:
@@ -28,6 +29,9 @@ final class LoggedCommand {
     static final int SCRIPTS = 245;
     static final int MARK = 246;
     static final int PIPELINE = 247;
+    static final int ALLOWANCE = 248;
+
+    private static final byte[] NO_NAME = {};
 
     private static final int HASHED_BYTES = 32;
 
@@ -49,6 +53,22 @@ final class LoggedCommand {
             out.field(args[i]);
         }
         return out.bytes;
+    }
+
+    /** Returns a copy of {@code command} with a level and some varints at an index. */
+    static Bytes insert(Bytes command, int at, int level, int... varints) {
+        int size = 1;
+        for (int varint : varints) {
+            size += sizeOf(varint);
+        }
+        Writer out = new Writer(new byte[command.length() + size], at);
+        out.u8(level);
+        for (int varint : varints) {
+            out.varint(varint);
+        }
+        ByteBuffer parts = command.asByteBuffer();
+        parts.get(out.bytes, 0, at).get(out.bytes, out.at, parts.remaining());
+        return Bytes.wrap(out.bytes);
     }
 
     static int sizeOf(int varint) {
@@ -118,6 +138,16 @@ final class LoggedCommand {
                 }
             }
             throw new IllegalStateException("a number of more than 32 bits in a command of the log");
+        }
+
+        /** Returns the bytes that were not read yet. */
+        Bytes rest() {
+            return bytes.slice(at, bytes.length());
+        }
+
+        /** Reads the arguments, and puts an empty name before them. */
+        byte[][] args() {
+            return args(NO_NAME);
         }
 
         /** Reads the arguments, and puts {@code name} before them. */

@@ -111,6 +111,7 @@ public final class ScanRequest implements KeyWalk {
 
     private void visit(View view, Key key) {
         if (matches(key.position(), key.bytes()) && (type == null || hasType(view.type(key)))) {
+            view.allocate(key.bytes().length);
             add(key.bytes());
         }
     }

@@ -8,6 +8,7 @@ import io.raftkv.kvserver.command.script.ScriptHost;
 import io.raftkv.kvserver.command.script.ScriptRun;
 import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.engine.Meter;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.protocol.UserLines;
 import io.raftkv.resp.CommandSpec;
@@ -123,6 +124,9 @@ final class ScriptCommands {
 
     /** Counts the work of a script as steps of its transaction, which may contain any number of scripts. */
     private static void count(ScriptRun run, Calls calls, long compiledBytes) {
+        if (run.wasStopped()) {
+            return;
+        }
         calls.step(
                 START_STEPS + run.steps() / ScriptRun.STEPS_PER_COMMAND_STEP + compiledBytes / COMPILED_BYTES_PER_STEP);
     }
@@ -188,6 +192,8 @@ final class ScriptCommands {
         /** Null if the script has no keys. */
         private final @Nullable Key first;
 
+        private boolean hasWritten;
+
         Host(Args script, int keys, @Nullable User user) {
             this.user = user;
             this.script = script;
@@ -211,7 +217,7 @@ final class ScriptCommands {
         }
 
         @Override
-        public RespValue call(byte[][] args, boolean mayWrite) {
+        public RespValue call(byte[][] args, boolean mayWrite, boolean mayGrow) {
             String name = nameOf(args[0]);
             CommandSpec spec = KvCommands.find(name);
             boolean isInCluster = calls.database() == 0;
@@ -233,20 +239,25 @@ final class ScriptCommands {
                 return RespValue.error(refused.scriptError());
             } else if (!mayWrite && command.isWrite()) {
                 return RespValue.error("ERR Write commands are not allowed from read-only scripts.");
+            } else if (!mayGrow && !hasWritten && command.needsMemory()) {
+                return CommandLog.NO_MEMORY_REPLY;
             }
             if (places.length == 0 && spec.firstKey() > 0) {
                 return UNKNOWN; // Such as OBJECT HELP.
             }
             for (int place : places) {
                 if (args[place].length > MAX_KEY_BYTES) {
-                    return RespValue.error("ERR key of " + args[place].length + " bytes is longer than the limit of "
-                            + MAX_KEY_BYTES + " bytes in scripts");
+                    return Command.ownError(
+                            RespValue.error("ERR key of " + args[place].length + " bytes is longer than the limit of "
+                                    + MAX_KEY_BYTES + " bytes in scripts"),
+                            script);
                 }
                 RespValue refusal = isInCluster ? otherShard(args[place]) : null;
                 if (refusal != null) {
                     return refusal;
                 }
             }
+            hasWritten |= command.isWrite() && command.spec().flags().contains("write");
             RespValue reply = calls.call(command, args);
             if (name.equals("select") && !reply.isError()) {
                 calls.select(PlainDatabases.inEngine((int) Decimal.valueOf(args[1])));
@@ -277,6 +288,21 @@ final class ScriptCommands {
         @Override
         public long steps() {
             return calls.steps();
+        }
+
+        @Override
+        public @Nullable Meter meter() {
+            return calls.meter();
+        }
+
+        @Override
+        public long seed() {
+            return script.random().nextLong() ^ calls.timeMs(); // Other shards have the same indexes.
+        }
+
+        @Override
+        public boolean isMemoryFull() {
+            return calls.isMemoryFull();
         }
     }
 }

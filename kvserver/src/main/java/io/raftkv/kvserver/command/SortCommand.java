@@ -60,6 +60,7 @@ final class SortCommand {
     private RespValue reply(View view, Args args) throws CommandException {
         List<RespValue> reply = new ArrayList<>();
         for (byte[] element : run(view, args.key(1))) {
+            view.allocate((long) gets.size() * Long.BYTES);
             if (gets.isEmpty()) {
                 reply.add(RespValue.bulk(element));
             }
@@ -93,6 +94,7 @@ final class SortCommand {
         }
         List<byte[]> named = new ArrayList<>();
         for (byte[] element : elements) {
+            view.allocate((long) gets.size() * Long.BYTES);
             for (SortPattern get : gets) {
                 byte[] value = get.valueOf(view, element);
                 named.add(value == null ? NOTHING : value);

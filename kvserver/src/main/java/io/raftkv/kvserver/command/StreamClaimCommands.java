@@ -176,10 +176,10 @@ final class StreamClaimCommands {
         // The cursor is valid until the first change.
         List<Pending> idle = new ArrayList<>();
         List<Pending> deleted = new ArrayList<>();
-        DeliveryLimit limit = new DeliveryLimit();
+        DeliveryLimit limit = new DeliveryLimit(args);
         PendingEntries.Range at = group.pending().range(first, StreamId.MAX);
         boolean hasNext = at.next();
-        for (long left = Math.min(count * LOOKED_AT, MAX_LOOKED_AT);
+        for (long left = Math.min(count * LOOKED_AT, args.isWhole() ? Long.MAX_VALUE : MAX_LOOKED_AT);
                 hasNext && left > 0 && idle.size() + deleted.size() < count;
                 left--) {
             Pending pending = at.pending();

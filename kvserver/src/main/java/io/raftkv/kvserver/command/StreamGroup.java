@@ -63,7 +63,7 @@ final class StreamGroup {
     /** @throws CommandException if the name of a group or consumer is too long */
     static byte[] checkName(byte[] name) throws CommandException {
         if (name.length > MAX_NAME_BYTES) {
-            throw new CommandException("ERR the name of a consumer group or a consumer has " + name.length
+            throw CommandException.ofLimit("ERR the name of a consumer group or a consumer has " + name.length
                     + " bytes, allowed are " + MAX_NAME_BYTES);
         }
         return name;

@@ -235,7 +235,7 @@ final class StreamReadCommands {
         for (int i = 0; i < request.streams; i++) {
             after.add(GroupSource.of(tx, request, i).after);
         }
-        DeliveryLimit limit = new DeliveryLimit();
+        DeliveryLimit limit = new DeliveryLimit(args);
         List<RespValue> streams = new ArrayList<>();
         for (int i = 0; i < request.streams && !limit.isReached(); i++) {
             StreamEntries stream = StreamEntries.create(tx, request.key(i));

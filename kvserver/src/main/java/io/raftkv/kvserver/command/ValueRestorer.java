@@ -19,12 +19,14 @@ final class ValueRestorer {
         void store(Tx tx, Key key);
     }
 
-    static Value read(byte[] payload) throws CommandException {
+    /** @param maxBytes the memory for the decoded and the stored value together */
+    static Value read(byte[] payload, long maxBytes) throws CommandException {
         RdbValue value;
         try {
-            value = RdbValue.read(payload);
+            value = RdbValue.read(payload, (int) Math.min(Integer.MAX_VALUE, maxBytes / 2));
         } catch (BadDumpException e) {
-            throw new CommandException(String.valueOf(e.getMessage()));
+            String error = String.valueOf(e.getMessage());
+            throw e.isTooLarge() ? CommandException.ofLimit(error) : new CommandException(error);
         }
         if (value instanceof RdbValue.Text text) {
             return (tx, key) -> tx.set(key, text.bytes());

@@ -106,11 +106,7 @@ final class ShardChanges implements CommandLog.Observer {
     /** A client may have subscribed a moment ago, on another loop. So no event tells the shard, but each entry asks. */
     @Override
     public boolean isNeeded() {
-        return events.isOn()
-                || caches.hasBroadcasts()
-                || !clusterReaders.isEmpty()
-                || !plainReaders.isEmpty()
-                || !due.isEmpty();
+        return events.isOn() || hasReaders() || !due.isEmpty();
     }
 
     /** Notes that a client reads keys now. */
@@ -173,7 +169,7 @@ final class ShardChanges implements CommandLog.Observer {
     @Override
     public void executed(int database, Command command, byte[][] args, Set<Key> changed) {
         if (events.isOn() && !changed.isEmpty() && isNew()) {
-            expired.stream().filter(changed::contains).forEach(key -> events.publish(database, 'x', "expired", key));
+            expired.stream().filter(changed::contains).forEach(key -> publish(database, 'x', "expired", key));
             KeyEvents.report(
                     command,
                     args,
@@ -181,9 +177,22 @@ final class ShardChanges implements CommandLog.Observer {
                     absent,
                     entries,
                     group.engine().read(database, group.engine().lastTimeMs()),
-                    (type, event, key) -> events.publish(database, type, event, key));
+                    (type, event, key) -> publish(database, type, event, key));
         }
-        invalidate(PlainDatabases.isPlain(database), changed);
+        if (!changed.isEmpty() && hasReaders()) {
+            Set<Key> keys = new LinkedHashSet<>(changed);
+            group.whenKept(
+                    keys.stream().mapToLong(key -> key.bytes().length).sum(),
+                    () -> invalidate(PlainDatabases.isPlain(database), keys));
+        }
+    }
+
+    private void publish(int database, char type, String event, Key key) {
+        group.whenKept(key.bytes().length, () -> events.publish(database, type, event, key));
+    }
+
+    private boolean hasReaders() {
+        return caches.hasBroadcasts() || !clusterReaders.isEmpty() || !plainReaders.isEmpty();
     }
 
     @Override
@@ -197,6 +206,10 @@ final class ShardChanges implements CommandLog.Observer {
 
     @Override
     public void replaced(int database) {
+        group.whenKept(0, () -> forgetReplaced(database));
+    }
+
+    private void forgetReplaced(int database) {
         long index = group.appliedIndex();
         if (PlainDatabases.isPlain(database) && index != replacedIndex) {
             replacedIndex = index;

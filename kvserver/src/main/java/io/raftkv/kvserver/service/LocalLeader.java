@@ -84,7 +84,8 @@ final class LocalLeader implements LeaderLink.Leader {
             if (work instanceof ShardWork.Read read) {
                 int database =
                         read.commands().isEmpty() ? 0 : read.commands().get(0).database();
-                Request.Read batch = new Batch(read, check(read.commands()));
+                Request.Read batch = new Batch(
+                        read, check(read.commands()), reply.connection().maxReplyBytes());
                 if (cache != null) {
                     batch = cache.observed(shard, keysRead(read.commands()), batch);
                 }
@@ -201,12 +202,16 @@ final class LocalLeader implements LeaderLink.Leader {
         private final List<Queued> commands;
         private final long mostBytes;
         private final int level;
+
+        /** The limit of a reply whose size is not known before. */
+        private final long maxBytes;
         /** The number of commands that fit into the reply. */
         private int count;
         /** The size of the first reply, if it does not fit; or 0. */
         private long largeBytes;
 
-        Batch(ShardWork.Read work, int level) throws CommandException {
+        Batch(ShardWork.Read work, int level, long maxBytes) throws CommandException {
+            this.maxBytes = maxBytes;
             this.commands = work.commands();
             this.mostBytes = work.mostBytes();
             this.level = level;
@@ -242,7 +247,7 @@ final class LocalLeader implements LeaderLink.Leader {
             }
             List<RespValue> replies = new ArrayList<>(count);
             for (Queued queued : commands.subList(0, count)) {
-                replies.add(queued.command().run(view, new Args(queued.args(), level)));
+                replies.add(queued.command().run(view, new Args(queued.args(), level).withMaxBytes(maxBytes)));
             }
             return RespValue.array(replies);
         }

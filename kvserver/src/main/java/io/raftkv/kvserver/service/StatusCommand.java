@@ -83,6 +83,7 @@ final class StatusCommand implements CommandHandler {
                 .add("sessions", group.sessions().sessions())
                 .add("session-bytes", group.sessions().resultBytes())
                 .add("waits-for-disk", group.engine().waitsForDisk() ? 1 : 0)
+                .add("long-write", group.longWrite())
                 .add("state", state(group, status.failure()))
                 .add("map-version", status.configuration().mapVersion())
                 .add("move", view.ready() ? table.movesWaitFor(group) : "")

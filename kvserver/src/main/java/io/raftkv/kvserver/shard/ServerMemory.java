@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.shard;
 
+import io.raftkv.kvserver.command.Allowance;
 import io.raftkv.raft.MemoryState;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -21,7 +22,15 @@ public final class ServerMemory {
     /** How long a sum is reused. Clients write only a few megabytes in this time. */
     private static final long REFRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
+    /** A write may fill the heap up to this percentage. The garbage collector needs the rest. */
+    private static final int WRITE_PERCENT = 90;
+
+    /** A write may always take this part of the heap, so that it can free memory. */
+    private static final int LEAST_WRITE_PART = 32;
+
     private final long heapBytes;
+    private volatile long maxWriteSteps = 1_000_000_000;
+    private volatile long maxWriteBytes = Long.MAX_VALUE;
     private volatile long maxBytes;
     private final long maxHeldBytes;
     private final AtomicLong heldBytes = new AtomicLong();
@@ -55,6 +64,18 @@ public final class ServerMemory {
     /** Sets {@code maxmemory}. It must be below the size of the heap. */
     public void setMaxBytes(long bytes) {
         maxBytes = bytes;
+    }
+
+    /** Sets {@code maxWriteSteps} and {@code maxWriteBytes}. */
+    public void limitWrites(long steps, long bytes) {
+        maxWriteSteps = steps;
+        maxWriteBytes = bytes;
+    }
+
+    /** Returns what the next write of a shard with {@code dataBytes} may take, after a call of {@link #state}. Cheap. */
+    Allowance allowance(MemoryState state, long dataBytes) {
+        long free = Math.max(heapBytes / LEAST_WRITE_PART, heapBytes / 100 * WRITE_PERCENT - usedBytes);
+        return Allowance.of(state, maxWriteSteps, Math.min(maxWriteBytes, free), dataBytes);
     }
 
     /** Returns the largest size of the heap. */

@@ -25,8 +25,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * This server's replica of one shard: its Raft group, its data, its sessions and the {@link ShardService} for clients.
  *
- * <p>Threads: the loop of the shard, except where said otherwise. This is the event loop of the Raft group, or a {@linkplain DataLoops data
- * loop}.
+ * <p>Threads: the loop of the shard, except where said otherwise. See {@link ShardLoop}.
  */
 public final class ShardGroup {
     private final RaftGroup group;
@@ -85,6 +84,10 @@ public final class ShardGroup {
             sessionExpiry = SessionExpiry.start(group, sessions, sessionTtlMs);
             keyExpiry.start();
             comparison.start();
+            LongWrites longWrites = state.longWrites();
+            if (longWrites != null) {
+                longWrites.onMuchWork(() -> group.takeSnapshot(ShardService.IGNORED));
+            }
             group.setListener(new Leadership());
         });
     }
@@ -164,6 +167,17 @@ public final class ShardGroup {
     /** Sets the receiver of messages and refusals of scripts. */
     public void listenToScripts(CommandLog.@Nullable ScriptListener listener) {
         state.log().listenToScripts(listener);
+    }
+
+    /** See {@link CommandLog#whenKept}. */
+    public void whenKept(long bytes, Runnable effect) {
+        state.log().whenKept(bytes, effect);
+    }
+
+    /** Returns the long write for which the shard waits, such as "EVAL for 12 s"; or an empty text. Threads: any. */
+    public String longWrite() {
+        LongWrites longWrites = state.longWrites();
+        return longWrites == null ? "" : longWrites.describe();
     }
 
     /** Returns the index of the last applied entry, also while it is applied. */
@@ -247,13 +261,13 @@ public final class ShardGroup {
         return service;
     }
 
-    /** Runs {@code task} on the loop of the shard, at once if the caller runs there. Threads: any. */
+    /** Runs {@code task} on the loop of the shard, at once if the caller runs there and no task waits for a long write. Threads: any. */
     public void execute(Runnable task) {
-        EventLoop loop = group.loop();
-        if (loop.inLoop()) {
-            task.run();
+        ShardLoop loop = state.executor();
+        if (loop == null) {
+            group.loop().runInLoop(task);
         } else {
-            loop.execute(task);
+            loop.runInOrder(task);
         }
     }
 

@@ -55,7 +55,7 @@ final class ShardService {
     /** Bytes of held requests that are retried at once. The group would refuse more. */
     private static final long RETRIED_BYTES = 16 << 20;
 
-    private static final Completion IGNORED = new Completion() {
+    static final Completion IGNORED = new Completion() {
         @Override
         public void succeeded(@Nullable Object nothing) {}
 
@@ -235,10 +235,18 @@ final class ShardService {
         Bytes write = request.write();
         if (write == null) {
             group.read(READ_MODE, () -> null, request);
-        } else if (!request.takesMemory() || !lacksMemory()) {
+            return;
+        }
+        MemoryState memory = memoryState();
+        if (!request.takesMemory() || memory == MemoryState.FREE) {
             // A blocking command has its place among the others that wait, and takes few steps.
             if (request.blocking() != null || slowWrites.begin(request, write)) {
-                group.propose(write, request);
+                group.propose(
+                        directory
+                                .memory()
+                                .allowance(memory, state.engine().bytes())
+                                .before(write),
+                        request);
             } else {
                 refusal = "earlier commands take long";
                 hold(request);
@@ -253,17 +261,15 @@ final class ShardService {
         }
     }
 
-    /** Returns whether this server, or a server that a majority needs, has no memory for more data. */
-    private boolean lacksMemory() {
-        if (directory.memory().state() != MemoryState.FREE) {
-            return true;
+    /** Returns the memory of this server. It counts as full if a server that a majority needs has no memory for more data. */
+    private MemoryState memoryState() {
+        MemoryState own = directory.memory().state();
+        if (own != MemoryState.FREE || !group.lacksMemory()) {
+            return own;
         }
-        boolean lacks = group.lacksMemory();
-        if (lacks) {
-            // Makes the followers report their memory again, even if the group hibernates.
-            group.read(IGNORED);
-        }
-        return lacks;
+        // Makes the followers report their memory again, even if the group hibernates.
+        group.read(IGNORED);
+        return MemoryState.FULL;
     }
 
     /** Replies to a write that was applied, or reads now that the state is linearizable. */

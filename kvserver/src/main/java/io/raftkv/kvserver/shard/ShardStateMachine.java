@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.shard;
 
 import io.raftkv.kvserver.command.CommandLog;
+import io.raftkv.kvserver.command.LongWork;
 import io.raftkv.kvserver.command.Observers;
 import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.engine.Engine;
@@ -9,7 +10,6 @@ import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.DurableState;
 import io.raftkv.raft.EntryInfo;
-import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.StateMachine;
 import java.io.IOException;
 import java.io.InputStream;
@@ -25,17 +25,24 @@ import org.jspecify.annotations.Nullable;
  * #engine} for approximate numbers.
  */
 public final class ShardStateMachine implements StateMachine {
-    private final CommandLog log = new CommandLog();
-    private final Observers observers = new Observers(log);
+    private final CommandLog log;
+    private final Observers observers;
+
+    /** Null if all writes run on the event loop. */
+    private final @Nullable LongWrites longWrites;
+
     private volatile PageEngine engine;
     private volatile boolean isLoading;
-    private final @Nullable EventLoop dataLoop;
+    private final @Nullable ShardLoop loop;
     /** Null if the data is in memory. */
     private final @Nullable StoredState stored;
 
-    /** @param dataLoop the loop of the shard if that is not the event loop of its Raft group, see {@link DataLoops}; otherwise null */
-    public ShardStateMachine(@Nullable EventLoop dataLoop) {
-        this.dataLoop = dataLoop;
+    /** @param loop null if the shard never leaves the event loop of its Raft group */
+    public ShardStateMachine(@Nullable ShardLoop loop) {
+        this.loop = loop;
+        this.longWrites = loop == null ? null : new LongWrites(loop, () -> engine().bytes());
+        this.log = new CommandLog(longWrites == null ? LongWork.IN_PLACE : longWrites);
+        this.observers = new Observers(log);
         this.stored = null;
         this.engine = new PageEngine();
     }
@@ -45,9 +52,12 @@ public final class ShardStateMachine implements StateMachine {
      *
      * @throws IOException if the disk has failed
      */
-    public ShardStateMachine(EventLoop dataLoop, StoredState.Opener opener) throws IOException {
-        this.dataLoop = dataLoop;
-        this.stored = new StoredState(dataLoop, log, opener);
+    public ShardStateMachine(ShardLoop loop, StoredState.Opener opener) throws IOException {
+        this.loop = loop;
+        this.longWrites = new LongWrites(loop, () -> 0); // A snapshot is only a checkpoint.
+        this.log = new CommandLog(longWrites);
+        this.observers = new Observers(log);
+        this.stored = new StoredState(loop, log, opener);
         this.engine = stored.engine();
     }
 
@@ -80,10 +90,16 @@ public final class ShardStateMachine implements StateMachine {
         }
     }
 
-    /** Returns the loop of the shard if that is not the event loop of its Raft group. */
+    /** Returns the loop of the shard, or null for the event loop of its Raft group. */
     @Override
-    public @Nullable EventLoop executor() {
-        return dataLoop;
+    public @Nullable ShardLoop executor() {
+        return loop;
+    }
+
+    /** Returns null if all writes run on the event loop. Threads: any. */
+    @Nullable
+    LongWrites longWrites() {
+        return longWrites;
     }
 
     /** Returns the current engine. A received snapshot replaces it. */
@@ -163,7 +179,7 @@ public final class ShardStateMachine implements StateMachine {
                 throw new UncheckedIOException(e);
             }
         }
-        if (stored != null && dataLoop != null && !dataLoop.inLoop()) {
+        if (stored != null && loop != null && !loop.inLoop()) {
             engine = stored.engine(); // The replica is being opened, and may begin without a snapshot.
         } else {
             engine = new PageEngine();

@@ -108,7 +108,7 @@ class BitmapCommandsTest {
         for (List<String> words : List.of(List.of("bitcount", "k"), List.of("bitpos", "k", "1"))) {
             assertThat(commands.steps(words.toArray(new String[0]))).isGreaterThan(Engine.MAX_STEPS);
         }
-        assertThat(commands.run("bitop", "NOT", "k", "k")).isEqualTo(Errors.TOO_MANY_STEPS_REPLY);
+        assertThat(commands.run("bitop", "NOT", "k", "k")).isEqualTo(EarlyLimits.TOO_MANY_STEPS_REPLY);
         assertThat(run("bitpos", "k", "0")).isEqualTo(0);
 
         run("setbit", "shorter", "" + (LAST_BIT / 50), "1");
@@ -117,6 +117,6 @@ class BitmapCommandsTest {
         words[0] = "bitop";
         words[1] = "OR";
         words[3] = "shorter";
-        assertThat(commands.run(words)).isEqualTo(Errors.TOO_MANY_STEPS_REPLY);
+        assertThat(commands.run(words)).isEqualTo(EarlyLimits.TOO_MANY_STEPS_REPLY);
     }
 }

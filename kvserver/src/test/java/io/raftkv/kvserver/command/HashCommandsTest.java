@@ -66,7 +66,7 @@ class HashCommandsTest {
         fill("k", MANY);
         commands.run("set", "to", "old");
 
-        assertThat(commands.run("copy", "k", "to", "REPLACE")).isEqualTo(Errors.TOO_MANY_STEPS_REPLY);
+        assertThat(commands.run("copy", "k", "to", "REPLACE")).isEqualTo(EarlyLimits.TOO_MANY_STEPS_REPLY);
         assertThat(commands.run("get", "to")).isEqualTo(RespValue.bulk("old"));
     }
 

@@ -67,7 +67,7 @@ class ListCommandsTest {
                 "rpop l 250000",
                 "ltrim l 120000 -1",
                 "lmpop 1 l LEFT COUNT 150000")) {
-            assertThat(commands.run(write.split(" "))).as(write).isEqualTo(Errors.TOO_MANY_STEPS_REPLY);
+            assertThat(commands.run(write.split(" "))).as(write).isEqualTo(EarlyLimits.TOO_MANY_STEPS_REPLY);
         }
         assertElements(MANY, "0", "249999");
     }

@@ -78,9 +78,9 @@ class SetCommandsTest {
             assertThat(commands.steps(name, "large")).as(name).isGreaterThan(Engine.MAX_STEPS);
         }
         for (String name : List.of("sunionstore", "sinterstore", "sdiffstore")) {
-            assertThat(commands.run(name, "to", "large")).as(name).isEqualTo(Errors.TOO_MANY_STEPS_REPLY);
+            assertThat(commands.run(name, "to", "large")).as(name).isEqualTo(EarlyLimits.TOO_MANY_STEPS_REPLY);
         }
-        assertThat(commands.run("spop", "large", "200000")).isEqualTo(Errors.TOO_MANY_STEPS_REPLY);
+        assertThat(commands.run("spop", "large", "200000")).isEqualTo(EarlyLimits.TOO_MANY_STEPS_REPLY);
         assertThat(commands.run("scard", "large")).isEqualTo(RespValue.integer(MANY));
         assertThat(commands.run("get", "to")).isEqualTo(RespValue.bulk("old"));
     }

@@ -68,7 +68,7 @@ class SortedSetCommandsTest {
 
         for (String command : List.of(
                 "zremrangebyrank k 0 55000", "zpopmax k 55000", "zunionstore to 1 k", "zrangestore to k 0 60000")) {
-            assertThat(commands.run(command.split(" "))).as(command).isEqualTo(Errors.TOO_MANY_STEPS_REPLY);
+            assertThat(commands.run(command.split(" "))).as(command).isEqualTo(EarlyLimits.TOO_MANY_STEPS_REPLY);
         }
         assertThat(commands.run("zcard", "k")).isEqualTo(RespValue.integer(MANY));
         assertThat(commands.run("exists", "to")).isEqualTo(RespValue.integer(0));

@@ -71,8 +71,8 @@ class StreamCommandsTest {
     @Test
     void anExactTrimOfTooManyEntriesIsRefusedAndAnApproximateOneIsLimited() {
         fill("s", MANY);
-        assertThat(run("xtrim s MAXLEN 10")).isEqualTo(Errors.TOO_MANY_STEPS_REPLY);
-        assertThat(run("xadd s MAXLEN 10 * a b")).isEqualTo(Errors.TOO_MANY_STEPS_REPLY);
+        assertThat(run("xtrim s MAXLEN 10")).isEqualTo(EarlyLimits.TOO_MANY_STEPS_REPLY);
+        assertThat(run("xadd s MAXLEN 10 * a b")).isEqualTo(EarlyLimits.TOO_MANY_STEPS_REPLY);
         assertThat(run("xlen s")).isEqualTo(RespValue.integer(MANY));
 
         assertThat(run("xtrim s MAXLEN ~ 10")).isEqualTo(RespValue.integer(10_000));
@@ -102,7 +102,7 @@ class StreamCommandsTest {
             claimed.addAll(reply.get(1).asList());
         } while (!next.equals("0-0"));
         assertThat(claimed).hasSize(MANY);
-        assertThat(run("xgroup delconsumer s g d")).isEqualTo(Errors.TOO_MANY_STEPS_REPLY);
+        assertThat(run("xgroup delconsumer s g d")).isEqualTo(EarlyLimits.TOO_MANY_STEPS_REPLY);
         assertThat(run("xgroup delconsumer s g c")).isEqualTo(RespValue.integer(0));
     }
 

@@ -17,6 +17,7 @@ import io.raftkv.kvserver.shard.DataLoops;
 import io.raftkv.kvserver.shard.FakeGroup;
 import io.raftkv.kvserver.shard.ServerMemory;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.kvserver.shard.ShardLoop;
 import io.raftkv.kvserver.shard.ShardStateMachine;
 import io.raftkv.kvserver.shard.StoppedClockLoop;
 import io.raftkv.net.SocketIo;
@@ -36,6 +37,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +57,7 @@ final class FakeServer implements AutoCloseable {
     private final List<StoppedClockLoop> clocks = new ArrayList<>();
     final EventLoopGroup loops = SocketIo.newLoops(2, new DefaultThreadFactory("test-loop", true));
     private final DataLoops dataLoops = new DataLoops();
+    private final ExecutorService longWrites = Executors.newCachedThreadPool();
     private final Limits limits;
     private final RespServer server;
     /** For clients without cluster support. */
@@ -132,19 +136,20 @@ final class FakeServer implements AutoCloseable {
         return server;
     }
 
-    private ShardStateMachine createState(int shard) throws IOException {
+    private ShardStateMachine createState(int shard, EventLoop ofGroup) throws IOException {
         if (store != null) {
             CacheMemory memory = new CacheMemory(CACHE_BYTES);
             return new ShardStateMachine(
-                    clock(dataLoops.of(shard)), rest -> new StoredEngine(store, memory, Runnable::run, rest));
+                    new ShardLoop(clock(dataLoops.of(shard)), longWrites),
+                    rest -> new StoredEngine(store, memory, Runnable::run, rest));
         }
         boolean hasDataLoop = shard % 2 == 1 || Boolean.getBoolean("raftkv.dataLoops");
-        return new ShardStateMachine(hasDataLoop ? clock(dataLoops.of(shard)) : null);
+        return new ShardStateMachine(new ShardLoop(hasDataLoop ? clock(dataLoops.of(shard)) : ofGroup, longWrites));
     }
 
     private void open(int shard) throws IOException {
         StoppedClockLoop loop = clock(new NettyLoop(loops.next()));
-        ShardStateMachine state = createState(shard);
+        ShardStateMachine state = createState(shard, loop);
         SessionMachine sessions = new SessionMachine(state, AnswerCodec.INSTANCE);
         FakeGroup group = new FakeGroup(1L << 32 | shard, loop, sessions);
         groups.add(group);
@@ -211,6 +216,7 @@ final class FakeServer implements AutoCloseable {
     public void close() {
         clients.forEach(RespClient::close);
         stopServing();
+        longWrites.shutdown();
         dataLoops.close();
         loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
     }

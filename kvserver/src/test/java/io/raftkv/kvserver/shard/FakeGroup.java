@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.shard;
 
+import io.raftkv.raft.ApplyElsewhere;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.Configuration;
@@ -142,6 +143,9 @@ public final class FakeGroup implements RaftGroup {
         Object result;
         try {
             result = call.get();
+        } catch (ApplyElsewhere move) {
+            move.executor().execute(() -> complete(completion, call, failure));
+            return;
         } catch (RuntimeException e) {
             completion.failed(failure.apply(e));
             return;

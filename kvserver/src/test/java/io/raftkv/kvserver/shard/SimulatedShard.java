@@ -248,6 +248,10 @@ final class SimulatedShard implements Service<SimulatedShard.Sent> {
     private final class Directory implements ShardDirectory {
         private final ServerMemory memory = new ServerMemory(MEMORY_BYTES, MEMORY_BYTES);
 
+        Directory() {
+            memory.limitWrites(250_000, MEMORY_BYTES); // A little more than a short write may take.
+        }
+
         @Override
         public ShardGroup groupOf(int hashSlot) {
             return shard;

@@ -4,7 +4,6 @@ import io.raftkv.kvserver.command.AnswerCodec;
 import io.raftkv.kvserver.engine.CacheMemory;
 import io.raftkv.kvserver.engine.StoredEngine;
 import io.raftkv.raft.Bytes;
-import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.StateMachine;
 import io.raftkv.raft.session.SessionMachine;
@@ -31,13 +30,13 @@ abstract class SimulatedWorkload<C extends SimulatedShard.Sent> implements Workl
     public SessionMachine machine(Host host) throws IOException {
         return switch (host.server() % 3) {
             case 0 -> create(null);
-            case 1 -> create(host.thread());
+            case 1 -> create(new ShardLoop(host.thread(), host.thread()));
             default -> createOnDisk(host);
         };
     }
 
-    private SessionMachine create(EventLoop dataLoop) {
-        ShardStateMachine state = new ShardStateMachine(dataLoop);
+    private SessionMachine create(ShardLoop loop) {
+        ShardStateMachine state = new ShardStateMachine(loop);
         return add(state, state);
     }
 
@@ -49,7 +48,7 @@ abstract class SimulatedWorkload<C extends SimulatedShard.Sent> implements Workl
             return 0;
         });
         ShardStateMachine state = new ShardStateMachine(
-                host.thread(),
+                new ShardLoop(host.thread(), host.thread()),
                 rest -> new StoredEngine(new SimulatedStore(host.disk(), host.group()), memory, writer, rest));
         return add(state, new InlineSync(state, writer));
     }

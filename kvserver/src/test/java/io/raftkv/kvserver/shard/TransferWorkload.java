@@ -25,7 +25,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * <ul>
  *   <li>A transaction with WATCH moves an amount between two accounts, whose sum stays 0.
  *   <li>BLMOVE takes an element from the list of new tasks to the list of open ones.
- *   <li>A script takes an element from there to the hash of completed tasks.
+ *   <li>A script takes an element from there to the hash of completed tasks. Some scripts are long, and some reach their limit.
  * </ul>
  *
  * <p>The model contains all keys of a slot. All amounts and elements are written with a unique number, so a key has changed if and only if its
@@ -56,6 +56,12 @@ class TransferWorkload extends SimulatedWorkload<TransferWorkload.Call> implemen
 
     private static final String COMPLETE =
             "local e = redis.call('lpop', KEYS[1]) if e then redis.call('hset', KEYS[2], e, 1) end return e";
+    private static final String LONG =
+            "local s = string.rep('x', 1e5) for i = 1, 32 do local t = s .. i end " + COMPLETE;
+
+    private static final String ENDLESS =
+            "redis.call('del', KEYS[1], KEYS[2]) local s = string.rep('x', 1e5) while true do local t = s .. 'x' end";
+
     private static final int SLOTS = 2;
     /** Clients use other keys after this time, so that the history of a slot is short. */
     private static final long KEY_LIFE_MS = 4_000;
@@ -98,8 +104,16 @@ class TransferWorkload extends SimulatedWorkload<TransferWorkload.Call> implemen
                                         List.of("rpush", tag + "tasks", element),
                                         List.of("rpush", tag + "tasks", element + "+"))));
             case 5, 6 -> new Call(tag, "blmove", tag + "tasks", tag + "open", "LEFT", "RIGHT", seconds(client));
-            case 7, 8 -> new Call(tag, "eval", COMPLETE, "2", tag + "open", tag + "done");
+            case 7, 8 -> new Call(tag, "eval", script(client), "2", tag + "open", tag + "done");
             default -> client.random().nextInt(4) == 0 ? new Call("", SimulatedShard.MARK) : all(tag);
+        };
+    }
+
+    private static String script(Client client) {
+        return switch (client.random().nextInt(20)) {
+            case 0 -> LONG;
+            case 1 -> ENDLESS;
+            default -> COMPLETE;
         };
     }
 
@@ -230,6 +244,9 @@ class TransferWorkload extends SimulatedWorkload<TransferWorkload.Call> implemen
         if (reply instanceof RespValue.Array array) {
             return array.items().stream().map(TransferWorkload::text).toList().toString();
         }
+        if (reply.isError() && reply.errorMessage().contains("maxWriteSteps")) {
+            return "undone";
+        }
         return reply.isNull() ? "null" : reply.asText();
     }
 
@@ -260,8 +277,8 @@ class TransferWorkload extends SimulatedWorkload<TransferWorkload.Call> implemen
                                         slot.done),
                                 slot.tasks.get(0));
             case "eval" ->
-                slot.open.isEmpty()
-                        ? new Step(slot, "null")
+                slot.open.isEmpty() || words.get(1).equals(ENDLESS)
+                        ? new Step(slot, words.get(1).equals(ENDLESS) ? "undone" : "null")
                         : new Step(
                                 new Slot(
                                         slot.accounts,

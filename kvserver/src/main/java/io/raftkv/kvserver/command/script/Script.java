@@ -27,9 +27,13 @@ public final class Script {
     private @Nullable Compiled compiled;
 
     /**
-     * @param isReadOnly whether the first line promises that the script does not write
+     * @param flags of the first line; null if it is no shebang
      */
-    record Compiled(LuaScript script, boolean isReadOnly) {}
+    record Compiled(LuaScript script, @Nullable List<String> flags) {
+        boolean isReadOnly() {
+            return flags != null && flags.contains("no-writes");
+        }
+    }
 
     Script(String digest, byte[] text) {
         this.digest = digest;
@@ -70,7 +74,7 @@ public final class Script {
             }
             compiled = new Compiled(
                     compile(shebang.code(text), "@user_script", "ERR Error compiling script (new function): "),
-                    shebang.flags().contains("no-writes"));
+                    shebang.length() == 0 ? null : shebang.flags());
         }
         return compiled;
     }

@@ -1,6 +1,8 @@
 package io.raftkv.kvserver.command.script;
 
+import io.raftkv.kvserver.engine.Meter;
 import io.raftkv.resp.RespValue;
+import org.jspecify.annotations.Nullable;
 
 /** Executes the commands that a script calls. Threads: the loop of the shard. */
 public interface ScriptHost {
@@ -8,9 +10,10 @@ public interface ScriptHost {
      * Executes a command as a part of the entry of the script.
      *
      * @param mayWrite false if the script has promised not to write
+     * @param mayGrow false if a command that needs memory fails, unless the script has written before
      * @return the reply, or an error
      */
-    RespValue call(byte[][] args, boolean mayWrite);
+    RespValue call(byte[][] args, boolean mayWrite, boolean mayGrow);
 
     /** Returns whether there is a command with this name. */
     boolean knows(byte[] name);
@@ -20,4 +23,14 @@ public interface ScriptHost {
 
     /** Returns the steps that the commands have taken until now, which count as steps of the script. */
     long steps();
+
+    /** Returns what limits the whole write. Null before feature level 4, where each script has limits of its own. */
+    @Nullable
+    Meter meter();
+
+    /** Returns the seed of {@code math.random}, equal on all replicas. */
+    long seed();
+
+    /** Returns whether the servers are above {@code maxmemory}. */
+    boolean isMemoryFull();
 }

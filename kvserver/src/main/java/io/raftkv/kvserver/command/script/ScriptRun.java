@@ -1,7 +1,10 @@
 package io.raftkv.kvserver.command.script;
 
+import io.raftkv.kvserver.engine.LimitException;
+import io.raftkv.kvserver.engine.Meter;
 import io.raftkv.lua.LuaError;
 import io.raftkv.lua.LuaFunction;
+import io.raftkv.lua.LuaGlobals;
 import io.raftkv.lua.LuaLimitExceeded;
 import io.raftkv.lua.LuaRun;
 import io.raftkv.lua.LuaScript;
@@ -15,18 +18,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One execution of a script or a function. It ends with an error when it exceeds {@link #MAX_STEPS} or {@link #MAX_BYTES}, because the other
- * clients of the shard wait meanwhile. What the script has written before stays, as after any other error of a script.
+ * One execution of a script or a function. The {@link Meter} of its write limits it. Before feature level 4 there is none: the script ends
+ * with an error at {@link #MAX_STEPS} or {@link #MAX_BYTES}, and what it has written stays.
  *
  * <p>Threads: the loop of the shard.
  */
 public final class ScriptRun {
-    /**
-     * Less than 0.1 s. The first scripts after the start of the process can take ten times as long, until the JVM has compiled the interpreter.
-     * This can cost the shard its leader. A run of some scripts at the start would halve that time only, and delay each start.
-     *
-     * <p>Both limits are a part of the log format: replicas must fail at the same place.
-     */
+    /** Without a meter, and while a library is loaded. Both limits are a part of the log format: replicas must fail at the same place. */
     static final long MAX_STEPS = 5_000_000;
 
     /** All that a script allocates, whether or not it still uses it. */
@@ -35,7 +33,10 @@ public final class ScriptRun {
     /** A step of a command is some thousand times as long as an instruction of Lua at worst, and much shorter mostly. */
     public static final int STEPS_PER_COMMAND_STEP = 10;
 
+    private static final String NO_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
+
     private final @Nullable ScriptHost host;
+    private final @Nullable Meter meter;
     private final Map<String, Library.Function> functions = new LinkedHashMap<>();
     private final Map<String, LuaFunction> bodies = new LinkedHashMap<>();
     /** The steps of the whole run, when it has ended. */
@@ -46,12 +47,15 @@ public final class ScriptRun {
     private boolean registers;
 
     private boolean mayWrite = true;
+    private boolean mayGrow = true;
+    private boolean wasStopped;
     /** The protocol version in which the script sees replies. */
     private int protocol = 2;
 
     /** Creates an execution. Without a host it can only register functions. */
     public ScriptRun(@Nullable ScriptHost host) {
         this.host = host;
+        this.meter = host == null ? null : host.meter();
     }
 
     /**
@@ -63,7 +67,7 @@ public final class ScriptRun {
             throws ScriptException {
         Script.Compiled compiled = script.compile();
         mayWrite = !isReadOnly && !compiled.isReadOnly();
-        LuaRun run = new LuaRun(RedisLibrary.FOR_SCRIPTS, MAX_STEPS, MAX_BYTES, this);
+        LuaRun run = start(RedisLibrary.FOR_SCRIPTS, compiled.flags());
         return reply(run, script.digest(), () -> {
             run.setGlobal("KEYS", strings(run, keys));
             run.setGlobal("ARGV", strings(run, args));
@@ -82,7 +86,7 @@ public final class ScriptRun {
             throw new ScriptException("ERR Can not execute a script with write flag using *_ro command.");
         }
         mayWrite = !known.isReadOnly();
-        LuaRun run = new LuaRun(RedisLibrary.FOR_FUNCTIONS, MAX_STEPS, MAX_BYTES, this);
+        LuaRun run = start(RedisLibrary.FOR_FUNCTIONS, known.flags());
         return reply(run, name, () -> {
             registers = true;
             run.call(library.script());
@@ -93,6 +97,29 @@ public final class ScriptRun {
             }
             return run.call(body, strings(run, keys), strings(run, args));
         });
+    }
+
+    /**
+     * Above {@code maxmemory}, a script with flags runs only if they allow it. Any other one runs until it needs memory, as in Redis.
+     *
+     * @param flags null if the script declares none
+     */
+    private LuaRun start(LuaGlobals globals, @Nullable List<String> flags) throws ScriptException {
+        if (host == null || meter == null) {
+            return new LuaRun(globals, MAX_STEPS, MAX_BYTES, this);
+        }
+        mayGrow = !host.isMemoryFull() || flags != null && flags.contains("allow-oom");
+        if (!mayGrow && mayWrite && flags != null) {
+            throw new ScriptException(NO_MEMORY);
+        }
+        LuaRun run = new LuaRun(globals, meter.stepsLeft() * STEPS_PER_COMMAND_STEP, meter::holdForScript, this);
+        run.seed(host.seed());
+        return run;
+    }
+
+    /** Returns whether a limit has ended the whole write. */
+    public boolean wasStopped() {
+        return wasStopped;
     }
 
     /** Runs the text of a library, and returns the functions that it has registered. */
@@ -123,10 +150,24 @@ public final class ScriptRun {
             String place = e.line() < 0 ? "" : ", on " + e.source() + ":" + e.line() + ".";
             return RespValue.error(message(e) + " script: " + name + place);
         } catch (LuaLimitExceeded e) {
-            return RespValue.error("ERR " + e.getMessage() + "; what it has written before stays. script: " + name);
+            if (meter == null) {
+                return RespValue.error("ERR " + e.getMessage() + "; what it has written before stays. script: " + name);
+            }
+            throw stop(meter, run, LimitException.STEPS);
+        } catch (LimitException e) {
+            throw stop(Objects.requireNonNull(meter), run, e);
         } finally {
-            steps = Math.min(run.steps(), MAX_STEPS);
+            steps = meter == null ? Math.min(run.steps(), MAX_STEPS) : run.steps();
+            if (meter != null && !wasStopped) {
+                meter.holdForScript(0);
+            }
         }
+    }
+
+    private LimitException stop(Meter ofWrite, LuaRun run, LimitException limit) {
+        wasStopped = true;
+        ofWrite.stopAfter((run.steps() - commandSteps) / STEPS_PER_COMMAND_STEP);
+        return limit;
     }
 
     /** Returns the message of an error with its code. Commands raise tables with the field {@code err}. */
@@ -163,7 +204,7 @@ public final class ScriptRun {
     RespValue command(LuaRun run, byte[][] args) {
         ScriptHost commands = Objects.requireNonNull(host);
         long before = commands.steps();
-        RespValue reply = commands.call(args, mayWrite);
+        RespValue reply = commands.call(args, mayWrite, mayGrow);
         long taken = (commands.steps() - before) * STEPS_PER_COMMAND_STEP;
         commandSteps += taken;
         run.step(taken);

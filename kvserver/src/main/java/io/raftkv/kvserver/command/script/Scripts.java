@@ -42,6 +42,9 @@ public final class Scripts {
     private long executedBytes;
     private long compiledBytes;
 
+    /** {@link #executed} at the last {@link #save}; null if nothing was added since. */
+    private @Nullable Map<String, Script> saved;
+
     /** Returns the script with a digest in hexadecimal digits, or null. */
     public @Nullable Script find(String digest) {
         Script script = loaded.get(digest);
@@ -58,12 +61,32 @@ public final class Scripts {
         compiledBytes += text.length;
         Script script = new Script(digest, text);
         script.compile();
+        if (saved == null) {
+            saved = new LinkedHashMap<>(executed);
+        }
         executed.put(digest, script);
         executedBytes += text.length;
         while (executed.size() > MAX_EXECUTED || executedBytes > MAX_EXECUTED_BYTES) {
             removeExecuted(executed.keySet().iterator().next());
         }
         return script;
+    }
+
+    /** Notes the state to which {@link #undo} goes back. */
+    public void save() {
+        saved = null;
+    }
+
+    /** Takes back what {@link #execute} has changed since {@link #save}. */
+    public void undo() {
+        if (saved != null) {
+            executed.clear();
+            executed.putAll(saved);
+            executedBytes = executed.values().stream()
+                    .mapToLong(script -> script.text().length)
+                    .sum();
+            saved = null;
+        }
     }
 
     /** Returns the bytes of all texts that {@link #execute} has compiled since this object was created. */
@@ -234,15 +257,20 @@ public final class Scripts {
      * @throws IOException if the state is damaged
      */
     public static Scripts read(DataInputStream in) throws IOException {
+        return read(in.readInt(), in);
+    }
+
+    /** Like {@link #read(DataInputStream)}, after the first four bytes were read as {@code loaded}. */
+    public static Scripts read(int loaded, DataInputStream in) throws IOException {
         Scripts scripts = new Scripts();
         try {
-            for (byte[] text : readTexts(in)) {
+            for (byte[] text : readTexts(loaded, in)) {
                 scripts.load(text);
             }
-            for (byte[] text : readTexts(in)) {
+            for (byte[] text : readTexts(in.readInt(), in)) {
                 scripts.execute(text);
             }
-            for (byte[] text : readTexts(in)) {
+            for (byte[] text : readTexts(in.readInt(), in)) {
                 scripts.loadLibrary(text, false);
             }
         } catch (ScriptException e) {
@@ -251,9 +279,9 @@ public final class Scripts {
         return scripts;
     }
 
-    private static List<byte[]> readTexts(DataInputStream in) throws IOException {
+    private static List<byte[]> readTexts(int number, DataInputStream in) throws IOException {
         List<byte[]> texts = new ArrayList<>();
-        for (int count = in.readInt(); count > 0; count--) {
+        for (int count = number; count > 0; count--) {
             int length = in.readInt();
             if (length < 0 || length > Script.MAX_BYTES) {
                 throw new IOException("the snapshot contains a script of " + length + " bytes");

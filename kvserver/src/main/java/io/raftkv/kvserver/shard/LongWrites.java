@@ -1,0 +1,88 @@
+package io.raftkv.kvserver.shard;
+
+import io.raftkv.kvserver.command.LongWork;
+import io.raftkv.raft.ApplyElsewhere;
+import java.util.Locale;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Moves a shard to a thread of its own for a long write, and tells operators what it does there.
+ *
+ * <p>Threads: the loop of the shard, unless stated otherwise.
+ */
+final class LongWrites implements LongWork {
+    /** Each write may take all free memory of the process, so one at a time may take much. */
+    private static final Semaphore MEMORY = new Semaphore(1, true);
+
+    /** A restart repeats so many steps in a few seconds. */
+    private static final long STEPS_PER_SNAPSHOT = 20_000_000;
+
+    /** A snapshot writes so many bytes in the time of a step. */
+    private static final int BYTES_PER_STEP = 32;
+
+    private final ShardLoop loop;
+    private final LongSupplier dataBytes;
+    private Runnable takeSnapshot = () -> {};
+    private boolean hasMemory;
+    private long stepsSinceSnapshot;
+    private volatile @Nullable Running running;
+
+    private record Running(String name, long sinceNanos) {}
+
+    LongWrites(ShardLoop loop, LongSupplier dataBytes) {
+        this.loop = loop;
+        this.dataBytes = dataBytes;
+    }
+
+    /** Sets what happens when a snapshot is quicker than to repeat the long writes after a restart. */
+    void onMuchWork(Runnable snapshot) {
+        takeSnapshot = snapshot;
+    }
+
+    @Override
+    public void begin(String name) {
+        leaveHome();
+        running = new Running(name, loop.nowNanos());
+    }
+
+    @Override
+    public void leaveHome() {
+        if (!loop.isAway()) {
+            throw new ApplyElsewhere(loop.away());
+        }
+    }
+
+    @Override
+    public void reserveMemory() {
+        if (!hasMemory) {
+            MEMORY.acquireUninterruptibly();
+            hasMemory = true;
+        }
+    }
+
+    @Override
+    public void end(long steps) {
+        running = null;
+        if (hasMemory) {
+            hasMemory = false;
+            MEMORY.release();
+        }
+        stepsSinceSnapshot += steps;
+        if (stepsSinceSnapshot > STEPS_PER_SNAPSHOT + dataBytes.getAsLong() / BYTES_PER_STEP) {
+            stepsSinceSnapshot = 0;
+            loop.execute(takeSnapshot);
+        }
+    }
+
+    /** Returns the long write that runs, such as "EVAL for 12 s"; or an empty text. Threads: any. */
+    String describe() {
+        Running now = running;
+        return now == null
+                ? ""
+                : now.name.toUpperCase(Locale.ROOT) + " for "
+                        + TimeUnit.NANOSECONDS.toSeconds(loop.nowNanos() - now.sinceNanos) + " s";
+    }
+}
