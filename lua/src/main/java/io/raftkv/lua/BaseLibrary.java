@@ -116,7 +116,7 @@ final class BaseLibrary {
 
     private static Object rawEqual(LuaCall call) {
         if (call.any(1) instanceof LuaString s) {
-            call.run.budget.step(s.length() >> 4);
+            call.run.budget.compare(s, call.get(2));
         }
         return Operations.rawEquals(call.any(1), call.any(2));
     }
@@ -151,6 +151,7 @@ final class BaseLibrary {
             throw call.badArgument(2, "base out of range");
         }
         call.run.budget.string(text.length());
+        call.run.budget.stepLive(text.length() >> 1);
         return Numbers.parseUnsigned(text.bytes, (int) base);
     }
 

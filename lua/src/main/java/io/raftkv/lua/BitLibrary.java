@@ -1,5 +1,6 @@
 package io.raftkv.lua;
 
+import java.util.HexFormat;
 import java.util.Locale;
 import java.util.function.IntBinaryOperator;
 
@@ -56,11 +57,12 @@ final class BitLibrary {
 
     /** Returns the last digits. A negative number of digits selects capital letters. */
     private static Object hexadecimal(LuaCall call) {
-        String digits = String.format(Locale.ROOT, "%08x", bits(call, 1));
+        String digits = HexFormat.of().toHexDigits(bits(call, 1));
         int count = call.count() < 2 ? MAX_DIGITS : bits(call, 2);
         boolean upper = count < 0;
         int size = count == Integer.MIN_VALUE ? MAX_DIGITS : Math.min(Math.abs(count), MAX_DIGITS);
         String shown = digits.substring(MAX_DIGITS - size);
-        return LuaString.of(upper ? shown.toUpperCase(Locale.ROOT) : shown);
+        call.run.budget.allocateLive(LuaString.SHORT_BYTES);
+        return LuaString.owned(upper ? shown.toUpperCase(Locale.ROOT) : shown);
     }
 }

@@ -1,5 +1,8 @@
 package io.raftkv.lua;
 
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -11,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Bytes {
     private static final int FIRST_SIZE = 32;
+    private static final VarHandle WORDS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+    private static final long ONES = 0x0101010101010101L;
 
     private final @Nullable Budget budget;
     private byte[] bytes = new byte[FIRST_SIZE];
@@ -22,6 +27,27 @@ final class Bytes {
 
     Bytes(@Nullable Budget budget) {
         this.budget = budget;
+    }
+
+    /** Returns eight bytes, with the first one in the lowest bits. */
+    static long word(byte[] source, int from) {
+        return (long) WORDS.get(source, from);
+    }
+
+    /** Returns the first place of a byte in a range, or the end of the range. Tests eight bytes at a time. */
+    static int indexOf(byte[] source, byte wanted, int from, int to) {
+        int i = from;
+        for (; i <= to - Long.BYTES; i += Long.BYTES) {
+            long differences = word(source, i) ^ ONES * (wanted & 0xff);
+            long zeros = (differences - ONES) & ~differences & ONES << 7;
+            if (zeros != 0) {
+                return i + Long.numberOfTrailingZeros(zeros) / Byte.SIZE;
+            }
+        }
+        while (i < to && source[i] != wanted) {
+            i++;
+        }
+        return i;
     }
 
     void add(int b) {

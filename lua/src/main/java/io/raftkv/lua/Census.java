@@ -17,8 +17,6 @@ final class Census {
     static final int REFERENCE_BYTES = 4;
     private static final int ARRAY_BYTES = 16;
     private static final int STRING_BYTES = 24;
-    /** An object is seldom in the cache of the processor. */
-    private static final int STEPS_PER_OBJECT = 2;
 
     private final Budget owner;
     private final byte mark;
@@ -40,6 +38,7 @@ final class Census {
             bytes += NUMBER_BYTES;
         } else if (value instanceof LuaString string) {
             if (string.countsFor(mark)) {
+                objects++;
                 bytes += STRING_BYTES;
                 addArray(string.length());
             }
@@ -84,6 +83,6 @@ final class Census {
 
     /** Returns the work of this count. */
     long steps() {
-        return objects * STEPS_PER_OBJECT + references / 4;
+        return objects + references / 4;
     }
 }

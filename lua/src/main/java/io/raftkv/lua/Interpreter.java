@@ -159,6 +159,9 @@ final class Interpreter {
                         break;
                     }
                     case Op.DIV, Op.MOD, Op.POW: {
+                        if (((int) i & 0xff) == Op.POW) {
+                            budget.stepLive(MathLibrary.FUNCTION_STEPS);
+                        }
                         Object x = operand(r, k, b);
                         Object y = operand(r, k, Op.c(i));
                         if (x instanceof Double left && y instanceof Double right) {
@@ -188,6 +191,8 @@ final class Interpreter {
                         if (b < 0) {
                             budget.step(pc - counted);
                             counted = pc + b;
+                        } else if (!budget.isFixed()) {
+                            counted += b; // Skipped instructions are free.
                         }
                         pc += b;
                         break;

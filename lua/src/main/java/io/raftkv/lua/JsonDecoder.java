@@ -1,5 +1,7 @@
 package io.raftkv.lua;
 
+import java.util.HashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +26,10 @@ final class JsonDecoder {
         T_ERROR
     }
 
+    private static final int LONG_TEXT = 1 << 16;
+    private static final int MAX_SHARED_KEYS = 1024;
+
+    private final Map<Object, Object> keys = new HashMap<>();
     private final LuaCall call;
     private final LuaRun run;
     private final JsonOptions options;
@@ -65,6 +71,7 @@ final class JsonDecoder {
     }
 
     private LuaError unexpected(String expected) {
+        run.unwinds(depth);
         String found = token == Token.T_ERROR ? error : token.name();
         return call.error("Expected " + expected + " but found " + found + " at character " + (start + 1));
     }
@@ -81,6 +88,7 @@ final class JsonDecoder {
 
     private void descend() {
         if (++depth > JsonOptions.depth(run, options.decodeDepth)) {
+            run.unwinds(depth);
             throw call.error("Found too many nested data structures (" + depth + ") at character " + position);
         }
     }
@@ -96,7 +104,7 @@ final class JsonDecoder {
             if (token != Token.T_STRING) {
                 throw unexpected("object key string");
             }
-            Object key = value;
+            Object key = shared(value);
             next();
             if (token != Token.T_COLON) {
                 throw unexpected("colon");
@@ -110,6 +118,15 @@ final class JsonDecoder {
         }
         depth--;
         return table;
+    }
+
+    /** The objects of a long text mostly have the same few keys. One string for each saves half of their memory. */
+    private Object shared(Object key) {
+        if (json.length < LONG_TEXT) {
+            return key;
+        }
+        Object known = keys.size() < MAX_SHARED_KEYS ? keys.putIfAbsent(key, key) : keys.get(key);
+        return known == null ? key : known;
     }
 
     private LuaTable array() {
@@ -220,7 +237,7 @@ final class JsonDecoder {
 
     private void number() {
         int end = Numbers.end(json, position);
-        run.budget.step(Numbers.parseSteps(end - position));
+        run.budget.parse(json, position, end);
         Double number = end == position ? null : Numbers.parse(json, position, end);
         if (number == null) {
             fail("invalid number");

@@ -13,6 +13,7 @@ final class JsonEncoder {
     private final LuaCall call;
     private final JsonOptions options;
     private final Bytes json;
+    private int depth;
 
     JsonEncoder(LuaCall call, JsonOptions options) {
         this.call = call;
@@ -24,7 +25,12 @@ final class JsonEncoder {
         if (call.count() != 1) {
             throw call.badArgument(1, "expected 1 argument");
         }
-        value(call.get(1), 0);
+        try {
+            value(call.get(1));
+        } catch (LuaError e) {
+            call.run.unwinds(depth);
+            throw e;
+        }
         return json.toLuaString();
     }
 
@@ -32,7 +38,7 @@ final class JsonEncoder {
         return call.error("Cannot serialise " + Operations.type(value) + ": " + reason);
     }
 
-    private void value(@Nullable Object value, int depth) {
+    private void value(@Nullable Object value) {
         call.run.budget.step(1);
         if (value instanceof LuaString text) {
             string(text);
@@ -41,16 +47,16 @@ final class JsonEncoder {
         } else if (value instanceof Boolean) {
             json.add(value.toString());
         } else if (value instanceof LuaTable table) {
-            int inside = depth + 1;
-            if (inside > JsonOptions.depth(call.run, options.encodeDepth)) {
-                throw call.error("Cannot serialise, excessive nesting (" + inside + ")");
+            if (++depth > JsonOptions.depth(call.run, options.encodeDepth)) {
+                throw call.error("Cannot serialise, excessive nesting (" + depth + ")");
             }
             int length = arrayLength(table);
             if (length > 0) {
-                array(table, length, inside);
+                array(table, length);
             } else {
-                object(table, inside);
+                object(table);
             }
+            depth--;
         } else if (value == null || value == LuaGlobals.NULL) {
             json.add("null");
         } else {
@@ -64,6 +70,7 @@ final class JsonEncoder {
         long count = 0;
         for (int place = table.nextPlace(0); place != 0; place = table.nextPlace(place)) {
             if (!(table.key(place) instanceof Double key && key >= 1 && Math.floor(key) == key)) {
+                call.run.budget.stepLive(count >> 1);
                 return OBJECT;
             }
             largest = Math.max(largest, key);
@@ -79,15 +86,15 @@ final class JsonEncoder {
         return (int) largest;
     }
 
-    private void array(LuaTable table, int length, int depth) {
+    private void array(LuaTable table, int length) {
         for (int i = 1; i <= length; i++) {
             json.add(i == 1 ? '[' : ',');
-            value(table.get(i), depth);
+            value(table.get(i));
         }
         json.add(']');
     }
 
-    private void object(LuaTable table, int depth) {
+    private void object(LuaTable table) {
         json.add('{');
         boolean first = true;
         for (int place = table.nextPlace(0); place != 0; place = table.nextPlace(place)) {
@@ -106,7 +113,7 @@ final class JsonEncoder {
                 throw refuse(key, "table key must be a number or string");
             }
             json.add(':');
-            value(table.value(place), depth);
+            value(table.value(place));
         }
         json.add('}');
     }
@@ -125,11 +132,12 @@ final class JsonEncoder {
                 return;
             }
         }
-        call.run.budget.step(Numbers.formatSteps(number));
+        call.run.budget.format(number);
         json.add(options.precision == 14 ? Numbers.format(number) : Numbers.general(number, options.precision, false));
     }
 
     private void string(LuaString text) {
+        call.run.budget.scan(text.length());
         json.add('"');
         for (byte b : text.bytes) {
             switch (b) {

@@ -12,6 +12,8 @@ final class LiveBytes {
     /** The least that a run allocates before a count. */
     static final long MIN_INTERVAL = 1 << 20;
 
+    private static final int BYTES_PER_STEP = 64;
+
     private final LuaRun run;
     private final LongConsumer host;
     private byte mark;
@@ -21,15 +23,19 @@ final class LiveBytes {
         this.host = host;
     }
 
-    /** Counts and reports the reachable bytes and those that the run is about to allocate. */
-    void count(long pending) {
+    /**
+     * Counts and reports the reachable bytes and those that the run is about to allocate.
+     *
+     * @param allocated the bytes since the last count, whose steps are due now
+     */
+    void count(long pending, long allocated) {
         mark = (byte) (mark % Byte.MAX_VALUE + 1);
         Census census = new Census(run.budget, mark);
         run.addTo(census);
         long held = census.bytes() + pending;
         run.budget.restart(held, Math.max(MIN_INTERVAL, held / 2));
-        run.budget.step(census.steps());
         host.accept(held);
+        run.budget.step(census.steps() + allocated / BYTES_PER_STEP);
     }
 
     /** Returns the call that is being executed. */

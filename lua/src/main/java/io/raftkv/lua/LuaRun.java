@@ -29,7 +29,7 @@ public final class LuaRun {
     /** Further calls for the handler of an error. */
     private static final int RESERVE = 25;
 
-    /** A call by Java code, or an error that ends a call, takes as long as so many instructions. */
+    /** The steps for each call that an error ends. At fixed prices, also those of a call by Java code. */
     private static final int JAVA_CALL_STEPS = 20;
 
     /** Bytes for each byte of a text: while it is compiled, and at most in its code. */
@@ -119,6 +119,17 @@ public final class LuaRun {
         budget.step(count);
     }
 
+    /** Returns whether this run limits its live bytes, and not the sum of its allocations. */
+    public boolean countsLiveBytes() {
+        return !budget.isFixed();
+    }
+
+    /** Counts bytes that the host is about to allocate, and needs until its function returns or else until the run ends. */
+    public void reserve(long bytes) {
+        budget.allocateLive(bytes);
+        budget.holdBytes(bytes);
+    }
+
     /** Lets a value count as reachable until the run ends, because the host refers to it. */
     public void keep(Object value) {
         kept.add(value);
@@ -156,7 +167,7 @@ public final class LuaRun {
 
     /** Returns a number as printf shows it with the format {@code %.17g}. Counts the work. */
     public LuaString string(double number) {
-        budget.step(Numbers.formatSteps(number));
+        budget.format(number);
         budget.allocateLive(LuaString.SHORT_BYTES);
         return LuaString.owned(Numbers.general(number, 17, false));
     }
@@ -224,12 +235,15 @@ public final class LuaRun {
         if (!(callee instanceof LuaFunction target)) {
             throw Operations.typeError(this, function, -1, "call");
         }
-        budget.step(JAVA_CALL_STEPS);
+        budget.step(budget.isFixed() ? JAVA_CALL_STEPS : 2 + (values.length >> 3));
         javaCalls++;
         caller.inUse = values;
         LuaCall call = caller.enter(target);
         call.fromJava = true;
         Object result = begin(call, target, values);
+        if (result instanceof Object[] results) {
+            budget.stepLive(results.length >> 3);
+        }
         caller.inUse = result;
         top = caller;
         javaCalls--;
@@ -295,6 +309,11 @@ public final class LuaRun {
             count += call.pc + JAVA_CALL_STEPS;
         }
         budget.step(count);
+    }
+
+    /** Counts the time of an error that leaves so many levels of a recursion in Java. */
+    void unwinds(int levels) {
+        budget.stepLive((long) levels * JAVA_CALL_STEPS);
     }
 
     void place(LuaError error) {
@@ -365,7 +384,7 @@ public final class LuaRun {
 
     /** Compiles a text at run time. */
     LuaFunction compile(byte[] text, String chunk) {
-        budget.step(text.length * 4L);
+        budget.step(text.length * (budget.isFixed() ? 4L : 8L));
         budget.allocate((long) text.length * COMPILER_BYTES + chunk.length());
         budget.allocateLive(PROTOTYPE_BYTES);
         Ballast code = new Ballast(PROTOTYPE_BYTES + (long) text.length * CODE_BYTES + chunk.length());

@@ -91,14 +91,23 @@ public final class LuaString implements Comparable<LuaString> {
         int h = hash;
         if (h == 0) {
             long mixed = SEED;
-            for (byte b : bytes) {
-                mixed = (mixed ^ b) * 0x9E3779B97F4A7C15L;
-                mixed ^= mixed >>> 29;
+            int i = 0;
+            for (; i <= bytes.length - Long.BYTES; i += Long.BYTES) {
+                mixed = fold(mixed ^ Bytes.word(bytes, i));
             }
-            h = (int) (mixed >>> 32) | 1;
+            long rest = 1;
+            for (; i < bytes.length; i++) {
+                rest = rest << 8 | bytes[i] & 0xff;
+            }
+            h = mix(fold(mixed ^ rest)) | Integer.MIN_VALUE;
             hash = h;
         }
         return h;
+    }
+
+    /** With both halves of the product, the effect of each bit depends on the seed. So the next word cannot undo it. */
+    private static long fold(long bits) {
+        return bits * SEED ^ Math.multiplyHigh(bits, SEED);
     }
 
     /** Returns the hash of a number or another value, with the seed of this process. */
@@ -111,6 +120,7 @@ public final class LuaString implements Comparable<LuaString> {
     public boolean equals(@Nullable Object other) {
         return this == other
                 || (other instanceof LuaString that
+                        && bytes.length == that.bytes.length
                         && hashCode() == that.hashCode()
                         && Arrays.equals(bytes, that.bytes));
     }

@@ -134,7 +134,7 @@ public final class LuaTable extends Counted {
     /** Counts the comparison of a long key. Keys of shared tables are short. */
     private void countLong(LuaString key) {
         if (key.bytes.length > LONG_KEY && !readOnly) {
-            budget.step(key.bytes.length >> 4);
+            budget.compare(key, key);
         }
     }
 
@@ -146,6 +146,7 @@ public final class LuaTable extends Counted {
         if (used == 0) {
             return null;
         }
+        budget.stepLive(1);
         int entry = find((double) key);
         return entry < 0 ? null : entries[2 * entry + 1];
     }
@@ -182,6 +183,7 @@ public final class LuaTable extends Counted {
         if (key - 1 >= 0 && key <= array.length) {
             replace(array, key - 1, value);
         } else {
+            budget.stepLive(1);
             setHashed((double) key, value);
         }
     }
@@ -278,6 +280,9 @@ public final class LuaTable extends Counted {
                 size = power;
                 inArray = below;
             }
+        }
+        if (total - inArray > 1 << MAX_ARRAY_BITS) {
+            throw LuaError.unplaced("table overflow");
         }
         resize(size, total - inArray);
     }
@@ -395,6 +400,9 @@ public final class LuaTable extends Counted {
     private int place(Object key) {
         if (key instanceof Double d && d >= 1 && d <= array.length && d == Math.rint(d)) {
             return (int) (double) d;
+        }
+        if (key instanceof LuaString s && !budget.isFixed()) {
+            countLong(s);
         }
         int entry = find(key);
         return entry < 0 ? -1 : array.length + entry + 1;

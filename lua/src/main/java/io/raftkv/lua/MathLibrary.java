@@ -9,45 +9,47 @@ import java.util.function.DoubleUnaryOperator;
  * <p>Threads: all.
  */
 final class MathLibrary {
+    /** The steps of a function such as the power or the sine. */
+    static final int FUNCTION_STEPS = 3;
+
     private MathLibrary() {}
 
     static LuaTable create(LuaGlobals globals) {
-        LuaFunction.Body remainder = of((x, y) -> x % y);
         return globals.library()
                 .add("abs", of(Math::abs))
-                .add("acos", of(StrictMath::acos))
-                .add("asin", of(StrictMath::asin))
-                .add("atan", of(StrictMath::atan))
-                .add("atan2", of(StrictMath::atan2))
+                .add("acos", slow(of(StrictMath::acos)))
+                .add("asin", slow(of(StrictMath::asin)))
+                .add("atan", slow(of(StrictMath::atan)))
+                .add("atan2", slow(of(StrictMath::atan2)))
                 .add("ceil", of(Math::ceil))
-                .add("cos", of(StrictMath::cos))
-                .add("cosh", of(StrictMath::cosh))
+                .add("cos", slow(of(StrictMath::cos)))
+                .add("cosh", slow(of(StrictMath::cosh)))
                 .add("deg", of(x -> x / (Math.PI / 180)))
-                .add("exp", of(StrictMath::exp))
+                .add("exp", slow(of(StrictMath::exp)))
                 .add("floor", of(Math::floor))
-                .add("fmod", remainder)
+                .add("fmod", MathLibrary::remainder)
                 .add("frexp", MathLibrary::mantissa)
                 .add("huge", Double.POSITIVE_INFINITY)
                 .add("ldexp", of((x, exponent) -> Math.scalb(x, (int) LuaCall.toInteger(exponent))))
-                .add("log", of(StrictMath::log))
-                .add("log10", of(StrictMath::log10))
+                .add("log", slow(of(StrictMath::log)))
+                .add("log10", slow(of(StrictMath::log10)))
                 .add("max", call -> extreme(call, 1))
                 .add("min", call -> extreme(call, -1))
-                .add("mod", remainder)
+                .add("mod", MathLibrary::remainder)
                 .add("modf", MathLibrary::fraction)
                 .add("pi", Math.PI)
-                .add("pow", of((x, y) -> Operations.calculate(Op.POW, x, y)))
+                .add("pow", slow(of((x, y) -> Operations.calculate(Op.POW, x, y))))
                 .add("rad", of(x -> x * (Math.PI / 180)))
                 .add("random", MathLibrary::random)
                 .add("randomseed", call -> {
                     call.run.random.seed((int) call.integer(1));
                     return LuaCall.NO_VALUES;
                 })
-                .add("sin", of(StrictMath::sin))
-                .add("sinh", of(StrictMath::sinh))
+                .add("sin", slow(of(StrictMath::sin)))
+                .add("sinh", slow(of(StrictMath::sinh)))
                 .add("sqrt", of(Math::sqrt))
-                .add("tan", of(StrictMath::tan))
-                .add("tanh", of(StrictMath::tanh))
+                .add("tan", slow(of(StrictMath::tan)))
+                .add("tanh", slow(of(StrictMath::tanh)))
                 .table();
     }
 
@@ -61,6 +63,21 @@ final class MathLibrary {
             double second = call.number(2);
             return function.applyAsDouble(call.number(1), second);
         };
+    }
+
+    private static LuaFunction.Body slow(LuaFunction.Body function) {
+        return call -> {
+            call.run.budget.stepLive(FUNCTION_STEPS);
+            return function.call(call);
+        };
+    }
+
+    /** The time of a remainder grows with the bits of the quotient. */
+    private static Object remainder(LuaCall call) {
+        double divisor = call.number(2);
+        double dividend = call.number(1);
+        call.run.budget.stepLive(Math.max(0, Math.getExponent(dividend) - Math.getExponent(divisor)) >> 3);
+        return dividend % divisor;
     }
 
     private static Object extreme(LuaCall call, int sign) {

@@ -14,6 +14,7 @@ final class MessagePackReader {
     private final LuaCall call;
     private final byte[] data;
     private int position;
+    private int depth;
 
     MessagePackReader(LuaCall call, byte[] data, int position) {
         this.call = call;
@@ -31,7 +32,12 @@ final class MessagePackReader {
         if (before >= BaseLibrary.MAX_RESULTS) {
             throw tooMany();
         }
-        return value(0);
+        try {
+            return value();
+        } catch (LuaError e) {
+            call.run.unwinds(depth);
+            throw e;
+        }
     }
 
     private LuaError tooMany() {
@@ -54,7 +60,7 @@ final class MessagePackReader {
         }
     }
 
-    private @Nullable Object value(int depth) {
+    private @Nullable Object value() {
         call.run.budget.step(1);
         if (depth > MAX_DEPTH) {
             throw tooMany();
@@ -64,10 +70,10 @@ final class MessagePackReader {
             return (double) (byte) code;
         }
         if (code < 0x90) {
-            return map(code & 15, depth);
+            return map(code & 15);
         }
         if (code < 0xa0) {
-            return array(code & 15, depth);
+            return array(code & 15);
         }
         if (code < 0xc0) {
             return string(code & 31);
@@ -84,8 +90,8 @@ final class MessagePackReader {
             case 0xd2 -> (double) (int) number(4);
             case 0xd3 -> (double) number(8);
             case 0xd9, 0xda, 0xdb -> string(number(1 << code - 0xd9));
-            case 0xdc, 0xdd -> array(number(2 << code - 0xdc), depth);
-            case 0xde, 0xdf -> map(number(2 << code - 0xde), depth);
+            case 0xdc, 0xdd -> array(number(2 << code - 0xdc));
+            case 0xde, 0xdf -> map(number(2 << code - 0xde));
             default -> throw call.error("Bad data format in input.");
         };
     }
@@ -97,20 +103,24 @@ final class MessagePackReader {
         return call.run.budget.hold(call.run.part(data, from, position));
     }
 
-    private LuaTable array(long length, int depth) {
+    private LuaTable array(long length) {
+        depth++;
         LuaTable table = call.run.table();
         for (long i = 1; i <= length; i++) {
-            table.set((int) i, value(depth + 1));
+            table.set((int) i, value());
         }
+        depth--;
         return table;
     }
 
-    private LuaTable map(long length, int depth) {
+    private LuaTable map(long length) {
+        depth++;
         LuaTable table = call.run.table();
         for (long i = 0; i < length; i++) {
-            Object key = value(depth + 1);
-            Operations.rawSet(table, key, value(depth + 1));
+            Object key = value();
+            Operations.rawSet(table, key, value());
         }
+        depth--;
         return table;
     }
 }

@@ -6,6 +6,7 @@ import java.math.MathContext;
 import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,9 @@ final class Numbers {
             power *= 10;
         }
     }
+
+    private static final String[] WORDS = {"infinity", "inf", "nan"};
+    private static final Predicate<String> IS_EXPONENT = java.util.regex.Pattern.compile("[+-]?[0-9]{1,9}").asMatchPredicate();
 
     static final int MAX_FORMAT_STEPS = 2000;
     private static final int FORMAT_STEPS = 50;
@@ -52,6 +56,9 @@ final class Numbers {
         String sign = negative(value) ? "-" : "";
         if (value == 0) {
             return sign + (alternative ? "0." + "0".repeat(digits - 1) : "0");
+        }
+        if (!alternative && value == (long) value && Math.abs(value) < POWERS[Math.min(digits, 18)]) {
+            return Long.toString((long) value);
         }
         int exponent = exponent(Math.abs(value));
         long leading = digits <= 14 ? leadingDigits(Math.abs(value), exponent, digits) : 0;
@@ -109,16 +116,32 @@ final class Numbers {
         return clear && rounded >= POWERS[digits - 1] && rounded < POWERS[digits] ? rounded : 0;
     }
 
-    /** Returns the steps for {@link #format}. */
+    /** Returns the steps for {@link #format}. The exact value of a fraction has as many digits as its exponent says. */
     static int formatSteps(double value) {
+        return value == (long) value && Math.abs(value) < 1e14 ? 2 : exactSteps(value);
+    }
+
+    /** Returns the steps for a conversion that begins with all digits of a number. */
+    static int exactSteps(double value) {
+        return 20 + (value == 0 ? 0 : Math.abs(Math.getExponent(value)) / 4);
+    }
+
+    /** Returns the steps for {@link #parse}. */
+    static int parseSteps(byte[] text, int from, int to) {
+        int length = to - from;
+        return smallInteger(text, from, to) != null ? 2 : 8 + Math.min(length, MAX_LENGTH) + (length >> 4);
+    }
+
+    /** Returns the steps for {@link #format} at fixed prices. */
+    static int fixedFormatSteps(double value) {
         if (value == (long) value) {
             return 1;
         }
         return Math.abs(Math.getExponent(value)) <= SMALL_EXPONENT ? FORMAT_STEPS : MAX_FORMAT_STEPS;
     }
 
-    /** Returns the steps for {@link #parse} of a text with this length. */
-    static int parseSteps(int length) {
+    /** Returns the steps for {@link #parse} of a text with this length at fixed prices. */
+    static int fixedParseSteps(int length) {
         return length <= 15 ? 2 : 16 * Math.min(length, MAX_LENGTH) + (length >> 4);
     }
 
@@ -218,9 +241,8 @@ final class Numbers {
         if (p < text.length && (text[p] == '-' || text[p] == '+')) {
             p++;
         }
-        for (String word : new String[] {"infinity", "inf", "nan"}) {
-            if (new String(text, p, Math.min(word.length(), text.length - p), StandardCharsets.ISO_8859_1)
-                    .equalsIgnoreCase(word)) {
+        for (String word : WORDS) {
+            if (hasWord(text, p, word)) {
                 return p + word.length();
             }
         }
@@ -246,6 +268,14 @@ final class Numbers {
             return after > exponent ? after : end;
         }
         return end;
+    }
+
+    private static boolean hasWord(byte[] text, int from, String word) {
+        int same = 0;
+        while (same < word.length() && from + same < text.length && (text[from + same] | 0x20) == word.charAt(same)) {
+            same++;
+        }
+        return same == word.length();
     }
 
     private static int digits(byte[] text, int from, int base) {
@@ -372,7 +402,7 @@ final class Numbers {
             return new BigInteger(digits, 16).doubleValue();
         }
         String exponent = exponentAt < 0 ? "0" : text.substring(exponentAt + 1);
-        if (!exponent.matches("[+-]?[0-9]{1,9}")) {
+        if (!IS_EXPONENT.test(exponent)) {
             return null;
         }
         return Double.parseDouble("0x" + mantissa + "p" + exponent);

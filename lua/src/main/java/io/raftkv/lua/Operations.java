@@ -83,7 +83,7 @@ final class Operations {
             return number;
         }
         if (value instanceof LuaString s) {
-            run.budget.step(Numbers.parseSteps(s.bytes.length));
+            run.budget.parse(s.bytes, 0, s.bytes.length);
             return Numbers.parse(s.bytes, 0, s.bytes.length);
         }
         return null;
@@ -92,7 +92,7 @@ final class Operations {
     /** Returns the text of a string or a number, or null. Counts the work. */
     static @Nullable LuaString toText(LuaRun run, @Nullable Object value) {
         if (value instanceof Double number) {
-            run.budget.step(Numbers.formatSteps(number));
+            run.budget.format(number);
             run.budget.allocateLive(LuaString.SHORT_BYTES);
         }
         return toText(value);
@@ -152,6 +152,7 @@ final class Operations {
             if (handler instanceof LuaFunction function) {
                 return LuaCall.first(run.invoke(function, value, key));
             }
+            run.budget.stepLive(1);
             value = handler;
         }
         throw LuaError.unplaced("loop in gettable");
@@ -180,6 +181,7 @@ final class Operations {
                 run.invoke(function, value, key, newValue);
                 return;
             }
+            run.budget.stepLive(1);
             value = handler;
         }
         throw LuaError.unplaced("loop in settable");
@@ -265,17 +267,20 @@ final class Operations {
     static boolean equals(LuaRun run, @Nullable Object x, @Nullable Object y) {
         if (x == y || !(x instanceof LuaTable a && y instanceof LuaTable b)) {
             if (x instanceof LuaString s && x != y) {
-                run.budget.step(s.bytes.length >> 4);
+                run.budget.compare(s, y);
             }
             return rawEquals(x, y);
         }
-        Object handler = common(a.metatable, b.metatable, EQUAL);
+        Object handler = common(run, a.metatable, b.metatable, EQUAL);
         return handler != null && truth(LuaCall.first(run.invoke(handler, x, y)));
     }
 
     /** Returns the metamethod for a comparison, which both operands must have. */
-    private static @Nullable Object common(@Nullable LuaTable x, @Nullable LuaTable y, LuaString event) {
+    private static @Nullable Object common(LuaRun run, @Nullable LuaTable x, @Nullable LuaTable y, LuaString event) {
         Object handler = x == null ? null : x.get(event);
+        if (handler instanceof LuaString string) {
+            run.budget.scan(string.length());
+        }
         return handler != null && y != null && rawEquals(handler, y.get(event)) ? handler : null;
     }
 
@@ -284,7 +289,7 @@ final class Operations {
             return a < b;
         }
         if (x instanceof LuaString a && y instanceof LuaString b) {
-            run.budget.step(a.bytes.length >> 4);
+            run.budget.compare(a, b);
             return a.compareTo(b) < 0;
         }
         Object handler = order(run, x, y, LESS);
@@ -299,7 +304,7 @@ final class Operations {
             return a <= b;
         }
         if (x instanceof LuaString a && y instanceof LuaString b) {
-            run.budget.step(a.bytes.length >> 4);
+            run.budget.compare(a, b);
             return a.compareTo(b) <= 0;
         }
         Object handler = order(run, x, y, LESS_EQUAL);
@@ -314,7 +319,7 @@ final class Operations {
     }
 
     private static @Nullable Object order(LuaRun run, @Nullable Object x, @Nullable Object y, LuaString event) {
-        return type(x).equals(type(y)) ? common(run.metatable(x), run.metatable(y), event) : null;
+        return type(x).equals(type(y)) ? common(run, run.metatable(x), run.metatable(y), event) : null;
     }
 
     private static LuaError notComparable(@Nullable Object x, @Nullable Object y) {

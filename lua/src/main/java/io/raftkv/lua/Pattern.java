@@ -54,13 +54,18 @@ final class Pattern {
         return matchHere(start, from);
     }
 
+    private LuaError error(String message) {
+        call.run.unwinds(levels);
+        return call.error(message);
+    }
+
     private int at(int p) {
         return p < end ? pattern[p] & 0xff : 0;
     }
 
     private int matchHere(int start, int from) {
         if (++levels > MAX_LEVELS) {
-            throw call.error("pattern too complex");
+            throw error("pattern too complex");
         }
         int s = start;
         int p = from;
@@ -91,7 +96,7 @@ final class Pattern {
                     if (at(p + 1) == 'f') {
                         p += 2;
                         if (at(p) != '[') {
-                            throw call.error("missing '[' after '%f' in pattern");
+                            throw error("missing '[' after '%f' in pattern");
                         }
                         int after = classEnd(p);
                         int previous = s == 0 ? 0 : text[s - 1] & 0xff;
@@ -158,7 +163,7 @@ final class Pattern {
         while (s + count < text.length && single(text[s + count] & 0xff, p, after)) {
             count++;
         }
-        budget.step(count);
+        scanned(count);
         for (; count >= 0; count--) {
             int result = matchHere(s + count, after + 1);
             if (result != FAILED) {
@@ -166,6 +171,10 @@ final class Pattern {
             }
         }
         return FAILED;
+    }
+
+    private void scanned(int bytes) {
+        budget.step(budget.isFixed() ? bytes : bytes >> 2);
     }
 
     private int shortest(int start, int p, int after) {
@@ -184,7 +193,7 @@ final class Pattern {
 
     private int capture(int s, int p, int kind) {
         if (captures >= MAX_CAPTURES) {
-            throw call.error("too many captures");
+            throw error("too many captures");
         }
         starts[captures] = s;
         lengths[captures++] = kind;
@@ -201,7 +210,7 @@ final class Pattern {
             open--;
         }
         if (open < 0) {
-            throw call.error("invalid pattern capture");
+            throw error("invalid pattern capture");
         }
         lengths[open] = s - starts[open];
         int result = matchHere(s, p);
@@ -213,7 +222,7 @@ final class Pattern {
 
     private int balance(int start, int p) {
         if (p + 1 >= end) {
-            throw call.error("unbalanced pattern");
+            throw error("unbalanced pattern");
         }
         if (start >= text.length || text[start] != pattern[p]) {
             return FAILED;
@@ -222,21 +231,21 @@ final class Pattern {
         for (int s = start + 1; s < text.length; s++) {
             if (text[s] == pattern[p + 1]) {
                 if (--open == 0) {
-                    budget.step(s - start);
+                    scanned(s - start);
                     return s + 1;
                 }
             } else if (text[s] == pattern[p]) {
                 open++;
             }
         }
-        budget.step(text.length - start);
+        scanned(text.length - start);
         return FAILED;
     }
 
     private int backReference(int s, int digit) {
         int number = digit - '1';
         if (number < 0 || number >= captures || lengths[number] == UNFINISHED) {
-            throw call.error("invalid capture index");
+            throw error("invalid capture index");
         }
         int length = lengths[number];
         budget.step(Math.max(0, length) >> 3);
@@ -254,7 +263,7 @@ final class Pattern {
         int c = at(p++);
         if (c == '%') {
             if (p >= end) {
-                throw call.error("malformed pattern (ends with '%')");
+                throw error("malformed pattern (ends with '%')");
             }
             return p + 1;
         }
@@ -264,7 +273,7 @@ final class Pattern {
             }
             do {
                 if (p >= end) {
-                    throw call.error("malformed pattern (missing ']')");
+                    throw error("malformed pattern (missing ']')");
                 }
                 if (pattern[p++] == '%' && p < end) {
                     p++;
@@ -368,13 +377,13 @@ final class Pattern {
     Object value(int number, int from, int to) {
         if (number >= captures) {
             if (number != 0) {
-                throw call.error("invalid capture index");
+                throw error("invalid capture index");
             }
             return part(from, to - from);
         }
         int length = lengths[number];
         if (length == UNFINISHED) {
-            throw call.error("unfinished capture");
+            throw error("unfinished capture");
         }
         return length == POSITION ? (Object) (double) (starts[number] + 1) : part(starts[number], length);
     }

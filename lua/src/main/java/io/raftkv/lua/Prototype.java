@@ -52,7 +52,7 @@ record Prototype(
             return chunk.length() - 1 > room ? "..." + chunk.substring(chunk.length() - room) : chunk.substring(1);
         }
         int end = 0;
-        while (end < chunk.length() && chunk.charAt(end) != '\n' && chunk.charAt(end) != '\r') {
+        while (end < Math.min(chunk.length(), MAX_NAME) && chunk.charAt(end) != '\n' && chunk.charAt(end) != '\r') {
             end++;
         }
         int room = MAX_NAME - " [string \"...\"] ".length() - 1;

@@ -39,6 +39,7 @@ final class StringFormat {
 
     private LuaString format() {
         Bytes result = new Bytes(call.run.budget);
+        call.run.budget.scan(format.length);
         int argument = 1;
         while (position < format.length) {
             int c = format[position++];
@@ -158,7 +159,8 @@ final class StringFormat {
 
     private void floating(Bytes result, int conversion, double value) {
         int digits = precision < 0 ? 6 : precision;
-        call.run.budget.step(Numbers.MAX_FORMAT_STEPS);
+        Budget budget = call.run.budget;
+        budget.step(budget.isFixed() ? Numbers.MAX_FORMAT_STEPS : Numbers.exactSteps(value) + digits);
         String text =
                 switch (conversion) {
                     case 'e', 'E' -> Numbers.scientific(value, digits, flag('#'));
@@ -199,7 +201,8 @@ final class StringFormat {
         }
     }
 
-    private static void quote(Bytes result, LuaString text) {
+    private void quote(Bytes result, LuaString text) {
+        call.run.budget.scan(text.length());
         result.add('"');
         for (byte b : text.bytes) {
             switch (b) {

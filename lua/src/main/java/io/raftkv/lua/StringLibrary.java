@@ -82,6 +82,7 @@ final class StringLibrary {
     private static Object convert(LuaCall call, char first, char last) {
         byte[] bytes = call.string(1).bytes;
         call.run.budget.string(bytes.length);
+        call.run.budget.scan(bytes.length);
         byte[] converted = bytes.clone();
         for (int i = 0; i < converted.length; i++) {
             if (converted[i] >= first && converted[i] <= last) {
@@ -94,6 +95,7 @@ final class StringLibrary {
     private static Object reverse(LuaCall call) {
         byte[] bytes = call.string(1).bytes;
         call.run.budget.string(bytes.length);
+        call.run.budget.scan(bytes.length);
         byte[] reversed = new byte[bytes.length];
         for (int i = 0; i < bytes.length; i++) {
             reversed[i] = bytes[bytes.length - 1 - i];
@@ -114,8 +116,8 @@ final class StringLibrary {
         }
         byte[] repeated = new byte[(int) length];
         System.arraycopy(bytes, 0, repeated, 0, bytes.length);
-        for (int done = bytes.length; done < repeated.length; done *= 2) {
-            System.arraycopy(repeated, 0, repeated, done, Math.min(done, repeated.length - done));
+        for (long done = bytes.length; done < length; done *= 2) {
+            System.arraycopy(repeated, 0, repeated, (int) done, (int) Math.min(done, length - done));
         }
         return LuaString.owned(repeated);
     }
@@ -162,17 +164,17 @@ final class StringLibrary {
         if (part.length == 0) {
             return start;
         }
-        for (int i = start; i <= text.length - part.length; i++) {
-            if (text[i] == part[0]) {
-                int same = Arrays.mismatch(text, i, i + part.length, part, 0, part.length);
-                if (same < 0) {
-                    budget.step(i - start >> 3);
-                    return i;
-                }
-                budget.step(1 + (same >> 4));
+        int bytesPerStep = budget.isFixed() ? 8 : 128;
+        int end = text.length - part.length + 1;
+        for (int i = Bytes.indexOf(text, part[0], start, end); i < end; i = Bytes.indexOf(text, part[0], i + 1, end)) {
+            int same = Arrays.mismatch(text, i, i + part.length, part, 0, part.length);
+            if (same < 0) {
+                budget.step((i - start) / bytesPerStep);
+                return i;
             }
+            budget.step(1 + same / (2 * bytesPerStep));
         }
-        budget.step(Math.max(0, text.length - start) >> 3);
+        budget.step(Math.max(0, text.length - start) / bytesPerStep);
         return -1;
     }
 
@@ -235,6 +237,7 @@ final class StringLibrary {
 
     private static void replace(LuaCall call, Bytes result, Pattern matcher, Object replacement, int from, int to) {
         if (replacement instanceof LuaString template) {
+            call.run.budget.stepLive(template.length() >> 2);
             expand(result, matcher, template.bytes, from, to);
             return;
         }

@@ -39,6 +39,7 @@ final class StructLibrary {
         Format(LuaCall call) {
             this.call = call;
             this.text = call.string(1).bytes;
+            call.run.budget.scan(text.length);
         }
 
         /** Reads the next option, which begins at this offset without padding. */
