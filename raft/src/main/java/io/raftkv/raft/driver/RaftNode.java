@@ -1,5 +1,6 @@
 package io.raftkv.raft.driver;
 
+import java.util.stream.Stream;
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftGroup;
@@ -353,6 +354,11 @@ public final class RaftNode implements AutoCloseable {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted while closing", e);
         }
+    }
+
+    /** Returns whether the calls of a state machine wait for its executor, and the caller may be a task of that executor. */
+    public boolean waitsForCaller() {
+        return Stream.concat(replicas.all().stream(), opener.ending().stream()).anyMatch(ReplicaDriver::waitsForCaller);
     }
 
     // Figures.

@@ -383,6 +383,11 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
         return stateClosed;
     }
 
+    /** See {@link RaftNode#waitsForCaller}. Threads: any. */
+    boolean waitsForCaller() {
+        return parts.runner.waitsForCaller();
+    }
+
     /**
      * Sends a heartbeat to hibernating followers. They rely on this server, which continues. The heartbeat wakes them,
      * and because no other one follows, they elect another leader.

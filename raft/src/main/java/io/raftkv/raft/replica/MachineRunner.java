@@ -1,6 +1,7 @@
 package io.raftkv.raft.replica;
 
 import io.raftkv.raft.ApplyElsewhere;
+import java.util.concurrent.RejectedExecutionException;
 import io.raftkv.raft.DurableState;
 import io.raftkv.raft.StateMachine;
 import java.util.Queue;
@@ -31,6 +32,11 @@ public final class MachineRunner {
     private final Queue<Runnable> calls = new ConcurrentLinkedQueue<>();
     /** Number of calls that have not ended. */
     private final AtomicInteger unfinished = new AtomicInteger();
+
+    /** Whether the executor has a task of this runner that has not begun. */
+    private volatile boolean isQueued;
+    /** The thread on which the executor ran the last task; null before the first one. */
+    private volatile @Nullable Thread lastThread;
 
     private volatile boolean isBroken;
     private boolean isClosed;
@@ -69,12 +75,18 @@ public final class MachineRunner {
         replica.backgroundTaskStarted();
         calls.add(() -> {
             Runnable outcome = outcome(call, done, failed);
-            replica.loop().execute(() -> ended(outcome));
+            try {
+                replica.loop().execute(() -> ended(outcome));
+            } catch (RejectedExecutionException loopEnded) {
+                LOG.warn("group {}: a call of the state machine ended after the server was closed", replica.groupId());
+            }
         });
         if (unfinished.getAndIncrement() == 0) {
+            isQueued = true;
             try {
                 UserCode.run(() -> executor.execute(this::runCalls));
             } catch (UserCode.Threw e) {
+                isQueued = false;
                 unfinished.set(0);
                 calls.clear();
                 ended(() -> failed.accept(e.thrown()));
@@ -101,6 +113,8 @@ public final class MachineRunner {
 
     /** Threads: the executor. */
     private void runCalls() {
+        lastThread = Thread.currentThread();
+        isQueued = false;
         boolean wasCalling = IS_CALLING.get();
         IS_CALLING.set(true);
         try {
@@ -135,6 +149,12 @@ public final class MachineRunner {
     /** Returns whether the caller runs inside a call on the executor of a state machine. Threads: any. */
     public static boolean isInsideCall() {
         return IS_CALLING.get();
+    }
+
+    /** Returns whether calls wait in the queue of the executor, and the caller may be the thread that has to run them. Threads: any. */
+    public boolean waitsForCaller() {
+        Thread last = lastThread;
+        return isQueued && (last == null || last.equals(Thread.currentThread()));
     }
 
     private void ended(Runnable outcome) {

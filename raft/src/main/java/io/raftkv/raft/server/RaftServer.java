@@ -1,5 +1,7 @@
 package io.raftkv.raft.server;
 
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.Set;
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftGroup;
@@ -59,6 +61,9 @@ import org.slf4j.LoggerFactory;
 public final class RaftServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftServer.class);
 
+    /** The servers of this process that are not closed. {@link #close} must not block their event loops. */
+    private static final Set<RaftServer> OPEN = ConcurrentHashMap.newKeySet();
+
     private final long id;
     private final int port;
     private final Peers peers;
@@ -76,6 +81,7 @@ public final class RaftServer implements AutoCloseable {
         this.initial = initial;
         this.node = node;
         this.closer = new ServerCloser(() -> drainAndClose(resources));
+        OPEN.add(this);
     }
 
     /** Returns a builder with the default settings. */
@@ -206,15 +212,16 @@ public final class RaftServer implements AutoCloseable {
      * Transfers the leadership of the groups, see {@link #drain}. Then closes all groups, fails their pending requests, ends the
      * threads and unlocks the data folder. Idempotent. An interrupt has no effect.
      *
-     * <p>Waits until that is done, for one minute at most. On an event loop of this server and inside one of its callbacks, such
-     * as a completion, it returns at once, and the server closes after the callback. Call it again on another thread to wait. Do not call it
-     * in a task of your own on the executor of a state machine: it would wait for that executor.
+     * <p>Waits until that is done, for one minute at most. On an event loop of any server and inside a callback, such as a
+     * completion, it returns at once, and the server closes after the callback. In a task of your own on the executor of a state
+     * machine, it returns when the server needs that executor. In these cases, call it again on another thread to wait.
      */
     @Override
     public void close() throws IOException {
         closer.begin();
-        if (!isOnLoop() && !WorkerThread.isCurrent() && !MachineRunner.isInsideCall()) {
-            closer.await();
+        boolean isOnAnyLoop = isOnLoop() || OPEN.stream().anyMatch(RaftServer::isOnLoop);
+        if (!isOnAnyLoop && !WorkerThread.isCurrent() && !MachineRunner.isInsideCall()) {
+            closer.await(node::waitsForCaller);
         }
     }
 
@@ -224,6 +231,7 @@ public final class RaftServer implements AutoCloseable {
                 drain(node.options().raft().electionMaxMs);
             }
         } finally {
+            OPEN.remove(this);
             resources.close();
         }
     }

@@ -1,5 +1,6 @@
 package io.raftkv.raft.server;
 
+import java.util.function.BooleanSupplier;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
@@ -21,6 +22,8 @@ final class ServerCloser {
 
     /** Longer than the limits of the steps together if an event loop hangs. */
     private static final long LIMIT_SECONDS = 60;
+
+    private static final long CHECK_MS = 100;
 
     private final Closeable steps;
     private final AtomicBoolean hasBegun = new AtomicBoolean();
@@ -55,22 +58,28 @@ final class ServerCloser {
     /**
      * Waits until the server is closed, also if the thread is interrupted.
      *
+     * @param waitsForCaller whether the server may be waiting for this thread. The call returns if this is true twice in a row
      * @throws IOException after the limit, and for the first caller after a step has failed
      */
-    void await() throws IOException {
+    void await(BooleanSupplier waitsForCaller) throws IOException {
         boolean isInterrupted = false;
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
         try {
-            while (true) {
+            int suspicions = 0;
+            while (suspicions < 2) {
                 try {
-                    closed.get(end - System.nanoTime(), TimeUnit.NANOSECONDS);
+                    closed.get(CHECK_MS, TimeUnit.MILLISECONDS);
                     return;
                 } catch (InterruptedException e) {
                     isInterrupted = true;
+                } catch (TimeoutException e) {
+                    if (System.nanoTime() - end >= 0) {
+                        throw new IOException(
+                                "the server did not close within " + LIMIT_SECONDS + " s; its disk may hang", e);
+                    }
+                    suspicions = waitsForCaller.getAsBoolean() ? suspicions + 1 : 0;
                 }
             }
-        } catch (TimeoutException e) {
-            throw new IOException("the server did not close within " + LIMIT_SECONDS + " s; its disk may hang", e);
         } catch (ExecutionException e) {
             if (hasThrown.compareAndSet(false, true)) {
                 throw e.getCause() instanceof IOException failure ? failure : new IOException(e.getCause());

@@ -215,6 +215,42 @@ class HostProgramTest {
         }
     }
 
+    @Test
+    void closesInATaskOnTheExecutorOfItsMachine() throws Exception {
+        ExecutorService executor = Executors.newSingleThreadExecutor();
+        try {
+            RaftGroup group = lead(builder(folder), new Hooked(executor, () -> {}, () -> {}));
+            Patience.get(CompletableFuture.runAsync(
+                    () -> {
+                        group.propose(Sum.add(1));
+                        await().pollInSameThread().until(server.node()::waitsForCaller);
+                        closeServer();
+                    },
+                    executor));
+            server.close();
+            ServerFolder.open(folder, "Raft server").close();
+        } finally {
+            executor.shutdown();
+        }
+    }
+
+    @Test
+    void closeDoesNotBlockTheLoopOfAnotherServer() throws Exception {
+        CompletableFuture<Void> mayEnd = new CompletableFuture<>();
+        RaftGroup group = lead(builder(folder), new Sum());
+        try (RaftServer other = RaftServer.builder()
+                .clusterId("other")
+                .inMemory(new MemoryNetwork(), new MemoryDisk())
+                .start()) {
+            group.loop().execute(mayEnd::join);
+            Patience.get(CompletableFuture.runAsync(
+                    this::closeServer, other.openGroup(GROUP, new Sum()).loop()));
+        } finally {
+            mayEnd.complete(null);
+        }
+        awaitUnlocked();
+    }
+
     private static final class Ignored implements Completion {
         @Override
         public void succeeded(Object result) {}
