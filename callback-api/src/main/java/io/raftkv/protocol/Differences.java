@@ -18,7 +18,6 @@ final class Differences {
             cluster: Every server is a master with the hash slots that it leads. There are no replicas. `SLOT-STATS` comes from Redis 8.2.
             command: `DOCS` has no descriptions of arguments.
             config: Changes last until the server is restarted, except that of `requirepass`, which belongs to the whole cluster.
-            copy: A value of more than about 100,000 elements is refused, because all clients of the shard would wait.
             dbsize keys randomkey scan: Covers the shards that this server leads, as a node of a Redis cluster does.
             delex digest: Comes from Redis 8.4.
             dump: Does not compress, because replicas would spend time on it.
@@ -34,7 +33,6 @@ final class Differences {
             pfcount: Does not store its result in the value, because a read changes nothing.
             publish: In scripts, the reply is 0, because replicas do not know the subscribers.
             readonly readwrite: Has no effect, because the leader serves all reads.
-            restore: Accepts at most 64 MiB after decompression.
             script: Reaches all shards. `DEBUG` is not supported. `KILL` is not needed, because scripts have limits.
             select: Cluster clients have only database 0, as in a Redis cluster.
             smembers sscan srandmember spop: The members have no particular order. Redis sorts small sets of integers.
@@ -43,9 +41,9 @@ final class Differences {
             sort sort_ro: `ALPHA` compares bytes, because servers could have different locales.
             time: In transactions and scripts, returns the time of the cluster.
             wait: Returns at once, because a write has its reply only after a majority has stored it.
-            xadd xtrim: Removes at most 10,000 entries after a `~`. Without it, a trim of more than 100,000 entries is refused.
+            xadd xtrim: Removes at most 10,000 entries after a `~`.
             xgroup: Names of groups and consumers have at most 1,024 bytes.
-            xreadgroup xautoclaim: Returns at most 10,000 entries or 16 MiB at once, and the rest at the next call.
+            xreadgroup xautoclaim: Returns at most a sixteenth of the memory for a write at once, and the rest at the next call.
             zadd zincrby: The score `-0` is stored as `0`. Redis does so in small sorted sets only.
             zremrangebyrank zremrangebyscore zremrangebylex zpopmin zpopmax: Removing more than about 33,000 members is refused, unless fewer remain.
             """;

@@ -42,6 +42,12 @@ final class EditableRows extends StoredRows {
     public boolean put(byte[] row, byte[] value) {
         tx.steps.addChange((long) row.length + value.length);
         open();
+        boolean isNew = putRow(row, value);
+        tx.wroteRows(key, TreeEditor.MAX_LEAF_BYTES + LogicalBytes.ofRow(row.length, value.length));
+        return isNew;
+    }
+
+    private boolean putRow(byte[] row, byte[] value) {
         boolean found;
         if (hasTree) {
             found = editor.find(root, row, row.length);
@@ -54,7 +60,7 @@ final class EditableRows extends StoredRows {
             moveToTree();
             found = editor.find(root, row, row.length);
         }
-        storeInTree(found, row, value, TreeEditor.MAX_LEAF_BYTES);
+        storeInTree(found, row, value);
         return !found;
     }
 
@@ -75,6 +81,12 @@ final class EditableRows extends StoredRows {
     }
 
     private void store(long rank, boolean replace, byte[] value) {
+        int copied = copiedAt(rank);
+        storeRow(rank, replace, value);
+        tx.wroteRows(key, copied + LogicalBytes.ofRow(0, value.length));
+    }
+
+    private void storeRow(long rank, boolean replace, byte[] value) {
         if (!hasTree) {
             if (storePacked((int) rank, replace, NO_KEY, value)) {
                 return;
@@ -82,7 +94,7 @@ final class EditableRows extends StoredRows {
             moveToTree();
         }
         editor.at(root, rank);
-        storeInTree(replace, NO_KEY, value, copiedAt(rank));
+        storeInTree(replace, NO_KEY, value);
     }
 
     /** Returns false if the page would be too long. */
@@ -125,7 +137,7 @@ final class EditableRows extends StoredRows {
     }
 
     /** Stores a value in the row to which the editor has gone. */
-    private void storeInTree(boolean replace, byte[] row, byte[] value, int copied) {
+    private void storeInTree(boolean replace, byte[] row, byte[] value) {
         long more;
         if (replace) {
             more = (long) value.length - editor.valueLength();
@@ -139,12 +151,7 @@ final class EditableRows extends StoredRows {
             }
         }
         System.arraycopy(value, 0, editor.array(), editor.valueAt(), value.length);
-        tx.storeTree(
-                key,
-                editor.root(),
-                more,
-                count + (replace ? 0 : 1),
-                copied + LogicalBytes.ofRow(row.length, value.length));
+        tx.storeTree(key, editor.root(), more, count + (replace ? 0 : 1));
     }
 
     @Override
@@ -155,14 +162,15 @@ final class EditableRows extends StoredRows {
             if (!editor.find(root, row, row.length)) {
                 return false;
             }
-            removeFromTree(TreeEditor.MAX_LEAF_BYTES);
-            return true;
+            removeFromTree();
+        } else {
+            int i = findPacked(row);
+            if (i < 0) {
+                return false;
+            }
+            removePacked(i);
         }
-        int i = findPacked(row);
-        if (i < 0) {
-            return false;
-        }
-        removePacked(i);
+        tx.wroteRows(key, TreeEditor.MAX_LEAF_BYTES);
         return true;
     }
 
@@ -171,12 +179,14 @@ final class EditableRows extends StoredRows {
         tx.steps.add(1);
         open();
         checkRank(rank, count - 1);
+        int copied = copiedAt(rank);
         if (hasTree) {
             editor.at(root, rank);
-            removeFromTree(copiedAt(rank));
+            removeFromTree();
         } else {
             removePacked((int) rank);
         }
+        tx.wroteRows(key, copied);
     }
 
     private void removePacked(int i) {
@@ -189,10 +199,10 @@ final class EditableRows extends StoredRows {
         tx.storePacked(key, Page.length(packed, 0), -bytes);
     }
 
-    private void removeFromTree(int copied) {
+    private void removeFromTree() {
         tx.steps.change();
         long bytes = LogicalBytes.ofRow(editor.keyLength(), editor.valueLength());
         editor.remove();
-        tx.storeTree(key, editor.root(), -bytes, count - 1, copied);
+        tx.storeTree(key, editor.root(), -bytes, count - 1);
     }
 }

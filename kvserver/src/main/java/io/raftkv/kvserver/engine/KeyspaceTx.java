@@ -70,6 +70,16 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
         located = null;
     }
 
+    /**
+     * Counts the bytes that a change of rows may have added or copied. Whether the rows have a tree must not matter: that depends on their
+     * history, which a replica forgets when it loads a snapshot.
+     */
+    void wroteRows(Key key, long bytes) {
+        if (newPages != null && find(key)) {
+            wroteTree(key, NewPages.ofRows(bytes), NewPages.ofRows(foundBytes()));
+        }
+    }
+
     private void wroteTree(Key key, long more, long most) {
         if (newPages != null) {
             newPages.changed(database.number, key, more, most);
@@ -188,10 +198,10 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
     private void forget(Key key, byte[] a, int at, int length) {
         long old = StoredValue.number(a, at);
         int payload = at + StoredValue.HEAD_BYTES;
+        wroteTree(key, 0, 0);
         if (StoredValue.hasTree(old)) {
             account(0, 0, -StoredValue.number(a, payload + Long.BYTES));
             deleted.add(StoredValue.number(a, payload));
-            wroteTree(key, 0, 0);
         } else {
             account(
                     0,
@@ -283,12 +293,8 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
         account(0, 0, moreBytes);
     }
 
-    /**
-     * Stores the root of a tree of rows.
-     *
-     * @param written the bytes that the change may have added or copied
-     */
-    void storeTree(Key key, long root, long moreBytes, long count, long written) {
+    /** Stores the root of a tree of rows. */
+    void storeTree(Key key, long root, long moreBytes, long count) {
         find(key);
         long bytes = foundBytes();
         int at = resize(key, true, StoredValue.ROWS_TREE_BYTES);
@@ -296,7 +302,6 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
         StoredValue.setNumber(a, at, root);
         StoredValue.setNumber(a, at + Long.BYTES, bytes + moreBytes);
         StoredValue.setNumber(a, at + 2 * Long.BYTES, count);
-        wroteTree(key, NewPages.ofRows(written), NewPages.ofRows(bytes + moreBytes));
         account(0, 0, moreBytes);
     }
 

@@ -132,8 +132,13 @@ public final class Meter {
         return newPages != null || !hasChanged;
     }
 
+    /** Returns the memory that the write has now. */
+    long bytes() {
+        return copied + held + ofScript + (newPages == null ? 0 : newPages.bytes());
+    }
+
     private void check(long more) {
-        long bytes = copied + held + ofScript + more + (newPages == null ? 0 : newPages.bytes());
+        long bytes = bytes() + more;
         if (bytes > maxBytes && mayStop()) {
             throw LimitException.BYTES;
         } else if (bytes > largeBytes && bytes <= maxBytes && !isLarge) {

@@ -68,7 +68,7 @@ public final class ShardGroup {
             Listener listener,
             long sessionTtlMs) {
         EventLoop dataLoop = state.executor();
-        this.group = dataLoop == null ? raft : new DataLoopGroup(raft, dataLoop);
+        this.group = dataLoop == null ? raft : new ShardLoopGroup(raft, dataLoop);
         this.state = state;
         this.sessions = sessions;
         this.service = new ShardService(group, state, sessions, directory);

@@ -1,7 +1,10 @@
 package io.raftkv.kvserver.engine;
 
+import java.util.ArrayList;
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Random;
@@ -71,6 +74,38 @@ class SavepointTest {
         }
         clear(engine, commands);
         assertThat(engine.heapBytes()).isZero();
+    }
+
+    /** Otherwise one replica would keep a write that another one undoes. */
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2})
+    void aReplicaThatHasLoadedASnapshotCountsTheSame(long seed) throws IOException {
+        RandomCommands commands = new RandomCommands(new PageEngine(), new Random(seed), 20);
+        for (int round = 0; round < 10; round++) {
+            commands.deleteMost();
+            PageEngine loaded;
+            try (Engine.Frozen frozen = commands.engine.freeze()) {
+                loaded = PageEngine.read(new ByteArrayInputStream(bytesOf(frozen)), 0);
+            }
+            RandomCommands other = commands.continueWith(loaded, new Random(round));
+            commands = commands.continueWith(commands.engine, new Random(round));
+            assertThat(counts(other)).isEqualTo(counts(commands));
+        }
+    }
+
+    private static List<List<Long>> counts(RandomCommands commands) {
+        Meter meter = new Meter(Long.MAX_VALUE, () -> {});
+        meter.begin(Long.MAX_VALUE, Long.MAX_VALUE);
+        commands.engine.measure(meter);
+        Engine.Savepoint savepoint = commands.engine.save();
+        List<List<Long>> counts = new ArrayList<>();
+        for (int i = 0; i < 100; i++) {
+            commands.run();
+            counts.add(List.of(meter.steps(), meter.bytes(), meter.grown()));
+        }
+        savepoint.keep();
+        commands.engine.measure(null);
+        return counts;
     }
 
     /** A start deletes the pages that the checkpoint names as released. An undone release must not be among them. */

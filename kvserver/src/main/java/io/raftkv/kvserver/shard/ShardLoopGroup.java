@@ -17,19 +17,19 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows the Raft group of a shard as if the group ran on the data loop, which runs the state machine (see {@link DataLoops}). All results
- * and events arrive there. So the classes of a shard need no other code than on an event loop.
+ * Shows the Raft group of a shard as if the group ran on the {@link ShardLoop}, which runs the state machine. All results and events arrive
+ * there. So the classes of a shard need not know on which thread they run.
  *
- * <p>The requests of one iteration of the data loop pass to Raft together. So they share a log entry, and a round of confirmation.
+ * <p>The requests of one iteration of another thread pass to Raft together. So they share a log entry, and a round of confirmation.
  *
- * <p>Threads: as {@link RaftGroup}, with the data loop in place of the event loop.
+ * <p>Threads: as {@link RaftGroup}, with the loop of the shard in place of the event loop.
  */
-final class DataLoopGroup implements RaftGroup {
+final class ShardLoopGroup implements RaftGroup {
     private final RaftGroup group;
     private final EventLoop loop;
     /** Requests that were not passed to Raft yet. */
     private List<Runnable> requests = new ArrayList<>();
-    /** The number of refusals that have arrived on the data loop. */
+    /** The number of refusals that have arrived on the loop of the shard. */
     private long refusalsSeen;
     /** The status when the present event occurred; null outside of events. */
     private @Nullable GroupStatus atEvent;
@@ -42,7 +42,7 @@ final class DataLoopGroup implements RaftGroup {
     private @Nullable RaftException lastRefusal;
 
     /** @param loop runs the state machine of {@code group} */
-    DataLoopGroup(RaftGroup group, EventLoop loop) {
+    ShardLoopGroup(RaftGroup group, EventLoop loop) {
         this.group = group;
         this.loop = loop;
     }
@@ -62,14 +62,18 @@ final class DataLoopGroup implements RaftGroup {
         return loop;
     }
 
-    /** Passes a request to Raft after this iteration. Threads: the data loop. */
+    /** Passes a request to Raft: at once on its own thread, otherwise after this iteration. Threads: the loop of the shard. */
     private void pass(Runnable request) {
+        if (requests.isEmpty() && group.loop().inLoop()) {
+            request.run();
+            return;
+        }
         requests.add(request);
         if (requests.size() == 1) {
             loop.execute(() -> {
                 List<Runnable> all = requests;
                 requests = new ArrayList<>();
-                group.loop().execute(() -> all.forEach(Runnable::run));
+                group.loop().runInLoop(() -> all.forEach(Runnable::run));
             });
         }
     }
@@ -134,7 +138,7 @@ final class DataLoopGroup implements RaftGroup {
         loop.runInLoop(() -> pass(() -> group.read(mode, query, arriving(completion))));
     }
 
-    /** Completes on the data loop. */
+    /** Completes on the loop of the shard. */
     private Completion arriving(Completion completion) {
         return new Completion() {
             @Override
@@ -231,7 +235,7 @@ final class DataLoopGroup implements RaftGroup {
         });
     }
 
-    /** Passes an event to the data loop. */
+    /** Passes an event to the loop of the shard. */
     private void arrive(Runnable event) {
         GroupStatus now = group.status();
         loop.execute(() -> {

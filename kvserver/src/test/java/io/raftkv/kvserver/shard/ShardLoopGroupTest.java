@@ -13,14 +13,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class DataLoopGroupTest {
+class ShardLoopGroupTest {
     private final ManualLoop raft = new ManualLoop();
     private final ManualLoop data = new ManualLoop();
     private final List<String> proposed = new ArrayList<>();
     private final List<String> refused = new ArrayList<>();
     private boolean refuses;
 
-    private final RaftGroup group = new DataLoopGroup(
+    private final RaftGroup group = new ShardLoopGroup(
             (RaftGroup) Proxy.newProxyInstance(
                     RaftGroup.class.getClassLoader(),
                     new Class<?>[] {RaftGroup.class},
