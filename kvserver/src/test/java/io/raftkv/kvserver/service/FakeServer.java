@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.service;
 
+import java.util.concurrent.Semaphore;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.access.AccessControl;
@@ -58,6 +59,10 @@ final class FakeServer implements AutoCloseable {
     final EventLoopGroup loops = SocketIo.newLoops(2, new DefaultThreadFactory("test-loop", true));
     private final DataLoops dataLoops = new DataLoops();
     private final ExecutorService longWrites = Executors.newCachedThreadPool();
+
+    /** Each long write takes one before it begins. */
+    final Semaphore longWritePermits = new Semaphore(1 << 30);
+
     private final Limits limits;
     private final RespServer server;
     /** For clients without cluster support. */
@@ -140,11 +145,18 @@ final class FakeServer implements AutoCloseable {
         if (store != null) {
             CacheMemory memory = new CacheMemory(CACHE_BYTES);
             return new ShardStateMachine(
-                    new ShardLoop(clock(dataLoops.of(shard)), longWrites),
+                    new ShardLoop(clock(dataLoops.of(shard)), this::runLong),
                     rest -> new StoredEngine(store, memory, Runnable::run, rest));
         }
         boolean hasDataLoop = shard % 2 == 1 || Boolean.getBoolean("raftkv.dataLoops");
-        return new ShardStateMachine(new ShardLoop(hasDataLoop ? clock(dataLoops.of(shard)) : ofGroup, longWrites));
+        return new ShardStateMachine(new ShardLoop(hasDataLoop ? clock(dataLoops.of(shard)) : ofGroup, this::runLong));
+    }
+
+    private void runLong(Runnable write) {
+        longWrites.execute(() -> {
+            longWritePermits.acquireUninterruptibly();
+            write.run();
+        });
     }
 
     private void open(int shard) throws IOException {
