@@ -1,5 +1,6 @@
 package io.raftkv.cli.it;
 
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -23,6 +24,10 @@ class FullMemoryIT {
     private static final int UNDER_WAY = 200;
     private static final String VALUE = "v".repeat(1000);
 
+    private static final List<String> GREEDY_SCRIPTS = List.of(
+            "local s = string.rep('x', 1e6) for i = 1, 400 do redis.call('setrange', KEYS[1], i * 1e6, s) end",
+            "local t = {} for i = 1, 1e6 do t[i] = string.rep('x', 1e4) .. i end");
+
     @TempDir
     Path folder;
 
@@ -38,6 +43,9 @@ class FullMemoryIT {
             int keys;
             try (KvClient client =
                     KvClient.connect(ClientConfig.of(cluster.coordinators()).withRequestTimeoutMs(60_000))) {
+                for (String script : GREEDY_SCRIPTS) {
+                    assertThat(client.command("EVAL", script, "1", "greedy").errorMessage()).contains("maxWriteBytes");
+                }
                 keys = untilRefused(key -> client.async().put("key" + key, VALUE));
             }
             assertThat(keys).isGreaterThan(20_000);

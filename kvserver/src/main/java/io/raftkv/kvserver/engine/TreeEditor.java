@@ -142,7 +142,7 @@ final class TreeEditor {
         }
         for (int depth = 0; depth <= leaf; depth++) {
             if (pages.isHeld(places[depth])) {
-                move(depth, 0, 0);
+                duplicate(depth);
             } else {
                 pages.edit(places[depth]);
             }
@@ -277,6 +277,17 @@ final class TreeEditor {
             long parent = places[depth - 1];
             Page.setChild(pages.array(parent), Pages.offset(parent), indexes[depth - 1], place);
         }
+    }
+
+    /** Replaces a page by an equal one, and releases the old page. */
+    private void duplicate(int depth) {
+        long old = places[depth];
+        byte[] a = pages.array(old);
+        int length = Page.length(a, Pages.offset(old));
+        long place = pages.reserve(length);
+        System.arraycopy(a, Pages.offset(old), pages.array(place), Pages.offset(place), length);
+        pages.release(old);
+        replace(depth, place);
     }
 
     /** Copies a page to a slot with room for more rows, and releases the old page. */

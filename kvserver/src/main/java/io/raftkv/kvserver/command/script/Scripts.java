@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.command.script;
 
+import java.util.Arrays;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -42,6 +43,9 @@ public final class Scripts {
     private long executedBytes;
     private long compiledBytes;
 
+    /** The script that was found last. To compare its text is quicker than to compute a digest. */
+    private @Nullable Script last;
+
     /** {@link #executed} at the last {@link #save}; null if nothing was added since. */
     private @Nullable Map<String, Script> saved;
 
@@ -53,9 +57,10 @@ public final class Scripts {
 
     /** Returns the script with a text, and stores the script if it is new. */
     public Script execute(byte[] text) throws ScriptException {
-        String digest = Script.digestOf(text);
+        String digest = last != null && Arrays.equals(last.text(), text) ? last.digest() : Script.digestOf(text);
         Script known = find(digest);
         if (known != null) {
+            last = known;
             return known;
         }
         compiledBytes += text.length;
