@@ -39,7 +39,7 @@ final class BaseLibrary {
                 .set("pairs", LuaFunction.of(call -> new Object[] {next, call.table(1), null}))
                 .set("pcall", LuaFunction.of(call -> call.run.protect(call.any(1), null, call.from(2))))
                 .set("rawequal", LuaFunction.of(BaseLibrary::rawEqual))
-                .set("rawget", LuaFunction.of(call -> call.table(1).get(call.any(2))))
+                .set("rawget", LuaFunction.of(call -> call.run.get(call.table(1), call.any(2))))
                 .set("rawset", LuaFunction.of(BaseLibrary::rawSet))
                 .set("select", LuaFunction.of(BaseLibrary::select))
                 .set("setmetatable", LuaFunction.of(BaseLibrary::setMetatable))
@@ -110,7 +110,7 @@ final class BaseLibrary {
 
     private static @Nullable Object nextIndex(LuaCall call) {
         int i = (int) call.integer(2) + 1;
-        Object value = call.table(1).get(i);
+        Object value = call.run.get(call.table(1), i);
         return value == null ? LuaCall.NO_VALUES : new Object[] {(double) i, value};
     }
 
@@ -187,7 +187,7 @@ final class BaseLibrary {
         call.run.budget.step(count >> 2);
         @Nullable Object[] values = new Object[(int) count];
         for (int i = 0; i < values.length; i++) {
-            values[i] = table.get(from + i);
+            values[i] = call.run.get(table, from + i);
         }
         return values;
     }

@@ -41,6 +41,13 @@ final class Budget {
         return live == null;
     }
 
+    /** Logs contain runs with fixed prices that failed at the smallest integer as an index. They must fail again. */
+    void checkIndex(double index) {
+        if (index == Integer.MIN_VALUE && live == null) {
+            throw new ArrayIndexOutOfBoundsException("the index -2147483648 needs a run that counts live bytes");
+        }
+    }
+
     /** Counts work: a step is about as much as one instruction. */
     void step(long count) {
         if ((steps -= count) < 0) {

@@ -130,9 +130,11 @@ public final class LuaRun {
         budget.holdBytes(bytes);
     }
 
-    /** Lets a value count as reachable until the run ends, because the host refers to it. */
-    public void keep(Object value) {
+    /** Lets a value count as reachable until the run ends, with the bytes of the host's objects that refer to it. */
+    public void keep(Object value, long bytes) {
+        budget.allocateLive(bytes);
         kept.add(value);
+        kept.add(new Ballast(bytes));
     }
 
     /** Sets a global variable, also if scripts must not do so. */
@@ -143,6 +145,20 @@ public final class LuaRun {
     /** Returns a global variable, or null. */
     public @Nullable Object global(String name) {
         return globals.get(LuaString.of(name));
+    }
+
+    /** Returns the value of a key that a script has chosen, without metamethods. */
+    public @Nullable Object get(LuaTable table, @Nullable Object key) {
+        if (key instanceof Double index) {
+            budget.checkIndex(index);
+        }
+        return table.get(key);
+    }
+
+    @Nullable
+    Object get(LuaTable table, int index) {
+        budget.checkIndex(index);
+        return table.get(index);
     }
 
     /** Creates an empty table. */
@@ -235,7 +251,7 @@ public final class LuaRun {
         if (!(callee instanceof LuaFunction target)) {
             throw Operations.typeError(this, function, -1, "call");
         }
-        budget.step(budget.isFixed() ? JAVA_CALL_STEPS : 2 + (values.length >> 3));
+        budget.step(budget.isFixed() ? JAVA_CALL_STEPS : 4 + (values.length >> 3));
         javaCalls++;
         caller.inUse = values;
         LuaCall call = caller.enter(target);

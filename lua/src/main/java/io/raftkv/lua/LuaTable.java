@@ -140,7 +140,7 @@ public final class LuaTable extends Counted {
 
     /** Returns the value of a whole number. */
     public @Nullable Object get(int key) {
-        if (key - 1 >= 0 && key <= array.length) {
+        if (key > 0 && key <= array.length) {
             return array[key - 1];
         }
         if (used == 0) {
@@ -180,9 +180,10 @@ public final class LuaTable extends Counted {
     /** Sets the value of a whole number. */
     public void set(int key, @Nullable Object value) {
         requireWritable();
-        if (key - 1 >= 0 && key <= array.length) {
+        if (key > 0 && key <= array.length) {
             replace(array, key - 1, value);
         } else {
+            budget.checkIndex(key);
             budget.stepLive(1);
             setHashed((double) key, value);
         }

@@ -135,7 +135,7 @@ final class Operations {
         for (int i = 0; i < MAX_LOOP; i++) {
             Object handler;
             if (value instanceof LuaTable table) {
-                Object found = table.get(key);
+                Object found = run.get(table, key);
                 if (found != null || table.metatable == null) {
                     return found;
                 }
@@ -164,7 +164,7 @@ final class Operations {
         for (int i = 0; i < MAX_LOOP; i++) {
             Object handler = null;
             if (value instanceof LuaTable table) {
-                if (table.metatable != null && table.get(key) == null) {
+                if (table.metatable != null && run.get(table, key) == null) {
                     handler = table.metatable.get(NEW_INDEX);
                 }
                 if (handler == null) {

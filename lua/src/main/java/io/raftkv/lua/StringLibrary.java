@@ -129,6 +129,7 @@ final class StringLibrary {
         LuaString pattern = call.string(2);
         int start = (int) Math.min(text.length(), Math.max(0, position(call.integer(3, 1), text.length()) - 1));
         call.run.budget.step(pattern.length() >> 4);
+        call.run.budget.scan(pattern.length());
         if (positions && (Operations.truth(call.get(4)) || plain(pattern.bytes))) {
             int found = indexOf(call.run.budget, text.bytes, pattern.bytes, start);
             return found < 0 ? null : new Object[] {found + 1.0, (double) found + pattern.length()};

@@ -198,6 +198,9 @@ final class StructLibrary {
         }
         List<@Nullable Object> values = new ArrayList<>();
         while (format.next(position)) {
+            if (!call.run.budget.isFixed()) {
+                requireData(call, data, position, 0); // The padding could overflow.
+            }
             position += format.padding;
             requireData(call, data, position, format.size);
             int from = (int) position;

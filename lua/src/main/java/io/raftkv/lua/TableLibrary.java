@@ -33,7 +33,7 @@ final class TableLibrary {
         int last = call.get(4) == null ? table.length() : (int) call.integer(4);
         Bytes result = new Bytes(call.run.budget);
         for (long i = (int) call.integer(3, 1); i <= last; i++) {
-            Object value = table.get((int) i);
+            Object value = call.run.get(table, (int) i);
             LuaString text = Operations.toText(call.run, value);
             if (text == null) {
                 throw call.error(
