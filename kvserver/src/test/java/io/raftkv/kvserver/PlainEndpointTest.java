@@ -85,6 +85,15 @@ class PlainEndpointTest {
                     .isEqualTo(RespValue.array(text("2"), RespValue.ok(), text("1")));
             assertThat(call(first, "FLUSHALL")).isEqualTo(RespValue.ok());
             assertThat(call(third, "DBSIZE")).isEqualTo(number(0));
+
+            RespValue deep = number(1);
+            for (int i = 0; i < 100; i++) {
+                deep = RespValue.array(deep);
+            }
+            for (RespClient client : List.of(first, second, third)) {
+                assertThat(Patience.get(client.send("EVAL", "local t = 1 for i = 1, 100 do t = {t} end return t", "0")))
+                        .isEqualTo(deep);
+            }
         }
     }
 

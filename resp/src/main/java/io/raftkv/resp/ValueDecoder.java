@@ -17,8 +17,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the connection's loop.
  */
 final class ValueDecoder {
-    /** Deeper than any known reply. Without a limit, a peer could make the stack of open aggregates grow forever. */
-    static final int MAX_DEPTH = 32;
+    /**
+     * The reply of a script has up to 100 levels, and a transaction or a pipeline adds some. Without a limit, a peer could make the
+     * stack of open aggregates grow forever.
+     */
+    static final int MAX_DEPTH = 128;
 
     private static final int FIRST_ITEMS = 64;
     private static final char ATTRIBUTE = '|';

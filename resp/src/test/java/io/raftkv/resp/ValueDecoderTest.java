@@ -116,7 +116,7 @@ class ValueDecoderTest {
         assertThat(decode(List.of(bytes(deepest)), SMALL)).hasSize(1);
         assertThatThrownBy(() -> decode(List.of(bytes("*1\r\n" + deepest)), SMALL))
                 .isInstanceOf(ProtocolError.class)
-                .hasMessage("values nested deeper than 32");
+                .hasMessage("values nested deeper than 128");
     }
 
     @Test
