@@ -24,15 +24,23 @@ import org.slf4j.LoggerFactory;
 final class RedisLibrary {
     private static final Logger LOG = LoggerFactory.getLogger("io.raftkv.script");
 
-    private static final LuaString ERR = LuaString.of("err");
-    private static final LuaString OK = LuaString.of("ok");
+    private static final LuaString ERR = ScriptValues.ERR;
+    private static final LuaString OK = ScriptValues.OK;
     private static final String WRONG_ARGUMENTS = "wrong number or type of arguments";
     private static final Object[] NOTHING = {};
     private static final List<String> OPTIONS = List.of("function_name", "description", "callback", "flags");
     /** The rest of a line is cut. */
     private static final int MAX_LOGGED_BYTES = 1_000;
-    /** So one script can write 500 lines. */
+    /** Limits the lines that one script can write. */
     private static final int LOG_STEPS = 10_000;
+    /** For a line that the log omits by default. */
+    private static final int DEBUG_STEPS = 50;
+    /** The least work of a command or a digest. */
+    private static final int CALL_STEPS = 20;
+
+    private static final int ARGUMENT_BYTES_PER_STEP = 64;
+    /** The objects for a registered function, or for one of its flags. */
+    private static final int REGISTERED_BYTES = 200;
 
     /** Such as Redis's: two digits for each part of 7.0.15. */
     private static final int VERSION_NUMBER = 0x07000f;
@@ -91,7 +99,7 @@ final class RedisLibrary {
 
     /** Returns a function of the library, unless it is still registering its functions. */
     private static @Nullable Object function(LuaTable commands, LuaCall call) {
-        Object function = run(call).registers() ? null : commands.get(call.get(2));
+        Object function = run(call).registers() ? null : call.run().get(commands, call.get(2));
         if (function == null) {
             throw call.error("Script attempted to access nonexistent global variable '" + call.text(2) + "'");
         }
@@ -117,6 +125,7 @@ final class RedisLibrary {
 
     private static byte @Nullable [][] arguments(LuaCall call) {
         byte[][] args = new byte[call.count()][];
+        long bytes = 0;
         for (int i = 0; i < args.length; i++) {
             Object value = call.get(i + 1);
             if (value instanceof LuaString text) {
@@ -126,8 +135,17 @@ final class RedisLibrary {
             } else {
                 return null;
             }
+            bytes += args[i].length;
         }
+        stepLive(call, CALL_STEPS + bytes / ARGUMENT_BYTES_PER_STEP);
         return args;
+    }
+
+    /** Counts work that has no steps before feature level 4. */
+    private static void stepLive(LuaCall call, long steps) {
+        if (call.run().countsLiveBytes()) {
+            call.run().step(steps);
+        }
     }
 
     /** As the function of Lua, but of an error with the field {@code err} returns this text alone, as Redis does. */
@@ -185,7 +203,10 @@ final class RedisLibrary {
         boolean isText = call.get(1) instanceof LuaString || call.get(1) instanceof Double;
         byte[] text = isText ? call.string(1).bytes() : new byte[0]; // As Redis does.
         call.run().step(text.length / 8);
-        return LuaString.of(Script.digestOf(text));
+        stepLive(call, CALL_STEPS);
+        String digest = Script.digestOf(text);
+        call.run().reserve(2L * digest.length());
+        return LuaString.of(digest);
     }
 
     private static Object log(LuaCall call) {
@@ -196,7 +217,7 @@ final class RedisLibrary {
         } else if (level < 0 || level > 3) {
             throw error(call, "ERR Invalid debug level.");
         }
-        call.run().step(LOG_STEPS);
+        call.run().step(level < 2 && call.run().countsLiveBytes() ? DEBUG_STEPS : LOG_STEPS);
         StringBuilder words = new StringBuilder();
         for (int i = 2; i <= call.count(); i++) {
             byte[] word = call.string(i).bytes();
@@ -204,15 +225,18 @@ final class RedisLibrary {
             words.append(i == 2 ? "" : " ")
                     .append(new String(word, 0, Math.min(word.length, room), StandardCharsets.UTF_8));
         }
-        String text = words.toString().replaceAll("\\p{Cntrl}", " ");
         if (call.integer(1) == 3) {
-            LOG.warn("a script logs: {}", text);
+            LOG.warn("a script logs: {}", printable(words));
         } else if (call.integer(1) == 2) {
-            LOG.info("a script logs: {}", text);
-        } else {
-            LOG.debug("a script logs: {}", text);
+            LOG.info("a script logs: {}", printable(words));
+        } else if (LOG.isDebugEnabled()) {
+            LOG.debug("a script logs: {}", printable(words));
         }
         return NOTHING;
+    }
+
+    private static String printable(StringBuilder words) {
+        return words.toString().replaceAll("\\p{Cntrl}", " ");
     }
 
     /** Returns whether the user of the script may call a command. */
@@ -304,6 +328,8 @@ final class RedisLibrary {
                     "ERR Library names can only contain letters, numbers, or underscores(_)"
                             + " and must be at least one character long");
         }
+        long texts = (long) name.length() + (description == null ? 0 : description.length());
+        call.run().keep(function, 2 * texts + (1L + flags.size()) * REGISTERED_BYTES);
         if (!run(call).add(new Library.Function(name, description, flags), function)) {
             throw error(call, "ERR Function already exists in the library");
         }

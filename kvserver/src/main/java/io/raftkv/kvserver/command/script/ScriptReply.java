@@ -11,8 +11,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts the result of a script to a reply, as Redis does. A small table can contain the same value many times, so the steps and the
- * bytes of the reply have limits of their own.
+ * Converts the result of a script to a reply, as Redis does. A small table can contain the same value many times, so each occurrence
+ * counts with its steps and its bytes.
  *
  * <p>Threads: one.
  */
@@ -21,6 +21,12 @@ final class ScriptReply {
     private static final int MAX_DEPTH = 100;
 
     private static final int STEPS_PER_VALUE = 10;
+    /** The object of a value, and its header when it is encoded. */
+    private static final int BYTES_PER_VALUE = 32;
+    /** A byte that is no valid UTF-8 becomes three. */
+    private static final int BYTES_PER_TEXT_BYTE = 3;
+    /** Servers store and forward a reply as one array, whatever their memory allows. */
+    private static final long MAX_LIVE_BYTES = 1_000_000_000;
 
     private final LuaRun run;
     private final int protocol;
@@ -37,8 +43,10 @@ final class ScriptReply {
 
     private RespValue of(@Nullable Object value, int depth) {
         run.step(STEPS_PER_VALUE);
+        count(0, BYTES_PER_VALUE);
         if (value instanceof LuaString text) {
-            return RespValue.bulk(counted(text).bytes());
+            count(text.length(), text.length());
+            return RespValue.bulk(text.bytes());
         } else if (value instanceof Double number) {
             return RespValue.integer(toLong(number));
         } else if (value instanceof Boolean truth) {
@@ -52,12 +60,18 @@ final class ScriptReply {
         return RespValue.nil();
     }
 
-    private LuaString counted(LuaString text) {
-        bytes += text.length();
-        if (bytes > ScriptRun.MAX_BYTES) {
+    private String text(LuaString string) {
+        count(string.length(), (long) string.length() * BYTES_PER_TEXT_BYTE);
+        return string.toString();
+    }
+
+    /** Counts the first number in a run with a fixed limit, and the second one in a run that counts live bytes. */
+    private void count(long content, long memory) {
+        run.reserve(memory);
+        bytes += run.countsLiveBytes() ? memory : content;
+        if (bytes > (run.countsLiveBytes() ? MAX_LIVE_BYTES : ScriptRun.MAX_BYTES)) {
             throw new LuaLimitExceeded("bytes");
         }
-        return text;
     }
 
     /** Converts as a cast in C does: out of range, the result is the smallest integer. */
@@ -67,9 +81,9 @@ final class ScriptReply {
 
     private RespValue ofTable(LuaTable table, int depth) {
         if (table.get(ScriptValues.ERR) instanceof LuaString message) {
-            return RespValue.error(counted(message).toString());
+            return RespValue.error(text(message));
         } else if (table.get(ScriptValues.OK) instanceof LuaString text) {
-            return RespValue.simple(counted(text).toString());
+            return RespValue.simple(text(text));
         } else if (table.get(ScriptValues.DOUBLE) instanceof Double number) {
             return new RespValue.DoubleValue(number);
         } else if (table.get(ScriptValues.MAP) instanceof LuaTable map) {
@@ -84,18 +98,25 @@ final class ScriptReply {
             set.forEach((key, item) -> items.add(of(key, depth)));
             return new RespValue.SetValue(items);
         } else if (table.get(ScriptValues.BIG_NUMBER) instanceof LuaString number) {
-            return bigNumber(counted(number).toString());
+            return bigNumber(text(number));
         } else if (table.get(ScriptValues.VERBATIM) instanceof LuaTable verbatim
                 && verbatim.get(ScriptValues.STRING) instanceof LuaString text
                 && verbatim.get(ScriptValues.FORMAT) instanceof LuaString format
                 && format.length() == 3) {
-            return new RespValue.Verbatim(format.toString(), counted(text).toString());
+            return verbatim(format.toString(), text(text));
         }
         List<RespValue> items = new ArrayList<>();
         for (Object item = table.get(1); item != null; item = table.get(items.size() + 1)) {
             items.add(of(item, depth));
         }
         return RespValue.array(items);
+    }
+
+    /** A format must be three bytes also when it is encoded. */
+    private RespValue verbatim(String format, String text) {
+        return run.countsLiveBytes() && format.chars().anyMatch(c -> c > Byte.MAX_VALUE)
+                ? RespValue.bulk(text)
+                : new RespValue.Verbatim(format, text);
     }
 
     private static RespValue bigNumber(String digits) {

@@ -13,15 +13,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: any; this class has no state.
  */
 final class ScriptValues {
-    static final LuaString OK = LuaString.of("ok");
-    static final LuaString ERR = LuaString.of("err");
-    static final LuaString DOUBLE = LuaString.of("double");
-    static final LuaString MAP = LuaString.of("map");
-    static final LuaString SET = LuaString.of("set");
-    static final LuaString BIG_NUMBER = LuaString.of("big_number");
-    static final LuaString VERBATIM = LuaString.of("verbatim_string");
-    static final LuaString FORMAT = LuaString.of("format");
-    static final LuaString STRING = LuaString.of("string");
+    static final LuaString OK = LuaString.constant("ok");
+    static final LuaString ERR = LuaString.constant("err");
+    static final LuaString DOUBLE = LuaString.constant("double");
+    static final LuaString MAP = LuaString.constant("map");
+    static final LuaString SET = LuaString.constant("set");
+    static final LuaString BIG_NUMBER = LuaString.constant("big_number");
+    static final LuaString VERBATIM = LuaString.constant("verbatim_string");
+    static final LuaString FORMAT = LuaString.constant("format");
+    static final LuaString STRING = LuaString.constant("string");
 
     private ScriptValues() {}
 
