@@ -246,7 +246,7 @@ public final class CommandLog {
                 difference = checksum.difference();
                 yield RespValue.ok();
             }
-            case LoggedCommand.SCRIPTS -> ScriptCommands.store(scripts, in.args());
+            case LoggedCommand.SCRIPTS -> ScriptCommands.store(scripts, in.args(), level);
             case LoggedCommand.TRANSACTION -> execution.transaction(database == 1, in.args(), bytes.length());
             case LoggedCommand.PIPELINE -> execution.pipeline(database == 1, in.args());
             default -> throw unknown(level, number);

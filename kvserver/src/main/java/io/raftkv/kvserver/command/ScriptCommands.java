@@ -145,9 +145,9 @@ final class ScriptCommands {
     }
 
     /** Changes the stored scripts of a shard. {@code args} begin with an unused name, then follow the arguments of SCRIPT or FUNCTION. */
-    static RespValue store(Scripts scripts, byte[][] args) {
+    static RespValue store(Scripts scripts, byte[][] args, int level) {
         try {
-            return change(scripts, args);
+            return change(scripts, args, level);
         } catch (ScriptException e) {
             return RespValue.error(String.valueOf(e.getMessage()));
         } catch (RuntimeException e) {
@@ -157,7 +157,7 @@ final class ScriptCommands {
         }
     }
 
-    private static RespValue change(Scripts scripts, byte[][] args) throws ScriptException {
+    private static RespValue change(Scripts scripts, byte[][] args, int level) throws ScriptException {
         String command = args.length < 3 ? "" : Args.option(args[1]) + " " + Args.option(args[2]);
         byte[] last = args[args.length - 1];
         switch (args.length == 3 && !command.endsWith(" FLUSH") ? "" : command) {
@@ -166,10 +166,10 @@ final class ScriptCommands {
             }
             case "SCRIPT FLUSH" -> scripts.flush();
             case "FUNCTION LOAD" -> {
-                return RespValue.bulk(scripts.loadLibrary(last, args.length > 4));
+                return RespValue.bulk(scripts.loadLibrary(last, args.length > 4, level));
             }
             case "FUNCTION RESTORE" ->
-                scripts.restoreLibraries(args[3], args.length > 4 ? Args.option(last) : "APPEND");
+                scripts.restoreLibraries(args[3], args.length > 4 ? Args.option(last) : "APPEND", level);
             case "FUNCTION DELETE" -> scripts.deleteLibrary(new String(last, StandardCharsets.ISO_8859_1));
             case "FUNCTION FLUSH" -> scripts.flushLibraries();
             default -> {

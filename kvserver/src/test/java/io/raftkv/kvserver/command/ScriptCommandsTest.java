@@ -98,6 +98,20 @@ class ScriptCommandsTest {
         assertThat(state(first)).isEqualTo(state(second));
     }
 
+    @Test
+    void theFirstLineOfALibraryMayHaveCapitalsFromLevel4() throws Exception {
+        byte[][] load = args("FUNCTION", "LOAD", LIBRARY.replace("#!lua name", "#!LUA NAME"));
+        assertThat(apply(CommandEncoder.scripts(3, load, LIMITS)).errorMessage())
+                .isEqualTo("ERR Unexpected engine in script shebang: #!LUA");
+        assertThat(apply(CommandEncoder.scripts(4, load, LIMITS))).isEqualTo(RespValue.bulk("counters"));
+
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        first.log.freeze().writeTo(out);
+        second.log.clear();
+        second.log.read(new ByteArrayInputStream(out.toByteArray())).run();
+        assertThat(run("fcall", "count", "0")).isEqualTo(RespValue.integer(1));
+    }
+
     /** Otherwise the result would depend on when a replica was restarted. */
     @Test
     void eachCallOfAFunctionBeginsWithNewVariables() throws Exception {

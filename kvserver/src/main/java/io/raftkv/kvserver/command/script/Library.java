@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: immutable.
  */
 public final class Library {
+    /** The feature level from which the first line may have capital letters. */
+    static final int ANY_CASE_LEVEL = 4;
+
     private static final int FUNCTION_BYTES = 100;
     private static final int STEPS_PER_BYTE = 10;
 
@@ -41,7 +44,8 @@ public final class Library {
         this.weight = weight;
     }
 
-    static Library of(byte[] text) throws ScriptException {
+    /** @param level the feature level of the entry */
+    static Library of(byte[] text, int level) throws ScriptException {
         if (text.length > Script.MAX_BYTES) {
             throw new ScriptException("ERR a library of " + text.length + " bytes is longer than the limit of "
                     + Script.MAX_BYTES + " bytes");
@@ -49,7 +53,7 @@ public final class Library {
         if (text.length < 2 || text[0] != '#' || text[1] != '!') {
             throw new ScriptException("ERR Missing library metadata");
         }
-        Script.Shebang shebang = Script.Shebang.of(text);
+        Script.Shebang shebang = Script.Shebang.of(text, level >= ANY_CASE_LEVEL);
         String name = shebang.name();
         if (name == null) {
             throw new ScriptException("ERR Library name was not given");

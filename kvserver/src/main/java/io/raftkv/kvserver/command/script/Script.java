@@ -68,7 +68,7 @@ public final class Script {
                 throw new ScriptException("ERR a script of " + text.length + " bytes is longer than the limit of "
                         + MAX_BYTES + " bytes");
             }
-            Shebang shebang = Shebang.of(text);
+            Shebang shebang = Shebang.of(text, false);
             if (shebang.name() != null) {
                 throw new ScriptException("ERR Unknown lua shebang option: name=" + shebang.name());
             }
@@ -94,7 +94,8 @@ public final class Script {
      * @param name of a function library
      */
     record Shebang(int length, @Nullable String name, List<String> flags) {
-        static Shebang of(byte[] text) throws ScriptException {
+        /** @param ignoresCase of the engine and of {@code name=}, as Redis does for libraries */
+        static Shebang of(byte[] text, boolean ignoresCase) throws ScriptException {
             if (text.length < 2 || text[0] != '#' || text[1] != '!') {
                 return new Shebang(0, null, List.of());
             }
@@ -107,7 +108,7 @@ public final class Script {
             }
             String[] words =
                     new String(text, 0, end, StandardCharsets.ISO_8859_1).trim().split(" +");
-            if (!words[0].equals("#!lua")) {
+            if (!(ignoresCase ? words[0].equalsIgnoreCase("#!lua") : words[0].equals("#!lua"))) {
                 throw new ScriptException("ERR Unexpected engine in script shebang: " + words[0]);
             }
             String name = null;
@@ -115,7 +116,7 @@ public final class Script {
             for (int i = 1; i < words.length; i++) {
                 if (words[i].startsWith("flags=")) {
                     flags = flags(words[i].substring("flags=".length()));
-                } else if (words[i].startsWith("name=")) {
+                } else if (words[i].regionMatches(ignoresCase, 0, "name=", 0, "name=".length())) {
                     name = words[i].substring("name=".length());
                 } else {
                     throw new ScriptException("ERR Unknown lua shebang option: " + words[i]);

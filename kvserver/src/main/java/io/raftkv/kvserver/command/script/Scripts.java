@@ -138,8 +138,8 @@ public final class Scripts {
      * @param replaces whether a library with the same name is replaced
      * @return its name
      */
-    public String loadLibrary(byte[] text, boolean replaces) throws ScriptException {
-        Library library = Library.of(text);
+    public String loadLibrary(byte[] text, boolean replaces, int level) throws ScriptException {
+        Library library = Library.of(text, level);
         Library old = libraries.get(library.name());
         if (old != null && !replaces) {
             throw new ScriptException("ERR Library '" + library.name() + "' already exists");
@@ -173,7 +173,7 @@ public final class Scripts {
      *
      * @param policy FLUSH deletes all others before, REPLACE those with the same names, and APPEND none
      */
-    public void restoreLibraries(byte[] payload, String policy) throws ScriptException {
+    public void restoreLibraries(byte[] payload, String policy, int level) throws ScriptException {
         Scripts restored = new Scripts();
         restored.storedBytes = storedBytes;
         libraries.values().forEach(restored::add);
@@ -181,7 +181,7 @@ public final class Scripts {
             restored.flushLibraries();
         }
         for (byte[] text : LibraryDump.read(payload)) {
-            restored.loadLibrary(text, policy.equals("REPLACE"));
+            restored.loadLibrary(text, policy.equals("REPLACE"), level);
         }
         flushLibraries();
         restored.libraries.values().forEach(this::add);
@@ -276,7 +276,7 @@ public final class Scripts {
                 scripts.execute(text);
             }
             for (byte[] text : readTexts(in.readInt(), in)) {
-                scripts.loadLibrary(text, false);
+                scripts.loadLibrary(text, false, Library.ANY_CASE_LEVEL);
             }
         } catch (ScriptException e) {
             throw new IOException("a script in the snapshot is damaged: " + e.getMessage(), e);
