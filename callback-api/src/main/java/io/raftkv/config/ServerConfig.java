@@ -174,12 +174,12 @@ public record ServerConfig(
         @Setting(
                 text =
                         "The most memory for one command, transaction or script: its new data, temporary values and replies. Above it,"
-                                + " or if the heap would be more than 90 % full, the write fails and changes nothing.",
+                                + " or if the heap would be more than 85 % full, the write fails and changes nothing.",
                 defaultValue = DEFAULT_WRITE_BYTES)
         MemoryLimit maxWriteBytes) {
     static final int MIB = 1024 * 1024;
     static final int DEFAULT_WRITE_STEPS = 1_000_000_000;
-    static final String DEFAULT_WRITE_BYTES = "90%";
+    static final String DEFAULT_WRITE_BYTES = "85%";
 
     /** The table of all settings. */
     public static final ConfigTable<ServerConfig> SETTINGS = new ConfigTable<>(

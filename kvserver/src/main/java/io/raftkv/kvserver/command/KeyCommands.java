@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.command;
 
+import java.util.Arrays;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Rows;
 import io.raftkv.kvserver.engine.Tx;
@@ -105,14 +106,16 @@ final class KeyCommands {
         if (type == null || !replaces && isTaken) {
             return RespValue.integer(0);
         }
-        copy(tx, from, target, to, type);
+        copy(tx, from, target, to, type, args.isWhole());
         return RespValue.integer(1);
     }
 
-    private static void copy(Tx tx, Key from, int database, Key to, Type type) {
+    private static void copy(Tx tx, Key from, int database, Key to, Type type, boolean inPieces) {
         long deadlineMs = tx.deadlineMs(from);
         Rows rows = type == Type.STRING ? null : tx.rows(from, type);
-        if (rows == null) {
+        if (rows == null && inPieces && tx.length(from) > View.PIECE_BYTES) {
+            copyInPieces(tx, from, database, to);
+        } else if (rows == null) {
             byte[] value = Objects.requireNonNull(tx.get(from));
             tx.select(database);
             tx.set(to, value);
@@ -135,6 +138,26 @@ final class KeyCommands {
             }
         }
         tx.expireAt(to, deadlineMs);
+    }
+
+    /** Copies a long string without a third copy in between. Its gaps still take no memory. */
+    private static void copyInPieces(Tx tx, Key from, int database, Key to) {
+        int source = tx.database();
+        long length = tx.length(from);
+        tx.step(length / 1024);
+        tx.allocate(length / 2); // Counts twice, as all that a command copies before it stores it.
+        tx.select(database);
+        tx.set(to, NO_ROW);
+        byte[] zeros = new byte[View.PIECE_BYTES];
+        for (long at = 0; at < length; at += View.PIECE_BYTES) {
+            long end = Math.min(length, at + View.PIECE_BYTES);
+            tx.select(source);
+            byte[] piece = tx.get(from, at, end);
+            tx.select(database);
+            if (end == length || !Arrays.equals(piece, zeros)) {
+                tx.write(to, at, piece);
+            }
+        }
     }
 
     private static RespValue object(View view, Args args) throws CommandException {

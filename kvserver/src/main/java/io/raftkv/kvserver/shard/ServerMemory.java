@@ -23,7 +23,10 @@ public final class ServerMemory {
     private static final long REFRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     /** A write may fill the heap up to this percentage. The garbage collector needs the rest. */
-    private static final int WRITE_PERCENT = 90;
+    private static final int WRITE_PERCENT = 85;
+
+    /** What a server needs besides the memory that is counted here. */
+    private static final long UNCOUNTED_BYTES = 16 << 20;
 
     /** A write may always take this part of the heap, so that it can free memory. */
     private static final int LEAST_WRITE_PART = 32;
@@ -74,7 +77,7 @@ public final class ServerMemory {
 
     /** Returns what the next write of a shard with {@code dataBytes} may take, after a call of {@link #state}. Cheap. */
     Allowance allowance(MemoryState state, long dataBytes) {
-        long free = Math.max(heapBytes / LEAST_WRITE_PART, heapBytes / 100 * WRITE_PERCENT - usedBytes);
+        long free = Math.max(heapBytes / LEAST_WRITE_PART, heapBytes / 100 * WRITE_PERCENT - UNCOUNTED_BYTES - usedBytes);
         return Allowance.of(state, maxWriteSteps, Math.min(maxWriteBytes, free), dataBytes);
     }
 

@@ -234,6 +234,18 @@ class WholeWritesTest {
     }
 
     @Test
+    void aLongStringIsCopiedWithMemoryForOneCopy() throws Exception {
+        run("setrange", "k", "6000000", "end");
+        run("setrange", "k", "65534", "across");
+        run("pexpire", "k", "5000");
+        bytes = 7 << 20;
+        assertThat(run("copy", "k", "j")).isEqualTo(RespValue.integer(1));
+        assertThat(run("pttl", "j")).isEqualTo(RespValue.integer(5_000));
+        bytes = BYTES;
+        assertThat(run("get", "j").equals(run("get", "k"))).isTrue();
+    }
+
+    @Test
     void eachMessageOfALongScriptIsSentOnce() throws Exception {
         eval("for i = 1, 40000 do redis.call('publish', 'c', i) end");
         assertThat(inPlace.messages).hasSize(40_000).startsWith("1").endsWith("40000");

@@ -212,7 +212,8 @@ final class RedisLibrary {
     private static Object log(LuaCall call) {
         if (call.count() < 2) {
             throw error(call, "ERR redis.log() requires two arguments or more.");
-        } else if (!(call.get(1) instanceof Double level)) {
+        }
+        if (!(call.get(1) instanceof Double level)) {
             throw error(call, "ERR First argument must be a number (log level).");
         } else if (level < 0 || level > 3) {
             throw error(call, "ERR Invalid debug level.");

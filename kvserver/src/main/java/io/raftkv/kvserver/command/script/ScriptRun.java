@@ -33,6 +33,9 @@ public final class ScriptRun {
     /** A step of a command is some thousand times as long as an instruction of Lua at worst, and much shorter mostly. */
     public static final int STEPS_PER_COMMAND_STEP = 10;
 
+    /** Live values count as so many fifths of their size. They can grow by half until they are counted again. */
+    private static final int LIVE_FIFTHS = 8;
+
     private static final String NO_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
 
     private final @Nullable ScriptHost host;
@@ -112,7 +115,7 @@ public final class ScriptRun {
         if (!mayGrow && mayWrite && flags != null) {
             throw new ScriptException(NO_MEMORY);
         }
-        LuaRun run = new LuaRun(globals, meter.stepsLeft() * STEPS_PER_COMMAND_STEP, meter::holdForScript, this);
+        LuaRun run = new LuaRun(globals, meter.stepsLeft() * STEPS_PER_COMMAND_STEP, live -> meter.holdForScript(live * LIVE_FIFTHS / 5), this);
         run.seed(host.seed());
         return run;
     }
