@@ -29,7 +29,8 @@ final class Numbers {
     }
 
     private static final String[] WORDS = {"infinity", "inf", "nan"};
-    private static final Predicate<String> IS_EXPONENT = java.util.regex.Pattern.compile("[+-]?[0-9]{1,9}").asMatchPredicate();
+    private static final Predicate<String> IS_EXPONENT =
+            java.util.regex.Pattern.compile("[+-]?[0-9]{1,9}").asMatchPredicate();
 
     static final int MAX_FORMAT_STEPS = 2000;
     private static final int FORMAT_STEPS = 50;
