@@ -6,7 +6,15 @@ package io.raftkv.lua;
  * <p>Threads: all.
  */
 public final class LuaLimitExceeded extends RuntimeException {
+    private final boolean isOfSteps;
+
     public LuaLimitExceeded(String resource) {
         super("script exceeded its limit of " + resource, null, false, false);
+        isOfSteps = resource.equals("steps");
+    }
+
+    /** Returns false if the script has used too many bytes. */
+    public boolean isOfSteps() {
+        return isOfSteps;
     }
 }

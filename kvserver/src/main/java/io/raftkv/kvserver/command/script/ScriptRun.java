@@ -156,7 +156,7 @@ public final class ScriptRun {
             if (meter == null) {
                 return RespValue.error("ERR " + e.getMessage() + "; what it has written before stays. script: " + name);
             }
-            throw stop(meter, run, LimitException.STEPS);
+            throw stop(meter, run, e.isOfSteps() ? LimitException.STEPS : LimitException.BYTES);
         } catch (LimitException e) {
             throw stop(Objects.requireNonNull(meter), run, e);
         } finally {
