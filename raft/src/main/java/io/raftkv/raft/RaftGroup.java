@@ -48,6 +48,14 @@ public interface RaftGroup {
     }
 
     /**
+     * Like {@link #propose(Bytes, Completion)}, for a command that frees space or that reads need. The command is also accepted
+     * while disks are nearly full, until half of {@link RaftOptions#reserveBytes} is in use.
+     */
+    default void proposeUsingReserve(Bytes command, Completion completion) {
+        propose(command, completion);
+    }
+
+    /**
      * Proposes a command on any replica. If another replica leads, this one sends the command to the leader, once,
      * without retries. This costs a round trip: send the command to the leader directly if latency matters.
      *
@@ -138,6 +146,14 @@ public interface RaftGroup {
     }
 
     /**
+     * Returns whether this leader has had no majority with free disk space for three election time-outs. Proposals fail with
+     * {@link RaftException.Busy} from the beginning of a shortage. After this time, an early retry is unlikely to succeed. Cheap.
+     */
+    default boolean lacksDiskSpace() {
+        return false;
+    }
+
+    /**
      * Transfers leadership to {@code target}, if this replica leads (Raft §3.10). Proposals fail with
      * {@link RaftException.TransferInProgress} meanwhile.
      *
@@ -157,7 +173,7 @@ public interface RaftGroup {
      * <p>A leader that is not preferred transfers leadership when all of this is true:
      *
      * <ul>
-     *   <li>The preferred replica is a voter, is connected, and has almost the whole log.
+     *   <li>The preferred replica is a voter, is connected, has almost the whole log, and has disk space and memory.
      *   <li>No membership change is in progress, and no other group of this server is transferring its leadership.
      *   <li>The leader has led for two election time-outs (2.4 s by default), or for 20 if it took over by a transfer
      *       itself. After a transfer that failed it waits for ten. Each failure of the preferred leader doubles the two

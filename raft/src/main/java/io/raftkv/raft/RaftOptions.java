@@ -141,8 +141,8 @@ public final class RaftOptions implements Cloneable {
     /** Number of files above which the groups with the oldest entries take snapshots. Limits the log to about 1 GiB. */
     public int maxSegments = 16;
     /**
-     * Free disk space below which new requests are refused; 0 for no limit. The reserve is for writes that cannot be
-     * refused: terms, votes and requests in progress.
+     * Free disk space below which new requests are refused; 0 for no limit. The first half of the reserve is for
+     * {@link RaftGroup#proposeUsingReserve}. The rest is for elections, and for the snapshots that replace the log.
      */
     public long reserveBytes = 64 << 20;
 

@@ -185,7 +185,9 @@ public sealed interface Effect {
             LEAVES("this replica leaves the group"),
             /** By {@link Input.StandAside}. */
             STANDS_ASIDE("this server gives up its leaderships"),
-            DISK_STALLED("the disk of this server does not finish a write");
+            DISK_STALLED("the disk of this server does not finish a write"),
+            /** By {@link Input.Shortage}. */
+            SHORTAGE("this server lacks disk space or memory");
 
             public final String text;
 

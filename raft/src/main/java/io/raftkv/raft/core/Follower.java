@@ -147,10 +147,12 @@ final class Follower {
         return new Message.AppendResponse(state.term(), true, index, 0, 0, round, reportedBacklog());
     }
 
-    /** Returns the bytes that wait to be applied, or 0 for a small backlog, which is normal under load. */
+    /** Returns the bytes that wait to be applied, or the {@link DiskState} for a small backlog, which is normal under load. */
     private long reportedBacklog() {
         long bytes = state.unappliedBytes();
-        return bytes < state.options.maxUnappliedBytes / SMALL_PART ? 0 : bytes;
+        return bytes == 0 || bytes < state.options.maxUnappliedBytes / SMALL_PART
+                ? state.shortage.disk().asBacklog()
+                : bytes;
     }
 
     /** Acknowledges at once what is already durable, so that a slow disk does not look like a dead replica. */

@@ -28,7 +28,7 @@ public sealed interface Input {
 
         void onSnapshotStored(SnapshotStored input);
 
-        void onTrimLog();
+        void onTrimLog(TrimLog input);
 
         void onMessageToRemoved(MessageToRemoved input);
 
@@ -53,6 +53,8 @@ public sealed interface Input {
         void onPreferLeader(PreferLeader input);
 
         void onStandAside(StandAside input);
+
+        void onShortage(Shortage input);
 
         void onChangeMembers(ChangeMembers input);
 
@@ -120,13 +122,14 @@ public sealed interface Input {
     }
 
     /**
-     * Removes all entries that the newest snapshot covers, because the log of this server is too long. A follower that
-     * needs them gets the snapshot.
+     * Deletes the log before the newest snapshot, without a tail.
+     *
+     * @param sparesFollowers whether a leader keeps the entries that followers are about to store
      */
-    record TrimLog() implements Input {
+    record TrimLog(boolean sparesFollowers) implements Input {
         @Override
         public void dispatch(Handler handler) {
-            handler.onTrimLog();
+            handler.onTrimLog(this);
         }
     }
 
@@ -244,6 +247,21 @@ public sealed interface Input {
         @Override
         public void dispatch(Handler handler) {
             handler.onStandAside(this);
+        }
+    }
+
+    /** Reports what the server of this replica lacks from now on. See {@link LeadershipTransfer}. */
+    record Shortage(DiskState disk, boolean lacksMemory) implements Input {
+        public static final Shortage NONE = new Shortage(DiskState.FREE, false);
+
+        /** Returns whether the server lacks disk space or memory. */
+        boolean exists() {
+            return disk != DiskState.FREE || lacksMemory;
+        }
+
+        @Override
+        public void dispatch(Handler handler) {
+            handler.onShortage(this);
         }
     }
 

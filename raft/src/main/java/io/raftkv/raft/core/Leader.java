@@ -110,7 +110,10 @@ final class Leader {
         }
     }
 
-    /** Returns whether no request is pending, and all members have the whole log and have replied recently. */
+    /**
+     * Returns whether no request is pending, and all members have the whole log and have replied recently. During a shortage, the
+     * replies show when a member has room again.
+     */
     private boolean mayHibernate() {
         long last = state.log.lastIndex();
         return hibernation.isDue()
@@ -121,6 +124,8 @@ final class Leader {
                 && rounds.isEmpty()
                 && change.isAtRest()
                 && !transfer.isDue()
+                && !state.shortage.exists()
+                && replication.haveAllDiskSpace()
                 && replication.isComplete(last);
     }
 
@@ -221,7 +226,7 @@ final class Leader {
         }
         progress.isOfThisGroup = true;
         progress.lastReplyNanos = state.now();
-        progress.unappliedBytes = message.unappliedBytes();
+        progress.reported(message);
         if (message.round() > progress.roundEchoed) {
             progress.roundEchoed = message.round();
             reads.release();

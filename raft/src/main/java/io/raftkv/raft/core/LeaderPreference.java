@@ -98,6 +98,9 @@ final class LeaderPreference {
         if (state.role() != Role.LEADER) {
             return false;
         }
+        if (input instanceof Input.Shortage shortage) {
+            return shortage.exists();
+        }
         return input instanceof Input.PreferLeader preference
                 ? preference.replica() != null
                         && !preference.replica().equals(preferred)

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * message after each reply. The leader gives up after an election time-out, or if the target is silent. There is only
  * one transfer at a time, because two candidates would split the votes.
  *
- * <p>There are four reasons:
+ * <p>There are five reasons:
  * <ul>
  *   <li>Another replica is {@linkplain LeaderPreference preferred}. The leader waits until that replica could serve
  *       clients at once, and no membership change is in progress. It also waits for a while after its own election,
@@ -31,15 +31,18 @@ import org.jspecify.annotations.Nullable;
  *       write, and the group has one copy less than it seems. So when a majority of other voters has more durable
  *       entries than the leader, the leader transfers its leadership to one of them. It steps down if no transfer
  *       succeeds for long. If the others are not a majority, it continues to lead, and at least serves reads.
+ *   <li>Its server lacks disk space or memory, so it refuses commands. The leader transfers its leadership if other voters
+ *       with room are a majority. Otherwise the next leader would refuse these commands too.
  * </ul>
  *
  * <p>Threads: the group's loop.
  */
 final class LeadershipTransfer {
-    /** Unit of both constants: longest election time-outs. */
+    /** Unit of these constants: longest election time-outs. */
     private static final int MIN_LEAD_TIME_AFTER_TRANSFER = 20;
 
     private static final int PAUSE_AFTER_FAILURE = 10;
+    private static final int PAUSE_IN_SHORTAGE = 3;
 
     private final ReplicaState state;
     private final Outbox outbox;
@@ -51,12 +54,14 @@ final class LeadershipTransfer {
     private long deadline;
     private @Nullable ReplicaId lastTarget;
     private long lastBeganNanos;
-    /** The last target that was chosen here, because the leader stands aside or its disk has stalled. */
+    /** The last target that was chosen here, because the leader stands aside, lacks room, or its disk has stalled. */
     private @Nullable ReplicaId lastChosen;
 
     private final long electedNanos;
     /** Until this time, this replica leads although another one is preferred. */
     private long notBefore;
+    /** Until this time, this replica leads although its server lacks room. */
+    private long enduresUntil;
     /** The last index at the previous heartbeat. A follower that has this entry is at most one heartbeat behind. */
     private long lastIndexAtHeartbeat;
 
@@ -75,6 +80,7 @@ final class LeadershipTransfer {
         this.lease = lease;
         this.electedNanos = state.now();
         this.notBefore = after(electedNanos, byTransfer ? MIN_LEAD_TIME_AFTER_TRANSFER : preference.minLeadTime());
+        this.enduresUntil = electedNanos;
         this.lastIndexAtHeartbeat = state.log.lastIndex();
     }
 
@@ -140,6 +146,11 @@ final class LeadershipTransfer {
         notBefore = after(electedNanos, LeaderPreference.MIN_LEAD_TIME);
     }
 
+    /** Waits for new reports of the followers, because the group may have hibernated. */
+    void shortageChanged() {
+        enduresUntil = Math.max(enduresUntil, state.now() + state.options.heartbeatNanos());
+    }
+
     /** Returns whether the preferred leader is another replica and could take over. */
     boolean isDue() {
         return preferredTarget() != null;
@@ -163,6 +174,8 @@ final class LeadershipTransfer {
             transferToBest(others(), Trigger.STANDS_ASIDE);
         } else if (preference.isDiskStalled()) {
             stepsDown = diskStalled();
+        } else if (state.shortage.exists() && state.configuration().hasQuorum(this::isCaughtUp)) {
+            leaveShortage();
         } else if (preferred != null
                 && state.now() >= notBefore
                 && state.isReady()
@@ -176,13 +189,21 @@ final class LeadershipTransfer {
     }
 
     /**
-     * Returns whether {@code follower} has replied recently, has nearly the whole log, and has applied it. A restarted
-     * replica has its log long before it has applied it, and could serve no client until then.
+     * Returns whether {@code follower} has replied recently, has room, has nearly the whole log, and has applied it. A
+     * restarted replica has its log long before it has applied it, and could serve no client until then.
      */
     private boolean isCaughtUp(ReplicaId follower) {
         return replication.isResponsive(follower)
+                && replication.hasRoom(follower)
                 && replication.matchIndex(follower) >= lastIndexAtHeartbeat
                 && replication.hasApplied(follower);
+    }
+
+    private void leaveShortage() {
+        if (state.now() >= enduresUntil) {
+            enduresUntil = after(state.now(), PAUSE_IN_SHORTAGE);
+            transferToBest(others().stream().filter(this::isCaughtUp).toList(), Trigger.SHORTAGE);
+        }
     }
 
     private boolean diskStalled() {

@@ -19,6 +19,9 @@ final class LogRetention {
     /** How long a snapshot is kept for a receiver that is silent. */
     private static final long SILENT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
+    /** How long a leader that lacks disk space keeps entries for a follower that stores none. Its disk may be full for a moment. */
+    private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(15);
+
     private static final int SNAPSHOTS_KEPT = 8;
 
     private final ReplicaState state;
@@ -45,6 +48,22 @@ final class LogRetention {
             }
         }
         return keepFrom;
+    }
+
+    /**
+     * Returns the last entry up to {@code covered} that a server without disk space deletes. Entries stay for followers that reply
+     * and advance, because a snapshot for them would need more space, on both servers.
+     */
+    long lastUnneeded(long covered, Collection<Progress> followers) {
+        long last = covered;
+        for (Progress follower : followers) {
+            if (follower.matchIndex >= state.log.start().index()
+                    && state.now() - follower.lastReplyNanos < state.options.electionMaxNanos()
+                    && state.now() - follower.advancedNanos < STUCK_NANOS) {
+                last = Math.min(last, follower.matchIndex);
+            }
+        }
+        return last;
     }
 
     /** Returns how many bytes of the log are kept at most for followers that need a snapshot. */

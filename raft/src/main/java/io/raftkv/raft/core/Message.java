@@ -104,9 +104,10 @@ public sealed interface Message {
             this(term, prevLogIndex, prevLogTerm, leaderCommit, round, 0, entries);
         }
 
-        /** Returns this message without entries. */
-        public AppendEntries withoutEntries() {
-            return new AppendEntries(term, prevLogIndex, prevLogTerm, leaderCommit, round, origin, List.of());
+        /** Returns this message with only the first {@code count} entries. */
+        public AppendEntries withFirstEntries(int count) {
+            return new AppendEntries(
+                    term, prevLogIndex, prevLogTerm, leaderCommit, round, origin, entries.subList(0, count));
         }
 
         @Override
@@ -130,7 +131,7 @@ public sealed interface Message {
      * @param hintTerm the term of the follower's entry at {@code hintIndex}
      * @param round the round of the message to which this is the response
      * @param unappliedBytes of committed entries that the follower has not applied, 0 if they are few, see
-     *     {@link RaftOptions#maxUnappliedBytes}
+     *     {@link RaftOptions#maxUnappliedBytes}. 1 and 2 stand for a {@link DiskState}
      * @param memory of the follower's server
      */
     record AppendResponse(

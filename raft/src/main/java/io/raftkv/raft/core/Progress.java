@@ -1,5 +1,6 @@
 package io.raftkv.raft.core;
 
+import io.raftkv.raft.MemoryState;
 import io.raftkv.raft.RaftOptions;
 import java.util.ArrayDeque;
 
@@ -44,6 +45,8 @@ final class Progress {
     boolean isOfThisGroup;
 
     long lastReplyNanos;
+    /** When the follower last stored new entries, or had all of them. */
+    long advancedNanos;
     /**
      * When the link to the follower last broke. The link counts as broken while {@code lastReplyNanos <=
      * linkBrokeNanos}.
@@ -63,12 +66,29 @@ final class Progress {
     /** Bytes of the entries that the follower has committed and not applied, from its last reply; 0 if they are few. */
     long unappliedBytes;
 
+    DiskState disk = DiskState.FREE;
+    private boolean lacksMemory;
+
     final CatchUp catchUp = new CatchUp();
     final RejoinBarrier barrier = new RejoinBarrier();
 
     Progress(long nextIndex, long nowNanos) {
         this.nextIndex = nextIndex;
         this.lastReplyNanos = nowNanos;
+        this.advancedNanos = nowNanos;
+    }
+
+    /** Records the backlog, disk and memory that the follower has reported. */
+    void reported(Message.AppendResponse response) {
+        long backlog = response.unappliedBytes();
+        disk = disk.after(backlog);
+        unappliedBytes = backlog == disk.asBacklog() ? 0 : backlog;
+        lacksMemory = response.memory() != MemoryState.FREE;
+    }
+
+    /** Returns whether the server of the follower has disk space and memory. */
+    boolean hasRoom() {
+        return disk == DiskState.FREE && !lacksMemory;
     }
 
     boolean windowFull(RaftOptions options) {

@@ -191,6 +191,12 @@ public final class RaftCore {
         return leader == null ? Collections.emptySortedMap() : leader.replication.unappliedBytes();
     }
 
+    /** Returns, on a leader, the best state that the disks of a majority have. Other replicas return {@code FREE}. */
+    public DiskState diskOfMajority() {
+        Leader leader = roles.leader();
+        return leader == null ? DiskState.FREE : leader.replication.diskOfMajority();
+    }
+
     /** Returns how many bytes of the log a leader keeps at most for followers that need a snapshot. */
     public long transferBytes() {
         return roles.transferBytes();

@@ -24,6 +24,8 @@ final class ReplicaState {
     final RaftLog log;
     final ConfigurationHistory configurations;
     final Durability durability = new Durability();
+    /** What the server of this replica lacks. */
+    Input.Shortage shortage = Input.Shortage.NONE;
 
     private long now;
     private Role role = Role.LEARNER;

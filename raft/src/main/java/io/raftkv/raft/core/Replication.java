@@ -107,6 +107,38 @@ final class Replication {
         return progress != null && progress.unappliedBytes == 0;
     }
 
+    /** Returns whether the server of {@code follower} has reported no lack of disk space or memory. */
+    boolean hasRoom(ReplicaId follower) {
+        Progress progress = followers.get(follower);
+        return progress != null && progress.hasRoom();
+    }
+
+    /** Returns whether no member has a nearly full disk. */
+    boolean haveAllDiskSpace() {
+        for (Progress progress : followers.values()) {
+            if (progress.disk != DiskState.FREE) {
+                return false;
+            }
+        }
+        return state.shortage.disk() == DiskState.FREE;
+    }
+
+    /** Returns the best state that the disks of a majority have. Silent members do not count. */
+    DiskState diskOfMajority() {
+        if (haveAllDiskSpace() || hasMajorityWith(DiskState.FREE)) {
+            return DiskState.FREE;
+        }
+        return hasMajorityWith(DiskState.LOW) ? DiskState.LOW : DiskState.FULL;
+    }
+
+    private boolean hasMajorityWith(DiskState worst) {
+        return state.configuration().hasQuorum(voter -> {
+            Progress progress = followers.get(voter);
+            DiskState disk = progress == null ? state.shortage.disk() : progress.disk;
+            return isAlive(voter) && disk.compareTo(worst) <= 0;
+        });
+    }
+
     void linkDown(ReplicaId follower) {
         Progress progress = followers.get(follower);
         if (progress != null) {
@@ -220,6 +252,9 @@ final class Replication {
     boolean matched(Progress progress, long index) {
         boolean isNew = progress.matched(index);
         progress.doubtRound = 0;
+        if (isNew || index == state.log.lastIndex()) {
+            progress.advancedNanos = state.now();
+        }
         // In mode SNAPSHOT, a new match index means that the snapshot is installed. If the log was compacted beyond it
         // meanwhile, the next check of nextIndex requests another snapshot.
         if (progress.mode == Mode.SNAPSHOT

@@ -202,8 +202,9 @@ final class Roles implements Input.Handler {
     }
 
     @Override
-    public void onTrimLog() {
-        state.compactTo(state.snapshot().index());
+    public void onTrimLog(Input.TrimLog input) {
+        long covered = state.snapshot().index();
+        state.compactTo(input.sparesFollowers() ? retention.lastUnneeded(covered, followers()) : covered);
     }
 
     @Override
@@ -299,6 +300,14 @@ final class Roles implements Input.Handler {
             leader.transfer.standAside();
         } else if (input.aside()) {
             elections.standAside();
+        }
+    }
+
+    @Override
+    public void onShortage(Input.Shortage input) {
+        state.shortage = input;
+        if (leader != null) {
+            leader.transfer.shortageChanged();
         }
     }
 

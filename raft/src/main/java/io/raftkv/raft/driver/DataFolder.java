@@ -62,7 +62,8 @@ final class DataFolder implements RollbackGuard.Folder {
     }
 
     static DataFolder open(RaftNodeOptions options) throws IOException {
-        SnapshotStore snapshots = new SnapshotStore(options.disk(), "snapshots", options.raft().snapshotChunkBytes);
+        SnapshotStore snapshots = new SnapshotStore(
+                options.disk(), "snapshots", options.raft().snapshotChunkBytes, options.raft().reserveBytes);
         RecoveryMarks marks = new RecoveryMarks(options.disk());
         try {
             return new DataFolder(options, openLog(options), snapshots, marks);

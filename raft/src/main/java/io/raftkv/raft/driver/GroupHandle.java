@@ -50,6 +50,11 @@ final class GroupHandle implements RaftGroup {
     }
 
     @Override
+    public void proposeUsingReserve(Bytes command, Completion completion) {
+        parts.proposals.submit(command, Objects.requireNonNull(completion, "completion"), true);
+    }
+
+    @Override
     public void forward(Bytes command, Completion completion) {
         if (!canForward) {
             throw new UnsupportedOperationException("the state machine of group " + id() + " has no result codec");
@@ -105,6 +110,11 @@ final class GroupHandle implements RaftGroup {
     @Override
     public boolean lacksMemory() {
         return parts.memory.isLacking();
+    }
+
+    @Override
+    public boolean lacksDiskSpace() {
+        return parts.disk.isLacking();
     }
 
     @Override

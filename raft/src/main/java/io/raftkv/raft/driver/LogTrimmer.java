@@ -1,5 +1,6 @@
 package io.raftkv.raft.driver;
 
+import io.raftkv.raft.core.Input;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
@@ -109,7 +110,7 @@ final class LogTrimmer {
         if (replica == null) {
             next.failed(new RaftException.Stopped("group " + groupId + " is not open on this server"));
         } else {
-            replica.trim(next);
+            replica.trim(new Input.TrimLog(false), next);
         }
     }
 }

@@ -28,6 +28,7 @@ record NodeResources(
         PeerLiveness liveness,
         PeerClocks clocks,
         MemoryBudget budget,
+        ShortageWatch shortages,
         ReplayPermits replayPermits,
         RequestTimes requestTimes,
         AtomicReference<@Nullable Replica> transferring,

@@ -36,6 +36,7 @@ final class Proposals {
     private final RaftCore core;
     private final ClusterClock clock;
     private final SharedLog log;
+    private final LowDiskSpace disk;
     private final MemoryBudget budget;
     private final RaftOptions options;
     private List<Bytes> commands = new ArrayList<>();
@@ -53,11 +54,18 @@ final class Proposals {
     /** After this replica has stepped down, until when appended proposals wait for the next leader. */
     private long unknownAtNanos;
 
-    Proposals(Replica replica, ClusterClock clock, SharedLog log, MemoryBudget budget, RaftOptions options) {
+    Proposals(
+            Replica replica,
+            ClusterClock clock,
+            SharedLog log,
+            LowDiskSpace disk,
+            MemoryBudget budget,
+            RaftOptions options) {
         this.replica = replica;
         this.core = replica.core();
         this.clock = clock;
         this.log = log;
+        this.disk = disk;
         this.budget = budget;
         this.options = options;
     }
@@ -68,8 +76,13 @@ final class Proposals {
      * @throws IllegalArgumentException if the command is too large
      */
     void submit(Bytes command, Completion completion) {
+        submit(command, completion, false);
+    }
+
+    /** Like {@link #submit(Bytes, Completion)}, also for a command that may use the reserve of the disk. */
+    void submit(Bytes command, Completion completion, boolean mayUseReserve) {
         checkSize(command);
-        RaftException.Busy full = reserve(command.length());
+        RaftException.Busy full = reserve(command.length(), mayUseReserve);
         if (replica.loop().inLoop()) {
             // Commands of a server take this path. It allocates no task.
             add(command, completion, full);
@@ -86,11 +99,11 @@ final class Proposals {
     }
 
     /** Reserves memory for a command. Returns null, or why that is not possible. */
-    private RaftException.@Nullable Busy reserve(int bytes) {
+    private RaftException.@Nullable Busy reserve(int bytes, boolean mayUseReserve) {
         if (pendingBytes.get() + bytes > options.maxPendingBytes || log.queuedBytes() > options.maxLogQueueBytes) {
             return new RaftException.Busy("too many bytes wait for the disk", 50);
         }
-        RaftException.Busy noSpace = LowDiskSpace.refusal(log);
+        RaftException.Busy noSpace = disk.refusal(bytes, mayUseReserve);
         if (noSpace != null) {
             return noSpace;
         }

@@ -1,6 +1,5 @@
 package io.raftkv.raft.driver;
 
-import java.util.stream.Stream;
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftGroup;
@@ -30,6 +29,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -106,6 +106,7 @@ public final class RaftNode implements AutoCloseable {
                 liveness,
                 new PeerClocks(first),
                 new MemoryBudget(raft.maxHeldBytes),
+                new ShortageWatch(options, log, replicas, stopped::get),
                 // One replica can read from disk while each event loop applies the entries of another replica.
                 new ReplayPermits(options.loops().size() + 1),
                 requestTimes,
@@ -119,7 +120,10 @@ public final class RaftNode implements AutoCloseable {
                     new LogWrites(log, loop),
                     new OutboundMessages(loop, handshake, raft.maxPeerQueueBytes),
                     new EntryCacheEvictor(raft.maxCachedBytes / options.loops().size(), cachedBytes),
-                    trimmer::trimIfTooLong,
+                    () -> {
+                        trimmer.trimIfTooLong();
+                        resources.shortages().check();
+                    },
                     this::fail));
         }
         this.opener = new ReplicaOpener(resources, replicas, schedulers, rollbackGuard);
@@ -152,6 +156,7 @@ public final class RaftNode implements AutoCloseable {
         node.firstLoop().runInLoop(() -> {
             if (!node.stopped.get()) {
                 node.epochTimer.start();
+                node.resources.shortages().start();
             }
         });
         return node;

@@ -47,6 +47,7 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
     private final long groupId;
     private final ReplicaId self;
     private long observedCommitIndex;
+    private Input.Shortage shortage = Input.Shortage.NONE;
 
     ReplicaDriver(NodeResources node, LoopScheduler scheduler, long groupId, RaftCore core, HostedMachine machine) {
         this.node = node;
@@ -100,7 +101,7 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
             return;
         }
         parts.missingLeader.received(from);
-        Message accepted = LowDiskSpace.accepted(node.log(), message);
+        Message accepted = parts.disk.accepted(message);
         if (accepted != null) {
             replica.input(new Input.Receive(from, accepted));
         }
@@ -151,12 +152,12 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
         loop.runInLoop(parts.transfer::endDrain);
     }
 
-    /** Takes a snapshot, and deletes the log before it. Threads: any. */
-    void trim(Completion completion) {
+    /** Takes a snapshot, and deletes the log before it by {@code trim}. Threads: any. */
+    void trim(Input.TrimLog trim, Completion completion) {
         Completion thenTrims = new Completion() {
             @Override
             public void succeeded(@Nullable Object index) {
-                replica.input(new Input.TrimLog());
+                replica.input(trim);
                 UserCode.succeed(completion, index);
             }
 
@@ -184,6 +185,7 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
         Consumer<Input> step = this::step;
         try {
             detectPause();
+            detectShortage();
             Input input;
             while ((input = replica.nextInput()) != null) {
                 if (input instanceof Input.Receive receive) {
@@ -200,6 +202,7 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
                 step(new Input.Tick());
             }
             parts.transfer.update(step);
+            parts.disk.update();
             parts.proposals.failLate();
             step(new Input.Flush(scheduler.messages().congested()));
             timer.set(Math.min(
@@ -229,6 +232,14 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
             replica.observer().paused(groupId, self, late);
             step(new Input.Paused());
             timer.cancel();
+        }
+    }
+
+    private void detectShortage() {
+        Input.Shortage present = node.shortages().shortage();
+        if (!present.equals(shortage)) {
+            shortage = present;
+            step(present);
         }
     }
 

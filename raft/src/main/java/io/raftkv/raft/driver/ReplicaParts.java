@@ -26,6 +26,7 @@ final class ReplicaParts {
 
     // Requests.
     final ClusterClock clock;
+    final LowDiskSpace disk;
     final Proposals proposals;
     final Reads reads;
     final PendingMemberChanges memberChanges;
@@ -64,7 +65,8 @@ final class ReplicaParts {
         this.gate = new StartupGate(node.handshake(), replica.core(), replica.loop(), electionMaxMs);
         this.hibernation = new HibernationTracker(replica, node.liveness());
         this.clock = new ClusterClock(replica, node.clocks());
-        this.proposals = new Proposals(replica, clock, node.log(), node.budget(), options);
+        this.disk = new LowDiskSpace(replica, node);
+        this.proposals = new Proposals(replica, clock, node.log(), disk, node.budget(), options);
         this.runner = new MachineRunner(replica, hosted);
         this.reads = new Reads(replica, runner);
         this.memberChanges = new PendingMemberChanges(replica);

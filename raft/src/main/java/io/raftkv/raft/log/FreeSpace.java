@@ -1,11 +1,12 @@
 package io.raftkv.raft.log;
 
 import java.io.IOException;
+import java.util.function.LongSupplier;
 
 /**
  * Measures the free space of the disk, so that requests can be refused long before a write fails.
  *
- * <p>Threads: the log's; {@link #isLow} and {@link #room}: any.
+ * <p>Threads: the log's; the methods that return the last measurement: any.
  */
 final class FreeSpace {
     /** Bytes written between two measurements, because a measurement takes longer than a small write. */
@@ -14,10 +15,15 @@ final class FreeSpace {
     private final Disk disk;
     private final long reserveBytes;
     private final long stepBytes;
+    private final LongSupplier logBytes;
     private long askAt;
     private volatile long usableBytes = Long.MAX_VALUE;
+    private volatile long measuredLogBytes;
+    private volatile boolean isShort;
 
-    FreeSpace(Disk disk, long reserveBytes) {
+    /** @param logBytes returns the size of the files of the log */
+    FreeSpace(Disk disk, long reserveBytes, LongSupplier logBytes) {
+        this.logBytes = logBytes;
         this.disk = disk;
         this.reserveBytes = reserveBytes;
         this.stepBytes = Math.min(STEP_BYTES, reserveBytes / 8);
@@ -25,10 +31,37 @@ final class FreeSpace {
 
     /** Measures the free space if enough was written since the last time, or always while it is low. */
     void written(long totalBytes) throws IOException {
-        if (reserveBytes > 0 && (isLow() || totalBytes >= askAt)) {
+        if (isLow() || totalBytes >= askAt) {
             askAt = totalBytes + stepBytes;
-            usableBytes = disk.usableBytes();
+            measure();
         }
+    }
+
+    void measure() throws IOException {
+        if (reserveBytes > 0) {
+            usableBytes = disk.usableBytes();
+            measuredLogBytes = logBytes.getAsLong();
+            isShort = room() / 2 < measuredLogBytes;
+        }
+    }
+
+    long logBytes() {
+        return measuredLogBytes;
+    }
+
+    /** Returns whether the log is larger than half of the {@link #room} that is left. */
+    boolean isShort() {
+        return isShort;
+    }
+
+    /** Returns how many bytes can be written until half of the reserve is in use. Negative if more is in use. */
+    long roomWithReserve() {
+        return usableBytes - reserveBytes / 2;
+    }
+
+    /** Returns how many bytes of old entries may be copied to delete their files. */
+    long roomForCopies() {
+        return usableBytes / 4;
     }
 
     boolean isLow() {

@@ -394,6 +394,42 @@ final class LogWriter {
         }
     }
 
+    /** See {@link SharedLog#endFile}. */
+    void endFile() throws IOException {
+        if (currentHasWrites && out.offset() > options.reserveBytes / 16) {
+            rollOver();
+        }
+    }
+
+    /** Copies the entries of all older files to the newest one, if they are at most {@code maxBytes} and half of these files. */
+    void emptyOldFiles(long maxBytes) throws IOException {
+        List<Segment> old = List.copyOf(segments).subList(0, segments.size() - 1);
+        long live = old.stream().mapToLong(Segment::liveBytes).sum();
+        if (live == 0 || live > Math.min(Math.min(maxBytes, maxCopiedBytes()), bytesOf(old) / 2)) {
+            return;
+        }
+        for (Segment segment : old) {
+            for (GroupIndex group : groups.values()) {
+                for (Extent extent : group.allIn(segment)) {
+                    move(group, extent);
+                }
+            }
+        }
+        // Later writes of this cycle must find the entries at their new location.
+        force();
+    }
+
+    /** Returns the size of all files. */
+    long fileBytes() {
+        return bytesOf(segments);
+    }
+
+    private static long bytesOf(Collection<Segment> files) {
+        return files.stream()
+                .mapToLong(file -> Math.max(file.allocatedEnd(), file.readableEnd()))
+                .sum();
+    }
+
     private long maxCopiedBytes() {
         return options.segmentBytes / 4;
     }

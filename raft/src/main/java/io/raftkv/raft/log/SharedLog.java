@@ -4,6 +4,7 @@ import io.raftkv.raft.Configuration;
 import io.raftkv.raft.DurationHistogram;
 import io.raftkv.raft.RaftMetrics;
 import io.raftkv.raft.RaftOptions;
+import io.raftkv.raft.core.DiskState;
 import io.raftkv.raft.core.Entry;
 import io.raftkv.raft.core.GroupWrite;
 import java.io.Closeable;
@@ -128,7 +129,7 @@ public final class SharedLog implements Closeable {
             recovery.run();
             recovery.makeDurable();
             LogWriter writer = new LogWriter(disk, directory, options, recovery);
-            FreeSpace space = new FreeSpace(disk, options.reserveBytes);
+            FreeSpace space = new FreeSpace(disk, options.reserveBytes, writer::fileBytes);
             space.written(0);
             return new SharedLog(logExecutor, lock, recovery, writer, space);
         } catch (Throwable e) {
@@ -309,6 +310,20 @@ public final class SharedLog implements Closeable {
                 () -> found.accept(List.copyOf(groupIds))));
     }
 
+    /** Begins a new file, so that the present one can be deleted. Does nothing if the present file is small. */
+    public void endFile() {
+        submit(new QueuedOperation(LogWriter::endFile, OPERATION_BYTES, () -> {}));
+    }
+
+    /**
+     * Deletes all files but the newest one, if they have few entries left. These entries are copied.
+     *
+     * @param copied runs on the log executor; not after a failure
+     */
+    public void deleteOldFiles(Runnable copied) {
+        submit(new QueuedOperation(writer -> writer.emptyOldFiles(space.roomForCopies()), OPERATION_BYTES, copied));
+    }
+
     /**
      * Marks the group as closed until the next start. Its entries are kept, and are copied to the newest
      * file if there are too many files.
@@ -361,16 +376,21 @@ public final class SharedLog implements Closeable {
             batch.add(queued);
         }
         try {
-            boolean onlyLook = freeSpaceRequested && !tidyUpRequested && batch.isEmpty();
+            boolean measures = freeSpaceRequested;
+            boolean onlyLook = measures && !tidyUpRequested && batch.isEmpty();
             freeSpaceRequested = false;
             tidyUpRequested = false;
             if (failure == null && onlyLook) {
-                space.written(stats.bytesWritten());
+                space.measure();
             } else if (failure == null) {
                 makeDurable();
                 callBack();
                 if (writer.collect()) {
                     stats = writer.stats();
+                    measures = true;
+                }
+                if (measures) {
+                    space.measure();
                 }
                 if (queue.isEmpty()) {
                     writer.mark();
@@ -444,6 +464,26 @@ public final class SharedLog implements Closeable {
     /** Returns whether the free disk space is below {@link RaftOptions#reserveBytes}, as of the last measurement. */
     public boolean isDiskNearlyFull() {
         return space.isLow();
+    }
+
+    /** Returns how much of the reserve is in use, as of the last measurement. */
+    public DiskState diskState() {
+        return !space.isLow() ? DiskState.FREE : space.roomWithReserve() >= 0 ? DiskState.LOW : DiskState.FULL;
+    }
+
+    /** Returns whether half of the reserve stays free if {@code bytes} are written after all queued operations. */
+    public boolean fits(long bytes) {
+        return bytes <= space.roomWithReserve() - queuedBytes.get();
+    }
+
+    /** Returns the size of the files of the log, as of the last measurement. */
+    public long fileBytes() {
+        return space.logBytes();
+    }
+
+    /** Returns whether {@link #fileBytes} are more than half of {@link #freeBytes}, as of the last measurement. */
+    public boolean isSpaceShort() {
+        return space.isShort();
     }
 
     /** Returns how many bytes can be written until {@link #isDiskNearlyFull}, as of the last measurement. */

@@ -231,7 +231,7 @@ public final class RaftServerBuilder {
 
     /**
      * Sets the source of this server's memory state. A leader refuses commands that need memory while a majority needs a
-     * server without any. Default: always free.
+     * server without any. A leader without memory transfers its leadership to a majority that has some. Default: always free.
      *
      * @param value called with each acknowledgement on any event loop; must be cheap
      */

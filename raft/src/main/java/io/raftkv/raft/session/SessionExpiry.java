@@ -83,7 +83,7 @@ public final class SessionExpiry implements AutoCloseable {
     private void propose() {
         isUnderWay = true;
         Bytes command = SessionCommand.expire(ttlMs, MAX_PER_ENTRY);
-        group.propose(command, new Completion() {
+        group.proposeUsingReserve(command, new Completion() {
             @Override
             public void succeeded(@Nullable Object result) {
                 // The state machine may have its own executor.

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** Writes a snapshot file block by block. Threads: one. */
 final class BlockWriter extends OutputStream {
     private final DiskFile file;
+    private final SpaceCheck space;
     private final long groupId;
     private final SnapshotMeta meta;
     private final ByteBuffer block;
@@ -21,11 +22,19 @@ final class BlockWriter extends OutputStream {
     /** The first failure of the file. The state machine may have caught it. */
     private @Nullable IOException failure;
 
+    /** Is asked before each block. */
+    interface SpaceCheck {
+        /** @throws IOException if the file must not grow by {@code bytes} from {@code position} on */
+        void beforeWrite(long position, int bytes) throws IOException;
+    }
+
     /**
      * @param hasState whether the state follows
      * @param blockBytes the size of all blocks but the last one
      */
-    BlockWriter(DiskFile file, long groupId, SnapshotMeta meta, boolean hasState, int blockBytes) throws IOException {
+    BlockWriter(DiskFile file, long groupId, SnapshotMeta meta, boolean hasState, int blockBytes, SpaceCheck space)
+            throws IOException {
+        this.space = space;
         this.unforcedBytes = (long) blockBytes * SnapshotFormat.UNFORCED_BLOCKS;
         this.block = ByteBuffer.allocate(SnapshotFormat.BLOCK_HEADER_BYTES + blockBytes);
         this.file = file;
@@ -80,6 +89,7 @@ final class BlockWriter extends OutputStream {
             block.putInt(0, length).putInt(Integer.BYTES, crc);
             sums.add(crc, length);
             try {
+                space.beforeWrite(position, length);
                 writeOut(block.flip());
             } catch (IOException e) {
                 failure = e;

@@ -43,6 +43,7 @@ public final class SnapshotStore {
     private final Disk disk;
     private final String directory;
     private final int blockBytes;
+    private final long reserveBytes;
     /** The newest snapshot by group, once it was read and checked. */
     private final Map<Long, StoredSnapshot> known = new ConcurrentHashMap<>();
 
@@ -52,15 +53,17 @@ public final class SnapshotStore {
 
     /** Creates a store with the largest blocks. */
     public SnapshotStore(Disk disk, String directory) {
-        this(disk, directory, SnapshotFormat.BLOCK_BYTES);
+        this(disk, directory, SnapshotFormat.BLOCK_BYTES, 0);
     }
 
     /**
      * @param directory created when the first snapshot is written
      * @param blockBytes size of the blocks, each with a checksum; limited to the largest size. After a crash, a
      *     transfer continues at the end of a block
+     * @param reserveBytes {@link #write} fails before less than a quarter of this space is left, because a full disk would end the log
      */
-    public SnapshotStore(Disk disk, String directory, int blockBytes) {
+    public SnapshotStore(Disk disk, String directory, int blockBytes, long reserveBytes) {
+        this.reserveBytes = reserveBytes;
         this.blockBytes = Math.min(blockBytes, SnapshotFormat.BLOCK_BYTES);
         this.disk = disk;
         this.directory = directory;
@@ -201,15 +204,20 @@ public final class SnapshotStore {
 
     /** Writes a snapshot, which is durable on return. After a failure, the file is deleted. */
     public StoredSnapshot write(long groupId, SnapshotMeta meta, StateWriter writer) throws IOException {
-        return write(groupId, meta, true, writer);
+        return write(groupId, meta, true, reserveBytes / 4, writer);
+    }
+
+    /** Like {@link #write}, for a copy of a durable state. It frees no space, so it must not use the reserve. */
+    StoredSnapshot writeCopy(long groupId, SnapshotMeta meta, StateWriter writer) throws IOException {
+        return write(groupId, meta, true, reserveBytes, writer);
     }
 
     /** Like {@link #write}, for a state that is already durable in the state machine. The file only describes it. */
     public StoredSnapshot writeWithoutState(long groupId, SnapshotMeta meta) throws IOException {
-        return write(groupId, meta, false, out -> {});
+        return write(groupId, meta, false, 0, out -> {});
     }
 
-    private StoredSnapshot write(long groupId, SnapshotMeta meta, boolean hasState, StateWriter writer)
+    private StoredSnapshot write(long groupId, SnapshotMeta meta, boolean hasState, long keptFreeBytes, StateWriter writer)
             throws IOException {
         disk.createDirectory(folder(groupId));
         deleteAll(groupId, WRITING, index -> true);
@@ -217,7 +225,7 @@ public final class SnapshotStore {
         long bytes;
         int checksum;
         try (DiskFile file = disk.create(temporary)) {
-            BlockWriter out = new BlockWriter(file, groupId, meta, hasState, blockBytes);
+            BlockWriter out = new BlockWriter(file, groupId, meta, hasState, blockBytes, (position, length) -> checkSpace(position, length, keptFreeBytes));
             writer.writeTo(out);
             bytes = out.finish();
             checksum = out.checksum();
@@ -230,6 +238,14 @@ public final class SnapshotStore {
             throw e;
         }
         return publish(temporary, groupId, meta, bytes, checksum, hasState);
+    }
+
+    /** Measures the disk at each sixteenth of the space that is kept free. So a small snapshot can always replace a large one. */
+    private void checkSpace(long position, int bytes, long keptFreeBytes) throws IOException {
+        long step = keptFreeBytes / 16;
+        if (step > 0 && (position + bytes) / step > position / step && disk.usableBytes() - bytes < keptFreeBytes) {
+            throw new IOException("the disk has no room for more than " + position + " bytes of the snapshot");
+        }
     }
 
     /** Deletes unfinished files that cannot be continued after a restart. Called before the group is opened. */

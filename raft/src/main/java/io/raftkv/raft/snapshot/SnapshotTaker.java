@@ -339,11 +339,14 @@ public final class SnapshotTaker {
         if (frozen == NO_STATE) {
             return node.store().writeWithoutState(replica.groupId(), meta);
         }
-        return node.store().write(replica.groupId(), meta, out -> {
+        SnapshotStore.StateWriter writer = out -> {
             frozen.writeTo(ClosableStreams.output(replica, out));
             // A PrintWriter hides the exceptions of its stream.
             ClosableStreams.check(replica);
-        });
+        };
+        return durable == null
+                ? node.store().write(replica.groupId(), meta, writer)
+                : node.store().writeCopy(replica.groupId(), meta, writer);
     }
 
     /** Makes a durable state at least as new as the snapshot. Threads: the background executor. */

@@ -350,6 +350,13 @@ final class ManualNodes {
         return outcome;
     }
 
+    Outcome proposeUsingReserve(RaftGroup group, String text) {
+        Outcome outcome = new Outcome();
+        group.proposeUsingReserve(Bytes.utf8(text), outcome);
+        run();
+        return outcome;
+    }
+
     /** Appends {@code text} at the leader, and repeats that until it succeeds. */
     void append(List<Node> nodes, long group, String text) {
         Outcome[] last = {new Outcome()};
