@@ -62,7 +62,7 @@ final class KeyExpiry {
                 && group.isLeader()
                 && (state.hasFailed() || state.engine().nextDeadlineMs() <= group.clusterTimeMs())) {
             isUnderWay = true;
-            group.propose(CommandEncoder.expire(), new Completion() {
+            group.proposeUsingReserve(CommandEncoder.expire(), new Completion() {
                 @Override
                 public void succeeded(@Nullable Object result) {
                     isUnderWay = false;

@@ -80,7 +80,12 @@ final class ShardLoopGroup implements RaftGroup {
 
     @Override
     public void propose(Bytes command, Completion completion) {
-        loop.runInLoop(() -> pass(new Proposal(command, completion)));
+        loop.runInLoop(() -> pass(new Proposal(command, completion, false)));
+    }
+
+    @Override
+    public void proposeUsingReserve(Bytes command, Completion completion) {
+        loop.runInLoop(() -> pass(new Proposal(command, completion, true)));
     }
 
     /**
@@ -92,9 +97,11 @@ final class ShardLoopGroup implements RaftGroup {
     private final class Proposal implements Completion, Runnable {
         private final Bytes command;
         private final Completion completion;
+        private final boolean mayUseReserve;
         private final long refusalsBefore = refusalsSeen;
 
-        Proposal(Bytes command, Completion completion) {
+        Proposal(Bytes command, Completion completion, boolean mayUseReserve) {
+            this.mayUseReserve = mayUseReserve;
             this.command = command;
             this.completion = completion;
         }
@@ -104,6 +111,8 @@ final class ShardLoopGroup implements RaftGroup {
             RaftException refusal = lastRefusal;
             if (refusal != null && refusalsBefore < refusals) {
                 failed(refusal);
+            } else if (mayUseReserve) {
+                group.proposeUsingReserve(command, this);
             } else {
                 group.propose(command, this);
             }
@@ -198,6 +207,11 @@ final class ShardLoopGroup implements RaftGroup {
     @Override
     public boolean lacksMemory() {
         return group.lacksMemory();
+    }
+
+    @Override
+    public boolean lacksDiskSpace() {
+        return group.lacksDiskSpace();
     }
 
     @Override

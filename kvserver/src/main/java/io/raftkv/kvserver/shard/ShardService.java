@@ -236,17 +236,17 @@ final class ShardService {
         if (write == null) {
             group.read(READ_MODE, () -> null, request);
             return;
+        } else if (request.takesMemory() && group.lacksDiskSpace()) {
+            // A held request would delay the deletions behind it.
+            request.replyWith(RespValue.error("TRYAGAIN the command was not executed, because shard " + shard()
+                    + " needs a server whose disk is nearly full; delete data or free some space"));
+            return;
         }
         MemoryState memory = memoryState();
         if (!request.takesMemory() || memory == MemoryState.FREE) {
             // A blocking command has its place among the others that wait, and takes few steps.
             if (request.blocking() != null || slowWrites.begin(request, write)) {
-                group.propose(
-                        directory
-                                .memory()
-                                .allowance(memory, state.engine().bytes())
-                                .before(write),
-                        request);
+                propose(write, memory, request);
             } else {
                 refusal = "earlier commands take long";
                 hold(request);
@@ -258,6 +258,17 @@ final class ShardService {
             } else {
                 group.propose(refused, request);
             }
+        }
+    }
+
+    private void propose(Bytes write, MemoryState memory, Request request) {
+        // Scripts may use the reserve of the disk to delete data, but must not add any.
+        MemoryState room = memory == MemoryState.FREE && group.lacksDiskSpace() ? MemoryState.FULL : memory;
+        Bytes allowed = directory.memory().allowance(room, state.engine().bytes()).before(write);
+        if (request.takesMemory()) {
+            group.propose(allowed, request);
+        } else {
+            group.proposeUsingReserve(allowed, request);
         }
     }
 
@@ -387,7 +398,7 @@ final class ShardService {
         if (waitForTime.size() > 1) {
             return;
         }
-        group.propose(CommandEncoder.time(), new Completion() {
+        group.proposeUsingReserve(CommandEncoder.time(), new Completion() {
             @Override
             public void succeeded(@Nullable Object result) {
                 takeWaiting().forEach(ShardService.this::submit);

@@ -39,6 +39,7 @@ public final class FakeGroup implements RaftGroup {
     private @Nullable GroupListener listener;
     private boolean keepsBack;
     private boolean lacksMemory;
+    private boolean lacksDiskSpace;
     private @Nullable Supplier<RaftException> failure;
     private @Nullable ReplicaId leader = SELF;
     private boolean ready = true;
@@ -124,6 +125,15 @@ public final class FakeGroup implements RaftGroup {
 
     @Override
     public void propose(Bytes command, Completion completion) {
+        if (lacksDiskSpace) {
+            completion.failed(new RaftException.Busy("the disk is nearly full", 1000));
+        } else {
+            proposeUsingReserve(command, completion);
+        }
+    }
+
+    @Override
+    public void proposeUsingReserve(Bytes command, Completion completion) {
         answer(completion, () -> {
             proposals++;
             end(() -> {
@@ -259,6 +269,16 @@ public final class FakeGroup implements RaftGroup {
     @Override
     public boolean lacksMemory() {
         return lacksMemory;
+    }
+
+    /** Sets whether only {@link #proposeUsingReserve} succeeds. */
+    public void lackDiskSpace(boolean lack) {
+        onLoop(() -> lacksDiskSpace = lack);
+    }
+
+    @Override
+    public boolean lacksDiskSpace() {
+        return lacksDiskSpace;
     }
 
     @Override

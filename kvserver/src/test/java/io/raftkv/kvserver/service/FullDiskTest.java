@@ -1,0 +1,31 @@
+package io.raftkv.kvserver.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftkv.kvserver.command.Limits;
+import io.raftkv.resp.RespValue;
+import org.junit.jupiter.api.Test;
+
+/** A server whose shards have no majority with free disk space. */
+class FullDiskTest {
+    @Test
+    void refusesNewDataAndServesReadsAndDeletes() throws Exception {
+        try (FakeServer server = new FakeServer(4, new Limits(1024, 1024), 8 << 20)) {
+            server.call("MSET", "{k}1", "a", "{k}2", "b");
+            server.groups.forEach(group -> group.lackDiskSpace(true));
+
+            assertThat(server.call("SET", "{k}1", "c").toString())
+                    .contains("TRYAGAIN", "delete data or free some space");
+            assertThat(server.call("GET", "{k}1")).isEqualTo(RespValue.bulk("a"));
+            assertThat(server.call("DEL", "{k}1")).isEqualTo(RespValue.integer(1));
+            assertThat(server.call("EVAL", "return redis.call('set', KEYS[1], 'c')", "1", "{k}1").isError()).isTrue();
+            assertThat(server.call("EVAL", "return redis.call('del', KEYS[1])", "1", "{k}1")).isEqualTo(RespValue.integer(0));
+            String session = server.call("RKV.SESSION", "OPEN", "{k}2").asText();
+            assertThat(server.call("RKV.ONCE", "{k}2", session, "1", "1", "DEL", "{k}2"))
+                    .isEqualTo(RespValue.integer(1));
+
+            server.groups.forEach(group -> group.lackDiskSpace(false));
+            assertThat(server.call("SET", "{k}1", "c")).isEqualTo(RespValue.ok());
+        }
+    }
+}
