@@ -49,6 +49,14 @@ public interface PageStore extends AutoCloseable {
     /** Stores the root, and returns when all earlier calls and the root are durable. */
     void sync(byte[] root) throws IOException;
 
+    /** Returns the size of the files, with the space of deleted pages. Threads: any. */
+    default long dataBytes() {
+        return 0;
+    }
+
+    /** Begins to return the space of deleted pages to the file system. Does not wait. Threads: any. */
+    default void compact() {}
+
     /** Deletes everything. A crash before the end leaves the old content, or none. */
     void clear() throws IOException;
 

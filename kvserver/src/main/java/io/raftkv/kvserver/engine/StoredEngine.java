@@ -179,6 +179,16 @@ public final class StoredEngine {
         return lastCheckpoint;
     }
 
+    /** See {@link PageStore#dataBytes}. */
+    public long storeBytes() {
+        return store.dataBytes();
+    }
+
+    /** See {@link PageStore#compact}. */
+    public void compactStore() {
+        store.compact();
+    }
+
     /** Returns whether a page could not be read or written. Then the next command fails. */
     public boolean hasFailed() {
         return writer.hasFailed();

@@ -17,6 +17,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Arrays;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
@@ -45,8 +46,8 @@ public final class RocksPageStore implements PageStore {
     private static final byte[] AFTER_PAGES = {(byte) 0xff};
     /** A larger batch would only take more memory. */
     private static final long BATCH_BYTES = 1 << 20;
-    /** Half of what the log of Raft keeps free. So a full disk stops the pages first, and votes can still be written. */
-    private static final long RESERVE_BYTES = 32 << 20;
+    /** A quarter of what the log of Raft keeps free. So the last commands can be followed by a checkpoint, and that by votes. */
+    private static final long RESERVE_BYTES = 16 << 20;
 
     private static final String DATABASE = "pages";
     private static final String DELETED = "deleted";
@@ -56,6 +57,11 @@ public final class RocksPageStore implements PageStore {
 
     private final Path folder;
     private final Executor background;
+    private final Executor compactions;
+    private final BlobGarbage garbage = new BlobGarbage(() -> usableBytes() - RESERVE_BYTES);
+    /** Whether a compaction waits for its thread. */
+    private final AtomicBoolean isCompactionPlanned = new AtomicBoolean();
+
     private final WriteOptions withoutLog = new WriteOptions().setDisableWAL(true);
     private final WriteBatch batch = new WriteBatch();
     /** Readers hold the read lock, because RocksDB would end the process if a closed database was used. */
@@ -68,8 +74,10 @@ public final class RocksPageStore implements PageStore {
      * Opens the database in a folder of its own.
      *
      * @param background deletes files
+     * @param compactions has one thread
      */
-    RocksPageStore(Path folder, RocksSettings settings, Executor background) throws IOException {
+    RocksPageStore(Path folder, RocksSettings settings, Executor background, Executor compactions) throws IOException {
+        this.compactions = compactions;
         this.folder = folder;
         this.background = background;
         Files.createDirectories(folder);
@@ -265,10 +273,14 @@ public final class RocksPageStore implements PageStore {
         }
     }
 
+    private long usableBytes() {
+        // Not Files.getFileStore, which fails in a chroot: it searches the table of mounts.
+        return folder.toFile().getUsableSpace();
+    }
+
     @Override
     public void write() throws IOException {
-        // Not Files.getFileStore, which fails in a chroot: it searches the table of mounts.
-        long usable = folder.toFile().getUsableSpace();
+        long usable = usableBytes();
         if (usable < RESERVE_BYTES) {
             batch.clear();
             throw new DiskFullException("the disk is full: " + usable + " bytes are left in " + folder);
@@ -303,8 +315,40 @@ public final class RocksPageStore implements PageStore {
     }
 
     @Override
-    public void clear() throws IOException {
+    public void compact() {
+        if (isCompactionPlanned.compareAndSet(false, true)) {
+            compactions.execute(this::collectGarbage);
+        }
+    }
+
+    private void collectGarbage() {
+        isCompactionPlanned.set(false);
+        lock.readLock().lock();
+        try {
+            if (database != null) {
+                garbage.collect(database);
+            }
+        } catch (RocksDBException e) {
+            // After damage or a failure of the disk, the next write fails too.
+            Status status = e.getStatus();
+            if (status == null || status.getCode() != Status.Code.Incomplete) {
+                LOG.warn("could not compact {}; deleted data keep their space: {}", folder, e.getMessage());
+            }
+        } finally {
+            lock.readLock().unlock();
+        }
+    }
+
+    /** Takes the write lock. A compaction could hold the read lock for minutes. */
+    private void lockAlone() {
+        garbage.setCancelled(true);
         lock.writeLock().lock();
+        garbage.setCancelled(false);
+    }
+
+    @Override
+    public void clear() throws IOException {
+        lockAlone();
         try {
             closeDatabase();
             batch.clear();
@@ -338,8 +382,8 @@ public final class RocksPageStore implements PageStore {
         }
     }
 
-    /** Returns the size of the files. Threads: any. */
-    long dataBytes() {
+    @Override
+    public long dataBytes() {
         return property("rocksdb.total-sst-files-size") + property("rocksdb.total-blob-file-size");
     }
 
@@ -364,9 +408,10 @@ public final class RocksPageStore implements PageStore {
 
     @Override
     public void close() {
-        lock.writeLock().lock();
+        lockAlone();
         try {
             closeDatabase();
+            garbage.close();
             batch.close();
             withoutLog.close();
             options.close();

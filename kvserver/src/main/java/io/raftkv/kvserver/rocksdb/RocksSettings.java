@@ -36,7 +36,7 @@ public final class RocksSettings implements AutoCloseable {
     /** If the oldest quarter of all blob files contains more garbage than this part, RocksDB writes their other values again. */
     private static final double MAX_GARBAGE = 0.5;
 
-    private static final double OLDEST = 0.25;
+    static final double OLDEST = 0.25;
 
     private static final int MAX_OPEN_FILES = 500;
     /** The list of files grows in these steps on the disk. By default, a shard without data takes 4 MiB. */

@@ -43,6 +43,9 @@ public final class ShardStores implements AutoCloseable {
     /** Deletes files. That can take seconds, in which the pages of other shards must be written. */
     private final ExecutorService deletions =
             Executors.newSingleThreadExecutor(new DefaultThreadFactory("raftkv-kvserver-deletions"));
+    /** Returns the space of deleted data, one shard at a time, because a compaction needs space itself. */
+    private final ExecutorService compactions =
+            Executors.newSingleThreadExecutor(new DefaultThreadFactory("raftkv-kvserver-compactions"));
 
     /**
      * Opens the folder.
@@ -76,7 +79,7 @@ public final class ShardStores implements AutoCloseable {
     }
 
     private StoredEngine openOnce(long groupId, StoredEngine.RestReader rest) throws IOException {
-        RocksPageStore store = new RocksPageStore(folderOf(groupId), settings, deletions);
+        RocksPageStore store = new RocksPageStore(folderOf(groupId), settings, deletions, compactions);
         StoredEngine engine = null;
         try {
             engine = new StoredEngine(store, memory, writers, rest);
@@ -147,6 +150,7 @@ public final class ShardStores implements AutoCloseable {
     public void close() {
         writers.shutdown();
         deletions.shutdown();
+        compactions.shutdown();
         try {
             writers.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
             deletions.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);

@@ -29,6 +29,7 @@ public final class StoredState implements DurableState {
     private final EventLoop dataLoop;
     private final CommandLog log;
     private final StoredEngine stored;
+    private final DeletedData deleted;
     /** Whether something was committed since the last checkpoint began. */
     private boolean hasChanged;
     /** Whether commands were applied since the last commit. If one of them has failed, the state may contain a part of it. */
@@ -47,6 +48,7 @@ public final class StoredState implements DurableState {
                     "the data on disk needs feature level " + stored.engine().featureLevel() + ", but this server has "
                             + FeatureLevel.own() + "; upgrade this server");
         }
+        this.deleted = new DeletedData(stored, this::forceCheckpoint);
     }
 
     /** Opens the data of a shard. */
@@ -92,6 +94,7 @@ public final class StoredState implements DurableState {
             changed.forEach((key, value) -> stored.putRecord(key.toArray(), value.toArray()));
             hasChanged = true;
             hasUncommitted = false;
+            deleted.changed();
             checkpointIfDue();
         } catch (IllegalStateException e) {
             throw ofDisk(e);
@@ -120,9 +123,13 @@ public final class StoredState implements DurableState {
     /** Begins a checkpoint if there is much that a restart would have to repeat. */
     private void checkpointIfDue() {
         if (stored.isCheckpointDue()) {
-            hasChanged = true; // Or pages were freed without a command.
-            checkpoint();
+            forceCheckpoint();
         }
+    }
+
+    private void forceCheckpoint() {
+        hasChanged = true; // Or pages were freed without a command.
+        checkpoint();
     }
 
     /** Frees space of deleted values. Returns whether some is left, and false after a failure of the disk. */
@@ -132,7 +139,12 @@ public final class StoredState implements DurableState {
         }
         try {
             checkpointIfDue();
-            return stored.isBehind() || stored.tidy(maxSteps);
+            boolean isSaved = lastCheckpoint.isDone();
+            boolean isLeft = stored.isBehind() || stored.tidy(maxSteps);
+            if (isSaved && !isLeft) {
+                deleted.step(dataLoop.nowNanos());
+            }
+            return isLeft;
         } catch (IllegalStateException e) {
             if (hasFailed()) {
                 return false; // The next command reports the failure.
