@@ -170,6 +170,7 @@ final class ReplicaManager implements ShardOpener {
                 .onFailure(onFailure)
                 .start();
         transport = links;
+        table.setDiskNearlyFull(node().log()::isDiskNearlyFull);
         deleteLeftovers();
     }
 

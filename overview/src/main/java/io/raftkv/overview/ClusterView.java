@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -131,10 +132,16 @@ public record ClusterView(
 
     /** Returns whether an operator has to act for a shard. */
     public Severity severity(Shard shard) {
-        if (!shard.serves() || replicas(shard).values().stream().anyMatch(ReplicaStatus::hasFailed)) {
+        if (!shard.serves()
+                || replicas(shard).values().stream().anyMatch(ReplicaStatus::hasFailed)
+                || lacksDiskSpace(shard)) {
             return Severity.TROUBLE;
         }
-        return silentMembers(shard).isEmpty() && waitingForDisk(shard).isEmpty() ? Severity.OK : Severity.WARNING;
+        return silentMembers(shard).isEmpty()
+                        && waitingForDisk(shard).isEmpty()
+                        && withFullDisk(shard).isEmpty()
+                ? Severity.OK
+                : Severity.WARNING;
     }
 
     /** Returns the highest severity of a shard. */
@@ -182,6 +189,10 @@ public record ClusterView(
         if (!leader.longWrite().isEmpty()) {
             state.add("executing " + leader.longWrite());
         }
+        List<String> full = withFullDisk(shard);
+        if (!full.isEmpty()) {
+            state.add("the disk of " + String.join(", ", full) + " is nearly full");
+        }
         if (!leader.move().isEmpty()) {
             state.add(leader.move());
         }
@@ -206,8 +217,28 @@ public record ClusterView(
 
     /** Returns the servers whose disk is slower than the writes to their replica of the shard. */
     public List<String> waitingForDisk(Shard shard) {
+        return serversOf(shard, ReplicaStatus::waitsForDisk);
+    }
+
+    /** Returns the servers of the shard whose disk is nearly full. */
+    public List<String> withFullDisk(Shard shard) {
+        return serversOf(shard, ReplicaStatus::isDiskNearlyFull);
+    }
+
+    /** Returns whether the shard refuses new data, because each majority needs a server whose disk is nearly full. */
+    boolean lacksDiskSpace(Shard shard) {
+        ReplicaStatus leader = shard.status();
+        if (leader == null || withFullDisk(shard).isEmpty()) {
+            return false;
+        }
+        List<String> voters = leader.voters(false);
+        List<String> able = serversOf(shard, replica -> !replica.isDiskNearlyFull());
+        return voters.stream().filter(able::contains).count() <= voters.size() / 2;
+    }
+
+    private List<String> serversOf(Shard shard, Predicate<ReplicaStatus> condition) {
         return replicas(shard).entrySet().stream()
-                .filter(replica -> replica.getValue().waitsForDisk())
+                .filter(replica -> condition.test(replica.getValue()))
                 .map(Map.Entry::getKey)
                 .toList();
     }

@@ -51,6 +51,11 @@ public final class MetricValues {
         return values.getOrDefault(name, 0.0);
     }
 
+    /** Returns whether the process has reported this value. */
+    boolean has(String name) {
+        return values.containsKey(name);
+    }
+
     /** Returns the sum over all labels. */
     public double sum(String name) {
         return get(name)

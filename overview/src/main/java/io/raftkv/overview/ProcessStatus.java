@@ -111,9 +111,9 @@ public record ProcessStatus(
             severity = memory > 1 ? Severity.TROUBLE : higher(severity);
         }
         double disk = metrics.get("raftkv_disk_free_bytes");
-        if (disk > 0 && disk < DISK_WARNING_BYTES) {
-            problems.add("disk is nearly full");
-            severity = higher(severity);
+        if (metrics.has("raftkv_disk_free_bytes") && disk < DISK_WARNING_BYTES) {
+            problems.add(disk > 0 ? "disk is nearly full" : "disk is full");
+            severity = disk > 0 ? higher(severity) : Severity.TROUBLE;
         }
         if (metrics.get("raftkv_shards_waiting_for_disk") > 0) {
             problems.add("writes wait for the disk");

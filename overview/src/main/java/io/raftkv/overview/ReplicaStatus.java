@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param requests how many requests the replica has received
  * @param waitsForDisk whether the writes of the replica wait for the disk of its server
  * @param longWrite the write for which the replica waits, such as "EVAL for 12 s"; or empty
+ * @param isDiskNearlyFull whether the server has too little disk space for commands that add data
  * @param move why the shard is not yet on the servers that the map assigns; empty otherwise, and for followers
  */
 public record ReplicaStatus(
@@ -42,6 +43,7 @@ public record ReplicaStatus(
         long keys,
         boolean waitsForDisk,
         String longWrite,
+        boolean isDiskNearlyFull,
         String state,
         String move) {
     /** Smaller backlogs are normal under load. Bytes. */
@@ -97,12 +99,18 @@ public record ReplicaStatus(
                 fields.number("keys"),
                 !fields.get("waits-for-disk").isNull() && fields.number("waits-for-disk") > 0,
                 fields.get("long-write").isNull() ? "" : text(fields, "long-write"),
+                flag(fields, "waits-for-disk"),
+                flag(fields, "disk-nearly-full"),
                 text(fields, "state"),
                 text(fields, "move"));
     }
 
     private static List<List<RespValue>> rows(Fields fields, String name) {
         return fields.get(name).isNull() ? List.of() : fields.list(name, RespValue::asList);
+    }
+
+    private static boolean flag(Fields fields, String name) {
+        return !fields.get(name).isNull() && fields.number(name) > 0;
     }
 
     private static String text(Fields fields, String name) {

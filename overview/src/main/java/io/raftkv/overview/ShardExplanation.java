@@ -27,7 +27,7 @@ public final class ShardExplanation {
             withoutLeader(view, shard, place, lines);
             return lines;
         }
-        lines.add(name + (leader.serves() ? " serves." : " does not serve yet: " + leader.state() + "."));
+        lines.add(name + (leader.serves() ? " serves." : " does not serve yet: " + obstacle(leader) + "."));
         List<String> silent = view.silentMembers(shard);
         if (!silent.isEmpty()) {
             int all = leader.members().size();
@@ -43,15 +43,29 @@ public final class ShardExplanation {
             lines.add("It has been executing " + leader.longWrite()
                     + ". Its other commands wait until that ends, or reaches maxWriteSteps.");
         }
+        List<String> full = view.withFullDisk(shard);
+        if (!full.isEmpty()) {
+            lines.add("The disk is nearly full on " + String.join(", ", full) + ". "
+                    + (view.lacksDiskSpace(shard)
+                            ? "The shard refuses writes that add data. Delete data, or free some space."
+                            : "The other servers accept writes. Free some space."));
+        }
         lines.add(place);
         lines.add(shard.leader() + " is its leader in term " + leader.term() + ".");
         leader.members().keySet().forEach(member -> lines.add(member(view, shard, leader, member)));
-        if (!shard.isInPlace()) {
+        if (!leader.isAt(shard.servers())) {
             lines.add("It is not yet on the servers that the map assigns: "
                     + (leader.move().isEmpty() ? "the move has not started" : leader.move())
                     + ". It serves during the move.");
         }
         return lines;
+    }
+
+    /** A leader reports "following" until it has applied the first entry of its term. */
+    private static String obstacle(ReplicaStatus leader) {
+        return leader.takesPart()
+                ? "a majority has to store the first entry of its leader, which then applies the log"
+                : leader.state();
     }
 
     private static String member(ClusterView view, ClusterView.Shard shard, ReplicaStatus leader, String member) {

@@ -22,6 +22,7 @@ class ProcessStatusTest {
         ProcessStatus failed = server("raftkv_replicas{state=\"failed\"} 1\nraftkv_disk_free_bytes 1");
         assertThat(failed.state()).isEqualTo("1 replica failed, disk is nearly full");
         assertThat(failed.severity()).isEqualTo(Severity.TROUBLE);
+        assertThat(server("raftkv_disk_free_bytes 0").state()).isEqualTo("disk is full");
         ProcessStatus slow = server("raftkv_shards_waiting_for_disk 2");
         assertThat(slow.state()).isEqualTo("writes wait for the disk");
         assertThat(slow.severity()).isEqualTo(Severity.WARNING);

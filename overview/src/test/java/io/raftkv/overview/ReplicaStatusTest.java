@@ -16,7 +16,13 @@ class ReplicaStatusTest {
     }
 
     private static ReplicaStatus copy(String role, String state) {
+        return copy(role, state, 0);
+    }
+
+    private static ReplicaStatus copy(String role, String state, int isDiskNearlyFull) {
         return ReplicaStatus.of(RespValue.map(
+                RespValue.bulk("disk-nearly-full"),
+                RespValue.integer(isDiskNearlyFull),
                 RespValue.bulk("role"),
                 RespValue.bulk(role),
                 RespValue.bulk("state"),
@@ -42,6 +48,34 @@ class ReplicaStatusTest {
         ClusterView down =
                 new ClusterView(map, List.of(), Map.of(one, List.of(failed), two, List.of(failed)), Map.of());
         assertThat(ShardExplanation.of(down, down.shards().get(0))).anyMatch(line -> line.contains("docs/recovery.md"));
+    }
+
+    private static ClusterView viewOf(ReplicaStatus one, ReplicaStatus two) {
+        List<String> servers = List.of("127.0.0.1:7001", "127.0.0.1:7002");
+        return new ClusterView(
+                new ShardMap(1, List.of(1), new TreeMap<>(Map.of(1, servers))),
+                List.of(),
+                Map.of(servers.get(0), List.of(one), servers.get(1), List.of(two)),
+                Map.of());
+    }
+
+    @Test
+    void aNearlyFullDiskShowsInTheStateOfItsShardAndIsExplained() {
+        ClusterView view = viewOf(copy("leader", "serving"), copy("follower", "following", 1));
+        ClusterView.Shard shard = view.shards().get(0);
+        assertThat(view.state(shard)).isEqualTo("serving; the disk of 127.0.0.1:7002 is nearly full");
+        assertThat(view.severity(shard)).isEqualTo(Severity.TROUBLE);
+        assertThat(ShardExplanation.of(view, shard))
+                .contains("The disk is nearly full on 127.0.0.1:7002. The shard refuses writes that add data. Delete"
+                        + " data, or free some space.");
+    }
+
+    @Test
+    void aNewLeaderWaitsForItsFirstEntryAndNotForAMove() {
+        ClusterView view = viewOf(copy("leader", "following"), copy("follower", "following"));
+        assertThat(String.join("\n", ShardExplanation.of(view, view.shards().get(0))))
+                .contains("the first entry of its leader")
+                .doesNotContain("move");
     }
 
     @Test

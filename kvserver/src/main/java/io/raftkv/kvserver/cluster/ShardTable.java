@@ -21,6 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -64,6 +65,7 @@ public final class ShardTable implements ShardDirectory {
 
     private final ServerMemory memory;
     private volatile Supplier<DiskStatus> disk = () -> DiskStatus.NONE;
+    private volatile BooleanSupplier isDiskNearlyFull = () -> false;
     private final PeerConnector peers;
 
     private final List<Consumer<ShardGroup>> leaderListeners = new CopyOnWriteArrayList<>();
@@ -324,6 +326,16 @@ public final class ShardTable implements ShardDirectory {
     /** Sets the source of {@link #disk}. */
     public void setDisk(Supplier<DiskStatus> status) {
         disk = status;
+    }
+
+    /** Sets the source of {@link #isDiskNearlyFull}. */
+    public void setDiskNearlyFull(BooleanSupplier source) {
+        isDiskNearlyFull = source;
+    }
+
+    /** Returns whether the log of this server has reached the reserve of its disk. */
+    public boolean isDiskNearlyFull() {
+        return isDiskNearlyFull.getAsBoolean();
     }
 
     /** Returns how the disk serves the shards that are on it. */

@@ -84,6 +84,7 @@ final class StatusCommand implements CommandHandler {
                 .add("session-bytes", group.sessions().resultBytes())
                 .add("waits-for-disk", group.engine().waitsForDisk() ? 1 : 0)
                 .add("long-write", group.longWrite())
+                .add("disk-nearly-full", table.isDiskNearlyFull() ? 1 : 0)
                 .add("state", state(group, status.failure()))
                 .add("map-version", status.configuration().mapVersion())
                 .add("move", view.ready() ? table.movesWaitFor(group) : "")
