@@ -97,9 +97,8 @@ public record ReplicaStatus(
                 unapplied,
                 fields.get("requests").isNull() ? 0 : fields.number("requests"), // Older releases do not send it.
                 fields.number("keys"),
-                !fields.get("waits-for-disk").isNull() && fields.number("waits-for-disk") > 0,
-                fields.get("long-write").isNull() ? "" : text(fields, "long-write"),
                 flag(fields, "waits-for-disk"),
+                fields.get("long-write").isNull() ? "" : text(fields, "long-write"),
                 flag(fields, "disk-nearly-full"),
                 text(fields, "state"),
                 text(fields, "move"));
