@@ -93,7 +93,7 @@ final class EditableRows extends StoredRows {
             }
             moveToTree();
         }
-        editor.at(root, rank);
+        editor.at(root, rank, count);
         storeInTree(replace, NO_KEY, value);
     }
 
@@ -181,7 +181,7 @@ final class EditableRows extends StoredRows {
         checkRank(rank, count - 1);
         int copied = copiedAt(rank);
         if (hasTree) {
-            editor.at(root, rank);
+            editor.at(root, rank, count);
             removeFromTree();
         } else {
             removePacked((int) rank);

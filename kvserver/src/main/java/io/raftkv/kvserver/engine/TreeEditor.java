@@ -86,6 +86,11 @@ final class TreeEditor {
 
     /** Goes to the row with this rank, or behind the last row. */
     void at(long newRoot, long rank) {
+        at(newRoot, rank, Long.MAX_VALUE);
+    }
+
+    /** Like {@link #at(long, long)} in a tree with {@code size} rows. Searches each page from the nearer end. */
+    void at(long newRoot, long rank, long size) {
         root = newRoot;
         leaf = -1;
         if (newRoot == Pages.NONE) {
@@ -93,6 +98,7 @@ final class TreeEditor {
         }
         long place = newRoot;
         long rest = rank;
+        long rows = size;
         while (true) {
             byte[] a = pages.array(place);
             int page = Pages.offset(place);
@@ -101,14 +107,20 @@ final class TreeEditor {
                 indexes[leaf] = (int) rest;
                 return;
             }
-            int child = 0;
-            for (int last = Page.count(a, page) - 1; child < last; child++) {
-                long count = Page.childCount(a, page, child);
-                if (rest < count) {
-                    break;
+            int child;
+            if (rest > rows / 2) {
+                child = Page.count(a, page);
+                rest -= rows;
+                do {
+                    rest += Page.childCount(a, page, --child);
+                } while (rest < 0);
+            } else {
+                int last = Page.count(a, page) - 1;
+                for (child = 0; child < last && rest >= Page.childCount(a, page, child); child++) {
+                    rest -= Page.childCount(a, page, child);
                 }
-                rest -= count;
             }
+            rows = Page.childCount(a, page, child);
             indexes[leaf] = child;
             place = Page.child(a, page, child);
         }
