@@ -295,6 +295,17 @@ class KeyspaceView implements View {
     }
 
     @Override
+    public void keepNoRows() {
+        steps.keepsRows = false;
+    }
+
+    @Override
+    public boolean isGuarded() {
+        Meter meter = steps.meter;
+        return meter != null && meter.mayStop();
+    }
+
+    @Override
     public void step(long more) {
         steps.add(more);
     }

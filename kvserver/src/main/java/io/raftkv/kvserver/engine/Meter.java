@@ -128,7 +128,7 @@ public final class Meter {
         grown += bytes;
     }
 
-    private boolean mayStop() {
+    boolean mayStop() {
         return newPages != null || !hasChanged;
     }
 

@@ -24,7 +24,11 @@ final class Steps {
     @Nullable
     Meter meter;
 
+    /** See {@link View#keepNoRows}. */
+    boolean keepsRows = true;
+
     void begin(long newLimit) {
+        keepsRows = true;
         limit = newLimit;
         taken = 0;
         changed = false;
@@ -50,7 +54,14 @@ final class Steps {
     /** Counts a call that returns a copy of {@code bytes}, which the command may keep. */
     void addRead(long bytes) {
         addCall(bytes);
-        allocate(bytes);
+        keep(bytes);
+    }
+
+    /** Counts the memory of a copy that the command may keep. */
+    void keep(long bytes) {
+        if (keepsRows) {
+            allocate(bytes);
+        }
     }
 
     void allocate(long bytes) {

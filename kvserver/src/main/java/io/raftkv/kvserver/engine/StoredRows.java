@@ -271,7 +271,7 @@ class StoredRows implements Rows {
         public byte[] row() {
             TreeReader row = current();
             view.steps.addCopy(row.keyLength());
-            view.steps.allocate(row.keyLength());
+            view.steps.keep(row.keyLength());
             return row.key();
         }
 
@@ -284,7 +284,7 @@ class StoredRows implements Rows {
         public byte[] value() {
             TreeReader row = current();
             view.steps.addCopy(row.valueLength());
-            view.steps.allocate(row.valueLength());
+            view.steps.keep(row.valueLength());
             return row.value();
         }
 

@@ -116,4 +116,12 @@ public interface View {
      * @throws LimitException if the write would need more memory than allowed
      */
     default void allocate(long bytes) {}
+
+    /** The command drops most rows that it reads from now on. They do not count as its memory, and it calls {@link #allocate} for the rest. */
+    default void keepNoRows() {}
+
+    /** Returns whether {@link #allocate} still guards the memory: before the first change, and in a transaction or a script. */
+    default boolean isGuarded() {
+        return false;
+    }
 }
