@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class StreamTrim {
     private static final int PORTION = 100;
-    /** After a {@code ~}, one command removes at most so many entries. */
+    /** After a {@code ~}, a command without {@code LIMIT} removes at most so many entries. */
     private static final int MAX_REMOVED = 10_000;
 
     private enum Kind {
@@ -26,6 +26,8 @@ final class StreamTrim {
     private StreamId minId = StreamId.MIN;
     /** 0 for none. */
     private long limit;
+    /** Before {@link Allowance#LEVEL}, {@code LIMIT} could only lower the number. */
+    private long mostRemoved = MAX_REMOVED;
 
     private boolean hasLimit;
 
@@ -37,6 +39,7 @@ final class StreamTrim {
         } else if (args.is(at, "LIMIT")) {
             limit = args.integer(at + 1);
             hasLimit = true;
+            mostRemoved = args.isWhole() ? Long.MAX_VALUE : MAX_REMOVED;
             if (limit < 0) {
                 throw new CommandException("ERR The LIMIT argument must be >= 0.");
             }
@@ -91,7 +94,7 @@ final class StreamTrim {
         if (!isApproximate) {
             return count;
         }
-        count = Math.min(count, limit == 0 ? MAX_REMOVED : Math.min(limit, MAX_REMOVED));
+        count = Math.min(count, limit == 0 ? mostRemoved : Math.min(limit, mostRemoved));
         return count == size ? count : count - count % PORTION;
     }
 }
