@@ -14,7 +14,7 @@ final class StreamInfoCommand {
 
     private static final int DEFAULT_COUNT = 10;
     /** The usual size of a group, a consumer or a pending entry in a reply. */
-    private static final int ROW_BYTES = 256;
+    private static final int ROW_BYTES = 128;
 
     private StreamInfoCommand() {}
 
