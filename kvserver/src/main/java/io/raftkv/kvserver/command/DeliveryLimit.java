@@ -1,42 +1,51 @@
 package io.raftkv.kvserver.command;
 
+import io.raftkv.kvserver.engine.View;
+
 /**
- * Limits the entries in the reply of a command that also changes the stream, such as XREADGROUP. Every replica creates this reply, and the
- * client can ask for the rest.
+ * Counts the entries in the reply of a command that also changes the stream, such as XREADGROUP. Every replica creates this reply.
+ *
+ * <p>A write that would need too much memory is refused or undone. So the reply ends early only if neither is possible: in a single
+ * command that has changed another stream already, and before {@link Allowance#LEVEL}. The client can ask for the rest.
  *
  * <p>Threads: one.
  */
 final class DeliveryLimit {
+    /** The memory for an entry besides its fields: in the reply, and as a pending entry. */
+    static final int ENTRY_BYTES = 128;
+
     /** The limits before {@link Allowance#LEVEL}. */
     private static final int MAX_ENTRIES = 10_000;
 
     private static final int MAX_BYTES = 16 << 20;
 
-    /** Counts for an entry, besides its bytes. */
-    private static final int ENTRY_BYTES = 64;
-
-    /** The part of the memory of the write that the reply may take. It exists several times, and the pending entries need memory too. */
+    /** The part of the memory of the write that the reply may take when nothing else guards the memory. */
     private static final int PART = 16;
 
+    private final View view;
     private final boolean isWhole;
     private final long maxBytes;
     private int entries;
     private long bytes;
     private boolean isReached;
 
-    DeliveryLimit(Args args) {
+    DeliveryLimit(View view, Args args) {
+        this.view = view;
         isWhole = args.isWhole();
         maxBytes = isWhole ? args.maxBytes(0) / PART : MAX_BYTES;
     }
 
     /** Counts an entry. Returns false if the reply must end before this entry. The first one always fits. */
     boolean allows(long length) {
-        isReached |= entries > 0 && (!isWhole && entries == MAX_ENTRIES || bytes + length > maxBytes);
+        long more = isWhole ? ENTRY_BYTES + 2 * length : length; // The reply exists as objects, and encoded.
+        view.allocate(more);
+        isReached |=
+                entries > 0 && !view.isGuarded() && (!isWhole && entries == MAX_ENTRIES || bytes + more > maxBytes);
         if (isReached) {
             return false;
         }
         entries++;
-        bytes += length + (isWhole ? ENTRY_BYTES : 0);
+        bytes += more;
         return true;
     }
 

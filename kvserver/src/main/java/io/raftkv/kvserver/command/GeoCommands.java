@@ -70,6 +70,7 @@ final class GeoCommands {
     }
 
     private static RespValue geopos(View view, Args args) {
+        view.allocate((long) args.count() * GeoSearch.POSITION_BYTES);
         return forMembers(view, args, RespValue.nullArray(), score -> GeoSearch.position(GeoPoint.ofScore(score)));
     }
 

@@ -33,11 +33,17 @@ final class GeoSearch {
     /** The most bytes that the reply contains for a member besides its name. */
     private static final int OPTION_BYTES = 128;
 
+    /** The memory of a {@link Found} besides its member. */
+    private static final int FOUND_BYTES = 64;
+    /** The memory of a position in a reply. */
+    static final int POSITION_BYTES = 192;
+
     private static final Comparator<Found> BY_DISTANCE = Comparator.comparingDouble(Found::distanceM);
 
     @SuppressWarnings("ArrayRecordComponent") // Never compared by equals.
     private record Found(byte[] member, double score, GeoPoint point, double distanceM) {}
 
+    private final View view;
     private final Args args;
     private final Form form;
     private final SortedSet set;
@@ -62,7 +68,8 @@ final class GeoSearch {
     /** Whether the first members that are found are sufficient. Otherwise the closest ones are returned. */
     private boolean any;
 
-    private GeoSearch(Args args, Form form, SortedSet set) {
+    private GeoSearch(View view, Args args, Form form, SortedSet set) {
+        this.view = view;
         this.args = args;
         this.form = form;
         this.set = set;
@@ -91,7 +98,7 @@ final class GeoSearch {
 
     private static GeoSearch parse(View view, Args args, Form form, boolean canStore) throws CommandException {
         boolean isSearchStore = form == Form.OPTIONS && canStore;
-        GeoSearch search = new GeoSearch(args, form, SortedSet.of(view, args.key(isSearchStore ? 2 : 1)));
+        GeoSearch search = new GeoSearch(view, args, form, SortedSet.of(view, args.key(isSearchStore ? 2 : 1)));
         if (form == Form.POSITION) {
             search.center = position(args, 2);
             search.radius(4);
@@ -261,12 +268,15 @@ final class GeoSearch {
             return found;
         }
         GeoArea area = area();
+        view.keepNoRows();
         for (GeoCell cell : area.cells()) {
             for (SortedSet.Cursor at = set.members(cell.in(set), false); !isComplete(found) && at.next(); ) {
                 GeoPoint point = GeoPoint.ofScore(at.score());
                 double distance = area.distance(point);
                 if (distance >= 0) {
-                    found.add(new Found(at.member(), at.score(), point, distance));
+                    byte[] member = at.member();
+                    view.allocate(FOUND_BYTES + member.length);
+                    found.add(new Found(member, at.score(), point, distance));
                 }
             }
         }
@@ -292,6 +302,7 @@ final class GeoSearch {
                 columns.add(RespValue.integer((long) found.score));
             }
             if (withPosition) {
+                view.allocate(POSITION_BYTES);
                 columns.add(position(found.point));
             }
             reply.add(columns.size() == 1 ? columns.get(0) : RespValue.array(columns));
@@ -325,7 +336,7 @@ final class GeoSearch {
         for (Found found : run()) {
             items.add(new SortedSet.Item(found.member, storesDistance ? found.distanceM / unitM : found.score));
         }
-        SortedSet.replace(tx, key, items);
+        SortedSet.store(tx, args, key, items);
         return RespValue.integer(items.size());
     }
 }

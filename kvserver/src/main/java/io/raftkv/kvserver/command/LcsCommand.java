@@ -65,6 +65,7 @@ final class LcsCommand {
             throw new CommandException("ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len");
         }
         view.step(pairs(a, b) / PAIRS_PER_STEP);
+        view.allocate(pairs(a, b) / Byte.SIZE * 2); // Two tables, with at most one bit for each pair.
         CommonSubsequence common = a == 0 || b == 0
                 ? new CommonSubsequence(NO_BYTES, NO_BYTES)
                 : new CommonSubsequence(view.get(first, 0, a), view.get(second, 0, b));

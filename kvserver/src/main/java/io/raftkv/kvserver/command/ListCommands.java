@@ -172,7 +172,8 @@ final class ListCommands {
             }
         }
         Rows list = list(view, args);
-        List<RespValue> found = list == null ? List.of() : positions(list, args.get(2), rank, Math.abs(count), most);
+        List<RespValue> found =
+                list == null ? List.of() : positions(view, list, args.get(2), rank, Math.abs(count), most);
         if (count >= 0) {
             return RespValue.array(found);
         }
@@ -186,7 +187,7 @@ final class ListCommands {
      * @param count the most matches; 0 for all
      * @param most the most elements to compare; 0 for all
      */
-    private static List<RespValue> positions(Rows list, byte[] wanted, long rank, long count, long most) {
+    private static List<RespValue> positions(View view, Rows list, byte[] wanted, long rank, long count, long most) {
         List<RespValue> found = new ArrayList<>();
         long skipped = 0;
         long looked = 0;
@@ -194,6 +195,7 @@ final class ListCommands {
         while ((most == 0 || looked < most) && matches.next()) {
             looked++;
             if (matches.isEqual() && ++skipped >= Math.abs(rank)) {
+                view.allocate(0);
                 found.add(RespValue.integer(matches.rank));
                 if (found.size() == count) {
                     break;

@@ -124,8 +124,7 @@ final class Members {
      * @param count see {@link Randomness#ranks}
      */
     void random(View view, Randomness random, long count, Consumer<Cursor> visitor) {
-        view.step(count < 0 ? -count : Math.min(count, size()));
-        random.ranks(count, size()).forEach(rank -> {
+        random.ranks(view, count, size()).forEach(rank -> {
             Cursor at = at(rank);
             at.next();
             visitor.accept(at);

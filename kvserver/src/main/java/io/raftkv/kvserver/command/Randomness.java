@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.command;
 
+import io.raftkv.kvserver.engine.View;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.stream.LongStream;
@@ -10,6 +11,9 @@ import java.util.stream.LongStream;
  * <p>Threads: one.
  */
 public final class Randomness {
+    /** A number in a set of numbers. */
+    private static final int RANK_BYTES = 64;
+
     private long state;
 
     Randomness(long seed) {
@@ -30,12 +34,14 @@ public final class Randomness {
     }
 
     /**
-     * Returns the ranks of random members of a value.
+     * Returns the ranks of random members of a value, and counts a step for each.
      *
      * @param count that many different ranks, or all; if negative, {@code -count} ranks that may be equal
      * @param size the number of members, at least 1
      */
-    LongStream ranks(long count, long size) {
+    LongStream ranks(View view, long count, long size) {
+        view.step(count < 0 ? -count : Math.min(count, size));
+        view.allocate(count > 0 && count < size ? count * RANK_BYTES : 0);
         if (count < 0) {
             return LongStream.generate(() -> below(size)).limit(-count);
         }

@@ -7,6 +7,7 @@ import io.raftkv.kvserver.engine.View;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 
 /** The commands on sets, which are {@link Members} without values. The order of the members is not that of Redis. */
 final class SetCommands {
@@ -102,9 +103,19 @@ final class SetCommands {
     }
 
     private static RespValue combine(View view, Args args, SetOperation operation) {
-        List<RespValue> members = new ArrayList<>();
-        operation.run(sets(view, args, 1, args.count()), member -> members.add(RespValue.bulk(member)));
-        return new RespValue.SetValue(members);
+        return new RespValue.SetValue(collect(view, args, 1, operation, RespValue::bulk));
+    }
+
+    /** Returns the result for the keys from the argument {@code first} on. */
+    private static <T> List<T> collect(
+            View view, Args args, int first, SetOperation operation, Function<byte[], T> item) {
+        List<T> result = new ArrayList<>();
+        view.keepNoRows();
+        operation.run(sets(view, args, first, args.count()), member -> {
+            view.allocate(member.length);
+            return result.add(item.apply(member));
+        });
+        return result;
     }
 
     /** Returns the bytes of the smallest value. An intersection is not larger. */
@@ -132,6 +143,7 @@ final class SetCommands {
         }
         long most = limit == 0 ? Long.MAX_VALUE : limit;
         long[] count = {0};
+        view.keepNoRows();
         SetOperation.INTERSECTION.run(sets(view, args, 2, end), member -> ++count[0] < most);
         return RespValue.integer(count[0]);
     }
@@ -212,8 +224,8 @@ final class SetCommands {
     }
 
     private static RespValue store(Tx tx, Args args, SetOperation operation) {
-        List<byte[]> members = new ArrayList<>(); // The destination may be one of the sets.
-        operation.run(sets(tx, args, 2, args.count()), members::add);
+        List<byte[]> members =
+                collect(tx, args, 2, operation, member -> member); // The destination may be one of the sets.
         tx.step(members.size());
         Key destination = args.key(1);
         tx.remove(destination);

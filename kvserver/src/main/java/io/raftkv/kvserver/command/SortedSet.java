@@ -42,13 +42,21 @@ final class SortedSet {
     private static final long INDEX = 0xfff8L << 48;
     private static final byte[] NO_BYTES = {};
 
+    /** An item besides its member. */
+    private static final int ITEM_BYTES = 24;
+
     /** By score, then by the bytes of the member. 0 and -0 are equal. */
     static final Comparator<Item> BY_RANK = Comparator.comparingDouble((Item item) -> item.score() + 0.0)
             .thenComparing(Item::member, Arrays::compareUnsigned);
 
     /** A member and its score. */
     @SuppressWarnings("ArrayRecordComponent") // Never compared by equals.
-    record Item(byte[] member, double score) {}
+    record Item(byte[] member, double score) {
+        /** Counts the memory of this item, after {@link View#keepNoRows}. */
+        void allocate(View view) {
+            view.allocate(ITEM_BYTES + member.length);
+        }
+    }
 
     /** The members of an absent key. */
     static final SortedSet EMPTY = new SortedSet(null);
@@ -71,13 +79,32 @@ final class SortedSet {
     }
 
     /** Replaces a value of any type by a sorted set. Without members, the key is removed. Refuses too many members before the first change. */
-    static void replace(Tx tx, Key key, Collection<Item> members) {
+    private static void replace(Tx tx, Key key, Collection<Item> members) {
         tx.step(2L * members.size());
         tx.remove(key);
         if (!members.isEmpty()) {
             SortedSet set = change(tx, key);
             members.forEach(item -> set.put(item.member(), item.score()));
         }
+    }
+
+    /** Like {@link #replace}, for a result that may be large. Its members are all different. */
+    static void store(Tx tx, Args args, Key key, List<Item> members) {
+        if (!args.isWhole() || members.size() <= MAX_WITHOUT_INDEX) {
+            replace(tx, key, members);
+            return;
+        }
+        tx.step(2L * members.size());
+        tx.remove(key);
+        // Rows that arrive in their order fill one page after the other, and leave no room in them.
+        SortedSet set = change(tx, key);
+        members.stream().sorted(BY_RANK).forEach(item -> set.rows()
+                .put(row(ordered(item.score()), item.member()), NO_BYTES));
+        record Hashed(long hash, Item item) {}
+        members.stream()
+                .map(item -> new Hashed(hash(item.member()), item))
+                .sorted(Comparator.comparingLong(Hashed::hash))
+                .forEach(hashed -> set.index(hashed.item.member(), hashed.item.score()));
     }
 
     /** Returns a number whose unsigned order is that of the scores. */

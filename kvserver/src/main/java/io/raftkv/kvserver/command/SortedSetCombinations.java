@@ -5,15 +5,18 @@ import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.TreeMap;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** The commands that combine sorted sets. They also accept sets, whose members have the score 1. */
 final class SortedSetCombinations {
+    /** An entry of the map of a union, with its key. */
+    private static final int ENTRY_BYTES = 32;
+
     private SortedSetCombinations() {}
 
     static List<Command> rows() {
@@ -31,7 +34,7 @@ final class SortedSetCombinations {
     private static Command read(int number, String name, Operation operation) {
         return Command.readValues(number, name, (view, args) -> {
                     Request request = Request.parse(view, args, 1, name, operation, false);
-                    List<SortedSet.Item> result = request.run(operation);
+                    List<SortedSet.Item> result = request.run(view, operation);
                     return request.withScores
                             ? new RespValue.Pairs(SortedSetCommands.flat(result))
                             : RespValue.array(result.stream()
@@ -44,8 +47,8 @@ final class SortedSetCombinations {
     private static Command store(int number, String name, Operation operation) {
         return Command.write(number, name, (tx, args) -> {
                     List<SortedSet.Item> result =
-                            Request.parse(tx, args, 2, name, operation, true).run(operation);
-                    SortedSet.replace(tx, args.key(1), result);
+                            Request.parse(tx, args, 2, name, operation, true).run(tx, operation);
+                    SortedSet.store(tx, args, args.key(1), result);
                     return RespValue.integer(result.size());
                 })
                 .since(2);
@@ -66,6 +69,7 @@ final class SortedSetCombinations {
         }
         long most = limit == 0 ? Long.MAX_VALUE : limit;
         long[] count = {0};
+        view.keepNoRows();
         intersect(sources, Aggregate.SUM, item -> ++count[0] < most);
         return RespValue.integer(count[0]);
     }
@@ -184,12 +188,17 @@ final class SortedSetCombinations {
         }
 
         /** Returns the result in the order of ranks. */
-        List<SortedSet.Item> run(Operation operation) {
+        List<SortedSet.Item> run(View view, Operation operation) {
             List<SortedSet.Item> result = new ArrayList<>();
+            Predicate<SortedSet.Item> keep = item -> {
+                item.allocate(view);
+                return result.add(item);
+            };
+            view.keepNoRows();
             switch (operation) {
-                case UNION -> unite(sources, aggregate, result::add);
-                case INTERSECTION -> intersect(sources, aggregate, result::add);
-                case DIFFERENCE -> subtract(sources, result::add);
+                case UNION -> unite(view, sources, aggregate, result::add);
+                case INTERSECTION -> intersect(sources, aggregate, keep);
+                case DIFFERENCE -> subtract(sources, keep);
             }
             result.sort(SortedSet.BY_RANK);
             return result;
@@ -201,15 +210,23 @@ final class SortedSetCombinations {
         return sources.stream().sorted(Comparator.comparingLong(Source::size)).toList();
     }
 
-    private static void unite(List<Source> sources, Aggregate aggregate, Consumer<SortedSet.Item> result) {
-        TreeMap<byte[], Double> scores = new TreeMap<>(Arrays::compareUnsigned);
+    private static void unite(View view, List<Source> sources, Aggregate aggregate, Consumer<SortedSet.Item> result) {
+        Map<Key, SortedSet.Item> items = new LinkedHashMap<>();
         for (Source source : bySize(sources)) {
             source.visit(item -> {
-                scores.merge(item.member(), orZero(source.weight * item.score()), aggregate::of);
+                double score = orZero(source.weight * item.score());
+                items.compute(Key.of(item.member()), (member, before) -> {
+                    if (before != null) {
+                        return new SortedSet.Item(before.member(), aggregate.of(before.score(), score));
+                    }
+                    view.allocate(ENTRY_BYTES);
+                    item.allocate(view);
+                    return new SortedSet.Item(item.member(), score);
+                });
                 return true;
             });
         }
-        scores.forEach((member, score) -> result.accept(new SortedSet.Item(member, score)));
+        items.values().forEach(result);
     }
 
     /** Visits the members of all sets, until the visitor returns false. */
@@ -229,13 +246,11 @@ final class SortedSetCombinations {
         });
     }
 
-    private static void subtract(List<Source> sources, Consumer<SortedSet.Item> result) {
+    private static void subtract(List<Source> sources, Predicate<SortedSet.Item> visitor) {
         List<Source> others = sources.subList(1, sources.size());
         sources.get(0).visit(item -> {
-            if (others.stream().allMatch(other -> Double.isNaN(other.score(item.member())))) {
-                result.accept(item);
-            }
-            return true;
+            boolean isInOther = others.stream().anyMatch(other -> !Double.isNaN(other.score(item.member())));
+            return isInOther || visitor.test(item);
         });
     }
 }

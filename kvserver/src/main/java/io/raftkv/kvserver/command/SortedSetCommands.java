@@ -217,9 +217,8 @@ final class SortedSetCommands {
         if (set.isEmpty()) {
             return args.count() == 2 ? RespValue.nil() : EMPTY_ARRAY;
         }
-        view.step(count < 0 ? -count : Math.min(count, set.size()));
         List<RespValue> random = new ArrayList<>();
-        args.random().ranks(count, set.size()).forEach(rank -> {
+        args.random().ranks(view, count, set.size()).forEach(rank -> {
             SortedSet.Item item = set.items(new Range(rank, rank + 1)).get(0);
             random.add(RespValue.bulk(item.member()));
             if (withScores) {

@@ -138,7 +138,7 @@ final class SortedSetRanges {
         Request request = Request.parse(args, 2, null, false, true);
         SortedSet set = SortedSet.of(tx, args.key(2));
         List<SortedSet.Item> items = set.items(request.in(set));
-        SortedSet.replace(tx, args.key(1), items);
+        SortedSet.store(tx, args, args.key(1), items);
         return RespValue.integer(items.size());
     }
 

@@ -95,6 +95,7 @@ final class StreamClaimCommands {
             bytes += options.returnsIds ? 0 : stream.length(id);
         }
         tx.step(options.ids.size() * (long) STEPS_PER_ENTRY + bytes / 1024);
+        tx.allocate(bytes + (long) options.ids.size() * DeliveryLimit.ENTRY_BYTES);
 
         if (options.lastId.isAfter(group.lastId())) {
             group.moveTo(options.lastId, group.read());
@@ -176,7 +177,8 @@ final class StreamClaimCommands {
         // The cursor is valid until the first change.
         List<Pending> idle = new ArrayList<>();
         List<Pending> deleted = new ArrayList<>();
-        DeliveryLimit limit = new DeliveryLimit(args);
+        DeliveryLimit limit = new DeliveryLimit(tx, args);
+        tx.keepNoRows();
         PendingEntries.Range at = group.pending().range(first, StreamId.MAX);
         boolean hasNext = at.next();
         for (long left = Math.min(count * LOOKED_AT, args.isWhole() ? Long.MAX_VALUE : MAX_LOOKED_AT);
@@ -184,6 +186,7 @@ final class StreamClaimCommands {
                 left--) {
             Pending pending = at.pending();
             if (!stream.contains(pending.id())) {
+                tx.allocate(DeliveryLimit.ENTRY_BYTES);
                 deleted.add(pending);
             } else if (pending.isIdle(tx.timeMs(), minIdleMs)) {
                 if (!limit.allows(returnsIds ? 0 : stream.length(pending.id()))) {

@@ -38,6 +38,10 @@ final class StreamEntries {
     /** The head is the only row before the entries. */
     private static final int FIRST_RANK = 1;
 
+    /** The objects for a name or a value in a reply. Its row may have a single byte for it. */
+    private static final int TEXT_BYTES = 40;
+
+    private final View view;
     private final Rows rows;
     private final FieldNames names;
 
@@ -59,7 +63,8 @@ final class StreamEntries {
     /** Whether the head was stored. */
     private final boolean exists;
 
-    private StreamEntries(Rows rows) {
+    private StreamEntries(View view, Rows rows) {
+        this.view = view;
         this.rows = rows;
         this.names = new FieldNames(rows);
         byte[] head = rows.get(HEAD);
@@ -77,12 +82,12 @@ final class StreamEntries {
     /** Returns a stream for reading, or null if the key is absent. */
     static @Nullable StreamEntries of(View view, Key key) {
         Rows rows = view.rows(key, Type.STREAM);
-        return rows == null ? null : new StreamEntries(rows);
+        return rows == null ? null : new StreamEntries(view, rows);
     }
 
     /** Returns a stream that exists. */
     static StreamEntries get(View view, Key key) {
-        return new StreamEntries(Objects.requireNonNull(view.rows(key, Type.STREAM)));
+        return new StreamEntries(view, Objects.requireNonNull(view.rows(key, Type.STREAM)));
     }
 
     /** Returns a stream that the command may change, or null if the key is absent. */
@@ -92,7 +97,7 @@ final class StreamEntries {
 
     /** Returns a stream that the command is about to change. An absent key becomes an empty stream. */
     static StreamEntries create(Tx tx, Key key) {
-        StreamEntries stream = new StreamEntries(tx.create(key, Type.STREAM));
+        StreamEntries stream = new StreamEntries(tx, tx.create(key, Type.STREAM));
         if (!stream.exists) {
             stream.save();
         }
@@ -208,6 +213,7 @@ final class StreamEntries {
     private RespValue reply(StreamId id, byte[] fields) {
         List<RespValue> texts = new ArrayList<>();
         names.decode(fields).forEach(text -> texts.add(RespValue.bulk(text)));
+        view.allocate((long) texts.size() * TEXT_BYTES);
         return RespValue.array(RespValue.bulk(id.bytes()), RespValue.array(texts));
     }
 

@@ -210,12 +210,15 @@ final class StreamGroupCommands {
             at = group.pending().range(consumer, request.first, request.last);
         }
         List<RespValue> found = new ArrayList<>();
+        view.keepNoRows();
         while (found.size() < request.most && at.next()) {
             Pending pending = at.pending();
             if (pending.isIdle(view.timeMs(), request.minIdleMs)) {
+                byte[] consumer = group.nameOf(pending.consumer());
+                view.allocate(PENDING_BYTES + consumer.length);
                 found.add(RespValue.array(
                         RespValue.bulk(pending.id().bytes()),
-                        RespValue.bulk(group.nameOf(pending.consumer())),
+                        RespValue.bulk(consumer),
                         RespValue.integer(Math.max(0, view.timeMs() - pending.deliveredMs())),
                         RespValue.integer(pending.deliveries())));
             }

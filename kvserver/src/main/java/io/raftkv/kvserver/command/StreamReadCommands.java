@@ -235,7 +235,8 @@ final class StreamReadCommands {
         for (int i = 0; i < request.streams; i++) {
             after.add(GroupSource.of(tx, request, i).after);
         }
-        DeliveryLimit limit = new DeliveryLimit(args);
+        DeliveryLimit limit = new DeliveryLimit(tx, args);
+        tx.keepNoRows();
         List<RespValue> streams = new ArrayList<>();
         for (int i = 0; i < request.streams && !limit.isReached(); i++) {
             StreamEntries stream = StreamEntries.create(tx, request.key(i));
