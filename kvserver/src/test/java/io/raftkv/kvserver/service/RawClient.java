@@ -43,6 +43,21 @@ final class RawClient implements AutoCloseable {
         out.writeTo(socket.getOutputStream());
     }
 
+    /** Returns the bytes of the replies, for those that are too large for {@link #receive}. */
+    InputStream input() {
+        return in;
+    }
+
+    /** Sends commands at once, and returns their replies. */
+    List<RawReply> exchange(List<byte[][]> commands) throws IOException {
+        send(commands);
+        return receive(commands.size());
+    }
+
+    static byte[][] command(String... args) {
+        return Stream.of(args).map(CommandGrammar::bytes).toArray(byte[][]::new);
+    }
+
     List<RawReply> receive(int count) throws IOException {
         List<RawReply> replies = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -52,8 +67,7 @@ final class RawClient implements AutoCloseable {
     }
 
     RawReply call(String... args) throws IOException {
-        send(List.<byte[][]>of(Stream.of(args).map(CommandGrammar::bytes).toArray(byte[][]::new)));
-        return receive(1).get(0);
+        return exchange(List.<byte[][]>of(command(args))).get(0);
     }
 
     @Override
