@@ -53,6 +53,13 @@ final class FakeServer implements AutoCloseable {
     /** Room for few pages, so that most are read from the store. */
     private static final int CACHE_BYTES = 20_000;
 
+    private static final int HEAP_BYTES = 64 << 20;
+
+    /** Opens the pages of a shard. */
+    interface Disk {
+        StoredEngine open(StoredEngine.RestReader rest) throws IOException;
+    }
+
     final ShardTable table;
     final List<FakeGroup> groups = new ArrayList<>();
     private final List<StoppedClockLoop> clocks = new ArrayList<>();
@@ -68,7 +75,7 @@ final class FakeServer implements AutoCloseable {
     /** For clients without cluster support. */
     private final RespServer plain;
     /** Null if the shards are in memory. */
-    private final @Nullable PageStore store;
+    private final @Nullable Disk disk;
 
     /** The users. Only tests of users change them. */
     final LocalUsers users = new LocalUsers();
@@ -89,19 +96,29 @@ final class FakeServer implements AutoCloseable {
 
     /** @param other the address of {@link FakeGroup#OTHER} */
     FakeServer(int shards, Limits limits, long maxMemory, HostPort other) throws Exception {
-        this(shards, limits, maxMemory, other, null);
+        this(shards, limits, new ServerMemory(maxMemory, HEAP_BYTES), other, null);
     }
 
     /** Creates a server with one shard, whose pages are in a store. */
     FakeServer(PageStore store) throws Exception {
-        this(1, new Limits(1024, 64 * 1024), 1 << 30, OTHER, store);
+        this(
+                1,
+                new Limits(1024, 64 * 1024),
+                new ServerMemory(1 << 30, HEAP_BYTES),
+                OTHER,
+                rest -> new StoredEngine(store, new CacheMemory(CACHE_BYTES), Runnable::run, rest));
     }
 
-    private FakeServer(int shards, Limits limits, long maxMemory, HostPort other, @Nullable PageStore store)
+    /** Creates a server with one shard, which may use the whole heap. Without a disk, the pages are in memory. */
+    static FakeServer large(@Nullable Disk disk) throws Exception {
+        long heap = Runtime.getRuntime().maxMemory();
+        return new FakeServer(1, new Limits(1024, 8 << 20), new ServerMemory(heap, heap), OTHER, disk);
+    }
+
+    private FakeServer(int shards, Limits limits, ServerMemory memory, HostPort other, @Nullable Disk disk)
             throws Exception {
         this.limits = limits;
-        this.store = store;
-        ServerMemory memory = new ServerMemory(maxMemory, 64 << 20);
+        this.disk = disk;
         table = new ShardTable(FakeGroup.SELF.server(), new HostPort("127.0.0.1", 7001), memory, PeerConnector.PLAIN);
         TreeMap<String, Long> servers = new TreeMap<>();
         servers.put("127.0.0.1:7001", FakeGroup.SELF.server());
@@ -142,11 +159,8 @@ final class FakeServer implements AutoCloseable {
     }
 
     private ShardStateMachine createState(int shard, EventLoop ofGroup) throws IOException {
-        if (store != null) {
-            CacheMemory memory = new CacheMemory(CACHE_BYTES);
-            return new ShardStateMachine(
-                    new ShardLoop(clock(dataLoops.of(shard)), this::runLong),
-                    rest -> new StoredEngine(store, memory, Runnable::run, rest));
+        if (disk != null) {
+            return new ShardStateMachine(new ShardLoop(clock(dataLoops.of(shard)), this::runLong), disk::open);
         }
         boolean hasDataLoop = shard % 2 == 1 || Boolean.getBoolean("raftkv.dataLoops");
         return new ShardStateMachine(new ShardLoop(hasDataLoop ? clock(dataLoops.of(shard)) : ofGroup, this::runLong));
