@@ -233,7 +233,7 @@ public final class FakeGroup implements RaftGroup {
 
     @Override
     public void takeSnapshot(Completion completion) {
-        throw new UnsupportedOperationException("not used by servers");
+        answer(completion, () -> completion.succeeded(null));
     }
 
     @Override
