@@ -1,7 +1,7 @@
 package io.raftkv.resp;
 
 /**
- * Limits the work that a server holds for one connection. At a limit the server stops reading from the connection; at
+ * Limits the work that a server holds for one connection. At a limit the server stops executing its commands; at
  * half of it, the server continues.
  *
  * @param maxReplies commands that were received and have no written reply yet

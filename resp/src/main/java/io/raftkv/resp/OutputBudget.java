@@ -78,8 +78,16 @@ final class OutputBudget {
         return false;
     }
 
+    /** Returns whether paused connections may read further input. The rest of the budget is for reads that have begun. */
+    boolean hasRoomForInput() {
+        return keptInput.get() < maxBytes - maxBytes / 16;
+    }
+
     void releaseInput(long bytes) {
-        keptInput.addAndGet(-bytes);
+        if (bytes > 0) {
+            keptInput.addAndGet(-bytes);
+            wake(WOKEN_AT_ONCE);
+        }
     }
 
     /** Changes the reserved bytes; {@code bytes} may be negative. */

@@ -58,10 +58,14 @@ final class ReplyMemory {
     private int inputBytes;
 
     private long inputNanos;
+    private boolean isInputPaused;
+    /** The last result of {@link #mayKeepInput} was false. */
+    private boolean lacksInputMemory;
+
     private boolean drainIsWatched;
     private boolean isAwaitingServer;
     private boolean ended;
-    /** The unread bytes when they last changed by {@link #MIN_PROGRESS_BYTES}. */
+    /** The unread bytes and those of kept input, when they last changed by {@link #MIN_PROGRESS_BYTES}. */
     private long stalledBytes;
     /** The time of that change. */
     private long stalledSinceNanos;
@@ -180,8 +184,18 @@ final class ReplyMemory {
         return true;
     }
 
+    /** The client cannot complete its request until {@link #inputContinues}. */
+    void inputPauses() {
+        isInputPaused = true;
+    }
+
+    void inputContinues() {
+        isInputPaused = false;
+        inputBegins();
+    }
+
     /** Starts the measurement of the client's progress: from now on it can send the request. */
-    void inputBegins() {
+    private void inputBegins() {
         inputBytes = 0;
         inputNanos = System.nanoTime();
     }
@@ -208,10 +222,28 @@ final class ReplyMemory {
         return fits;
     }
 
-    /** Releases the memory of {@link #keepInput}. */
-    void releaseInput() {
-        server.releaseInput(keptInputBytes);
-        keptInputBytes = 0;
+    /** Returns whether a paused connection may read more input. If not, the listener of {@link #onDrained} is called later. */
+    boolean mayKeepInput() {
+        lacksInputMemory = !server.hasRoomForInput();
+        if (lacksInputMemory) {
+            awaitServer();
+        }
+        return !lacksInputMemory;
+    }
+
+    /** Returns whether the connection has stopped to read a pipeline, because there was no memory for it. */
+    boolean lacksInputMemory() {
+        return lacksInputMemory && keptInputBytes > 0;
+    }
+
+    long keptInput() {
+        return keptInputBytes;
+    }
+
+    /** Releases memory of {@link #keepInput}. */
+    void releaseInput(long bytes) {
+        keptInputBytes -= bytes;
+        server.releaseInput(bytes);
     }
 
     /** Returns the memory reserved for the request, which is complete. The caller must release it. */
@@ -274,7 +306,7 @@ final class ReplyMemory {
 
     /**
      * Returns whether the client holds memory without progress: for {@code forNanos}, it has read less than
-     * {@link #MIN_PROGRESS_BYTES} of its replies, or sent less than that of an incomplete request.
+     * {@link #MIN_PROGRESS_BYTES} of its replies and sent as little, or it has sent less than that of an incomplete request.
      */
     boolean isStalled(long forNanos) {
         ChannelOutboundBuffer buffer = channel.unsafe().outboundBuffer();
@@ -283,21 +315,21 @@ final class ReplyMemory {
         long now = System.nanoTime();
         // Equal numbers prove nothing if the last check was long ago.
         if (unread < MIN_PROGRESS_BYTES
-                || Math.abs(unread - stalledBytes) >= MIN_PROGRESS_BYTES
+                || Math.abs(unread + keptInputBytes - stalledBytes) >= MIN_PROGRESS_BYTES
                 || now - lookedNanos > MAX_LOOK_NANOS) {
-            stalledBytes = unread;
+            stalledBytes = unread + keptInputBytes;
             stalledSinceNanos = now;
         }
         lookedNanos = now;
         return now - stalledSinceNanos > forNanos
-                || requestBytes > 0 && channel.config().isAutoRead() && now - inputNanos > forNanos;
+                || requestBytes > 0 && !isInputPaused && now - inputNanos > forNanos;
     }
 
     /** Releases the memory of a closed connection. Replies that are still to come release theirs later. */
     void end() {
         ended = true;
         dropRequest();
-        releaseInput();
+        releaseInput(keptInputBytes);
         parked.clear();
         server.add(-counted);
         counted = 0;

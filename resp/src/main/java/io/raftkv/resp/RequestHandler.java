@@ -1,5 +1,6 @@
 package io.raftkv.resp;
 
+import java.util.concurrent.TimeUnit;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -14,12 +15,14 @@ import java.nio.charset.StandardCharsets;
  * <pre>
  * socket -> channelRead -> RequestDecoder -> RespHandler.command(.., Reply) --+
  *             ^ pauses while BackPressure requires it, or while the client    | now or later
- *               reads too slowly; the rest of the input waits here            v
+ *               reads too slowly; further input waits in the InputBacklog     v
  * socket <- one flush per loop iteration <- RespEncoder <---------------- ReplyQueue
  * </pre>
  *
- * Allocates only the arguments and a {@link PendingReply} per command. Owns each buffer that it receives and holds at
- * most one: a part of a line, or the rest of the input while the connection is paused.
+ * Allocates only the arguments and a {@link PendingReply} per command. Owns each buffer that it receives.
+ *
+ * <p>A paused connection reads no input, so that TCP slows the client down. But many clients send a whole pipeline before they read the
+ * first reply. So a paused connection does read while its client leaves output unread. Otherwise each side would wait for the other.
  *
  * <p>Threads: the channel's loop.
  */
@@ -33,6 +36,9 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     private final Channel channel;
     private final Runnable onClosed;
     private final InputAccumulator input = new InputAccumulator();
+    /** The input behind {@link #input}. Empty unless the connection is paused. */
+    private final InputBacklog backlog = new InputBacklog();
+
     private boolean connected;
     private boolean paused;
     private boolean resumeScheduled;
@@ -47,7 +53,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         this.decoder = new RequestDecoder(limits, connection.memory()::admit, connection::isStranger);
         this.channel = channel;
         this.onClosed = onClosed;
-        connection.onProgress(this::resumeIfPossible);
+        connection.onProgress(this::progressed);
     }
 
     @Override
@@ -73,6 +79,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     public void channelInactive(ChannelHandlerContext ctx) {
         connection.ended();
         input.release();
+        backlog.release();
         if (connected) {
             handler.disconnected(connection);
         }
@@ -117,9 +124,8 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
             piece.release();
             return;
         }
-        if (paused && !connection.memory().keepInput(piece.readableBytes())) {
-            piece.release();
-            connection.refuseInput();
+        if (paused) {
+            keep(piece);
             return;
         }
         connection.holdFlush();
@@ -127,6 +133,21 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         connection.inputArrived(piece.readableBytes());
         input.add(piece, channel.alloc());
         process();
+    }
+
+    private void keep(ByteBuf piece) {
+        try {
+            if (!connection.memory().keepInput(piece.readableBytes())) {
+                connection.refuseInput();
+                return;
+            }
+            connection.inputArrived(piece.readableBytes());
+            backlog.add(piece, channel.alloc());
+        } finally {
+            piece.release();
+        }
+        pause();
+        progressed();
     }
 
     @Override
@@ -169,16 +190,25 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Stops reading until {@link #resume}. The rest of the input is kept. */
+    /** Executes no command until {@link #resume}. The rest of the input is kept. */
     private void pause() {
         paused = true;
-        channel.config().setAutoRead(false);
+        connection.memory().inputPauses();
+        readWhilePaused();
         if (connection.watchesEnd()) {
             input.trim(channel.alloc()); // The pause can take hours.
-            if (input.buffer() == null || input.buffer().readableBytes() < MAX_WATCHED_BYTES) {
+            ByteBuf rest = input.buffer();
+            if ((rest == null ? 0 : rest.readableBytes()) + connection.memory().keptInput() < MAX_WATCHED_BYTES) {
                 channel.read();
             }
         }
+    }
+
+    private void readWhilePaused() {
+        channel.config()
+                .setAutoRead(!inputEnded
+                        && connection.hasUnreadOutput()
+                        && connection.memory().mayKeepInput());
     }
 
     private void dispatch(byte[][] args) {
@@ -196,15 +226,25 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void resumeIfPossible() {
-        if (paused && !resumeScheduled && connection.canResume()) {
+    /** Replies were written, output was sent or read, or other connections have released memory. */
+    private void progressed() {
+        if (!paused || connection.isClosing()) {
+            return;
+        }
+        readWhilePaused();
+        if (!resumeScheduled && connection.canResume()) {
             // As a separate task, because this method can be called from within a command, and so that other
-            // connections are served in between.
+            // connections are served in between. The loop serves its sockets before a scheduled task.
             resumeScheduled = true;
-            channel.eventLoop().execute(this::resume);
+            if (backlog.isEmpty()) {
+                channel.eventLoop().execute(this::resume);
+            } else {
+                channel.eventLoop().schedule(this::resume, 0, TimeUnit.NANOSECONDS);
+            }
         }
     }
 
+    /** Executes the rest of the input, and one chunk of the backlog. */
     private void resume() {
         resumeScheduled = false;
         if (connection.isClosing()) {
@@ -214,13 +254,22 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         connection.inputArrived(0);
         connection.holdFlush();
         process();
+        ByteBuf chunk = paused || connection.isClosing() ? null : backlog.poll();
+        if (chunk != null) {
+            connection.memory().releaseInput(chunk.readableBytes());
+            input.add(chunk, channel.alloc());
+            process();
+        }
+        if (!paused && !backlog.isEmpty() && !connection.isClosing()) {
+            pause();
+            progressed();
+        }
         connection.flush();
         if (paused) {
             return;
         }
-        connection.memory().releaseInput();
         if (!inputEnded) {
-            connection.memory().inputBegins();
+            connection.memory().inputContinues();
             channel.config().setAutoRead(true);
         } else if (!connection.isClosing()) {
             connection.inputEnded();

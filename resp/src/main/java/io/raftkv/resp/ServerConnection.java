@@ -36,6 +36,9 @@ final class ServerConnection implements RespConnection {
     /** Unsent bytes above which messages wait for the socket. */
     private static final int COLLECT_BYTES = 16 * 1024;
 
+    /** See {@link #isOutputFull}. */
+    private static final int INPUT_PER_OUTPUT = 4;
+
     /** At most one warning per minute, because a web page can open many connections. */
     private static final long HTTP_WARNING_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -106,7 +109,7 @@ final class ServerConnection implements RespConnection {
 
     /**
      * Sets the listener that is called when replies have been sent, because the connection may then accept more
-     * commands.
+     * commands; and when the client leaves output unread.
      */
     void onProgress(Runnable listener) {
         onProgress = listener;
@@ -140,12 +143,22 @@ final class ServerConnection implements RespConnection {
 
     /** Returns whether too many commands are unfinished, or too much output is unread. */
     boolean mustPause() {
-        return pauses > 0 || !channel.isWritable() || backPressure.mustStop(replies) || memory.isUsedUp();
+        return pauses > 0 || isOutputFull() || backPressure.mustStop(replies) || memory.isUsedUp();
     }
 
     /** Returns whether a paused connection can continue. */
     boolean canResume() {
-        return pauses == 0 && channel.isWritable() && backPressure.mayResume(replies) && !memory.isUsedUp();
+        return pauses == 0 && !isOutputFull() && backPressure.mayResume(replies) && !memory.isUsedUp();
+    }
+
+    /** Unread output may grow with the input that waits. The replies to large writes need far less memory than the commands. */
+    private boolean isOutputFull() {
+        return !channel.isWritable() && memory.unsent() >= memory.keptInput() / INPUT_PER_OUTPUT;
+    }
+
+    /** Returns whether the client must read before the socket accepts all output. */
+    boolean hasUnreadOutput() {
+        return memory.isDraining() || !channel.isWritable();
     }
 
     /** Notes the time of input, and counts its bytes. */
@@ -206,9 +219,11 @@ final class ServerConnection implements RespConnection {
     /** Closes the connection, because it is paused and there is no memory for the rest of its input. */
     void refuseInput() {
         LOG.warn(
-                "{}: closed, because the client has sent many commands and closed its output, and the server has no"
-                        + " memory for these commands",
-                this);
+                "{}: closed, because the client has sent {} bytes of commands without reading their replies, and the"
+                        + " memory for clients (maxmemory-clients) is used up; send shorter pipelines, or raise -Xmx",
+                this,
+                memory.keptInput());
+        memory.releaseInput(memory.keptInput()); // At once, so that other pipelines continue.
         close();
     }
 
@@ -239,12 +254,20 @@ final class ServerConnection implements RespConnection {
             LOG.debug("{}: closed, because a client without a user does not read its replies", this);
             close();
         } else if (memory.isStalled(forNanos)) {
+            closeStalled(forNanos);
+        }
+    }
+
+    private void closeStalled(long forNanos) {
+        if (!memory.lacksInputMemory()) {
             LOG.warn(
                     "{}: closed, because other clients wait for its memory; for {} s it has read almost nothing of its"
                             + " replies, or sent almost nothing of an incomplete request",
                     this,
                     TimeUnit.NANOSECONDS.toSeconds(forNanos));
             close();
+        } else if (!memory.mayKeepInput()) {
+            refuseInput();
         }
     }
 
@@ -294,6 +317,9 @@ final class ServerConnection implements RespConnection {
             unflushed = false;
             channel.flush();
             memory.flushed();
+            if (memory.isDraining()) {
+                onProgress.run();
+            }
         }
     }
 

@@ -38,6 +38,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -181,6 +182,32 @@ class LoopbackTest {
             }
             assertThat(read).isEqualTo(expected);
             assertThat(commands).hasValue(count);
+        }
+    }
+
+    /** As redis-py. The requests and the replies are both larger than the buffers of the sockets. */
+    @Test
+    void aClientMaySendAllCommandsBeforeItReads() throws Exception {
+        start(builder());
+        try (Socket socket = new Socket()) {
+            socket.setReceiveBufferSize(64 * 1024);
+            socket.setSendBufferSize(64 * 1024);
+            socket.setSoTimeout(30_000);
+            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port()));
+            StringBuilder requests = new StringBuilder();
+            StringBuilder replies = new StringBuilder();
+            for (int i = 0; i < 2_000; i++) {
+                String text = "$8000\r\n" + "x".repeat(7_994) + (100_000 + i) + "\r\n";
+                requests.append("*2\r\n$4\r\nECHO\r\n").append(text);
+                replies.append(text);
+            }
+            FutureTask<Void> sending = new FutureTask<>(() -> {
+                write(socket, requests + "QUIT\r\n");
+                return null;
+            });
+            new Thread(sending).start();
+            sending.get(30, SECONDS);
+            assertThat(readAll(socket).equals(replies + "+OK\r\n")).isTrue();
         }
     }
 

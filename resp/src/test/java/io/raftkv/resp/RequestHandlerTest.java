@@ -188,7 +188,6 @@ class RequestHandlerTest {
         // Nothing is flushed before the read is complete, as on a socket that accepts no more bytes.
         channel.pipeline().fireChannelRead(buffer("get\r\n".repeat(10)));
         assertThat(events).hasSize(3);
-        assertThat(channel.config().isAutoRead()).isFalse();
         channel.pipeline().fireChannelReadComplete();
         sent();
         channel.runPendingTasks();
@@ -197,6 +196,71 @@ class RequestHandlerTest {
         }
         assertThat(events).hasSize(10);
         assertThat(channel.config().isAutoRead()).isTrue();
+    }
+
+    @Test
+    void keepsThePipelineOfAClientThatDoesNotReadYet() {
+        start(BackPressure.DEFAULT);
+        unread(2_000_000);
+        for (String piece : List.of("a\r\nb", "\r\n", "c\r\n".repeat(500))) {
+            channel.pipeline().fireChannelRead(buffer(piece));
+            assertThat(channel.config().isAutoRead()).isTrue();
+        }
+        assertThat(replies).isEmpty();
+        channel.flush();
+        sent();
+        assertThat(events).startsWith("connected", "a", "b", "c").hasSize(503);
+        assertThat(output.tryKeepInput(10_000_000)).isTrue();
+    }
+
+    @Test
+    void executesLargeCommandsWithSmallRepliesInsteadOfKeepingThem() {
+        start(new BackPressure(1_000, 10_000, 10_000));
+        unread(20_000);
+        sendUnread(("*2\r\n$3\r\nnow\r\n$1000\r\n" + "x".repeat(1_000) + "\r\n").repeat(60), 10);
+        assertThat(connection.memory().keptInput()).isLessThan(300_000);
+    }
+
+    @Test
+    void closesAClientWhosePipelineExceedsTheMemoryOnlyIfItDoesNotRead() {
+        start(BackPressure.DEFAULT);
+        unread(3_000_000);
+        sendUnread("now\r\n".repeat(10_000), 190);
+        assertThat(channel.config().isAutoRead()).isFalse();
+        assertThat(output.isAwaited()).isTrue();
+        connection.closeIfStalled(0);
+        channel.unsafe().outboundBuffer().removeBytes(100_000);
+        connection.closeIfStalled(0);
+        assertThat(channel.isOpen()).isTrue();
+        connection.closeIfStalled(0);
+        assertThat(channel.isOpen()).isFalse();
+        assertThat(output.tryKeepInput(10_000_000)).isTrue();
+    }
+
+    @Test
+    void aPipelineContinuesWhenAnotherOneHasReleasedItsMemory() {
+        start(BackPressure.DEFAULT);
+        unread(3_000_000);
+        output.tryKeepInput(9_300_000);
+        sendUnread("now\r\n".repeat(10_000), 3);
+        assertThat(channel.config().isAutoRead()).isFalse();
+        connection.closeIfStalled(0);
+        output.releaseInput(9_300_000);
+        connection.closeIfStalled(0);
+        channel.runPendingTasks();
+        assertThat(channel.isOpen()).isTrue();
+        assertThat(channel.config().isAutoRead()).isTrue();
+    }
+
+    /** Sends input, while the socket accepts no output. */
+    private void sendUnread(String piece, int times) {
+        channel.pipeline().addFirst(new ChannelOutboundHandlerAdapter() {
+            @Override
+            public void flush(ChannelHandlerContext ctx) {}
+        });
+        for (int i = 0; i < times; i++) {
+            channel.writeInbound(buffer(piece));
+        }
     }
 
     /**
