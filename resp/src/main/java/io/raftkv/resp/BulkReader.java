@@ -15,6 +15,9 @@ final class BulkReader {
 
     private static final int FIRST_PIECE_BYTES = 64 * 1024;
 
+    /** After so many bytes, the array gets its whole length. Otherwise the last copy would need the memory of the bulk twice. */
+    private static final int LAST_PIECE_BYTES = 4 * 1024 * 1024;
+
     private byte[] bytes = EMPTY;
     private int length;
     private int filled;
@@ -35,7 +38,7 @@ final class BulkReader {
     byte @Nullable [] read(ByteBuf in) {
         while (filled < length && in.isReadable()) {
             if (filled == bytes.length) {
-                bytes = Arrays.copyOf(bytes, (int) Math.min(length, bytes.length * 2L));
+                bytes = Arrays.copyOf(bytes, filled < LAST_PIECE_BYTES ? Math.min(length, filled * 2) : length);
             }
             int count = Math.min(in.readableBytes(), bytes.length - filled);
             in.readBytes(bytes, filled, count);

@@ -2,6 +2,7 @@ package io.raftkv.resp;
 
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -12,9 +13,14 @@ import java.util.concurrent.atomic.AtomicLong;
  * their memory until the replies before them have been sent. If they could use the whole budget, connections could wait
  * for each other forever.
  *
+ * <p>A request reserves at most {@link #USUAL_REQUEST_BYTES}. A larger one also needs the <em>permit</em>, which one request has at a time.
+ * Its size is not known before its last argument, and a reservation of the largest size would stop all other clients.
+ *
  * <p>Threads: any.
  */
 final class OutputBudget {
+    static final int USUAL_REQUEST_BYTES = RespLimits.DEFAULT.maxBulkBytes();
+
     // The heap and the direct memory have the same limit by default, and a reply is in both for a moment.
     private static final int SHARE_OF_HEAP = 8;
     /** Waking thousands of connections for each reply that was sent would use all CPU time. */
@@ -24,6 +30,8 @@ final class OutputBudget {
     private final AtomicLong held = new AtomicLong();
     /** Not part of {@link #held}, because the commands in this input may have to wait for memory. */
     private final AtomicLong keptInput = new AtomicLong();
+
+    private final AtomicBoolean isPermitTaken = new AtomicBoolean();
 
     private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
 
@@ -67,6 +75,21 @@ final class OutputBudget {
             }
         } while (!held.compareAndSet(before, before + bytes));
         return true;
+    }
+
+    /** Takes the permit, and reserves {@code bytes} for the request. Takes both or nothing, so that requests cannot wait for each other. */
+    boolean tryTakePermit(long bytes) {
+        if (!isPermitTaken.compareAndSet(false, true)) {
+            return false;
+        }
+        boolean fits = bytes == 0 || tryTake(bytes, false);
+        isPermitTaken.set(fits);
+        return fits;
+    }
+
+    void releasePermit() {
+        isPermitTaken.set(false);
+        wake();
     }
 
     /** Reserves {@code bytes} for input of a paused connection, if there is room. */

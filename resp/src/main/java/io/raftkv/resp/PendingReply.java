@@ -40,6 +40,9 @@ final class PendingReply implements Reply {
     /** Runs when all earlier replies are written, or null. */
     private @Nullable Runnable onTurn;
 
+    /** Whether the request has the permit of the {@link OutputBudget}. */
+    private boolean hasPermit;
+
     private boolean replied;
     /** Whether the client wants no reply, see {@code CLIENT REPLY}. */
     private boolean silent;
@@ -214,8 +217,18 @@ final class PendingReply implements Reply {
     }
 
     /** Takes over the memory that was reserved for the request. It is released together with the reply's. */
-    void adopt(long requestBytes) {
+    void adopt(long requestBytes, boolean hasPermit) {
         reserved += requestBytes;
+        this.hasPermit = hasPermit;
+    }
+
+    /** The reserved bytes were released. */
+    void released() {
+        reserved = 0;
+        if (hasPermit) {
+            hasPermit = false;
+            connection.memory().budget().releasePermit();
+        }
     }
 
     boolean isParked() {

@@ -51,6 +51,9 @@ final class ReplyMemory {
     /** Bytes reserved for the request that is being received; 0 if the request is small. */
     private long requestBytes;
 
+    /** Whether that request has the permit, see {@link OutputBudget}. */
+    private boolean hasPermit;
+
     /** Bytes received while the connection was paused. */
     private long keptInputBytes;
 
@@ -170,16 +173,19 @@ final class ReplyMemory {
     }
 
     /**
-     * Reserves memory for a large request, before its bytes are read. While a request waits, it holds no memory. So
-     * requests cannot wait for each other.
+     * Reserves memory for a large request, before its bytes are read. A request that holds memory waits only for the permit, whose owner
+     * waits for nothing. So requests cannot wait for each other.
      */
     boolean admit(long bytes) {
-        if (!server.tryTake(bytes, false)) {
+        boolean needsPermit = bytes > OutputBudget.USUAL_REQUEST_BYTES;
+        long more = Math.min(bytes, OutputBudget.USUAL_REQUEST_BYTES) - requestBytes;
+        if (!(needsPermit ? server.tryTakePermit(more) : server.tryTake(more, false))) {
             awaitServer();
             return false;
         }
-        reserved.addAndGet(bytes);
-        requestBytes = bytes;
+        reserved.addAndGet(more);
+        requestBytes += more;
+        hasPermit = needsPermit;
         inputBegins();
         return true;
     }
@@ -253,8 +259,18 @@ final class ReplyMemory {
         return bytes;
     }
 
+    /** Returns whether the complete request has the permit. If so, the caller must release it. */
+    boolean takePermit() {
+        boolean had = hasPermit;
+        hasPermit = false;
+        return had;
+    }
+
     void dropRequest() {
         release(takeRequest());
+        if (takePermit()) {
+            server.releasePermit();
+        }
     }
 
     OutputBudget budget() {
@@ -321,8 +337,7 @@ final class ReplyMemory {
             stalledSinceNanos = now;
         }
         lookedNanos = now;
-        return now - stalledSinceNanos > forNanos
-                || requestBytes > 0 && !isInputPaused && now - inputNanos > forNanos;
+        return now - stalledSinceNanos > forNanos || requestBytes > 0 && !isInputPaused && now - inputNanos > forNanos;
     }
 
     /** Releases the memory of a closed connection. Replies that are still to come release theirs later. */

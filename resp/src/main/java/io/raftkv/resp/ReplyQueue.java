@@ -191,7 +191,7 @@ final class ReplyQueue {
     void release(PendingReply reply) {
         if (reply.reserved > 0) {
             onReleased.accept(reply.reserved);
-            reply.reserved = 0;
+            reply.released();
         }
     }
 }

@@ -50,12 +50,14 @@ final class RequestDecoder {
     private byte[][] arguments = NO_ARGUMENTS;
     private int announced;
     private int complete;
-    /** Bytes of all arguments so far. Above the limit, the arguments are dropped. */
+    /** The size of the request so far, see {@link RespLimits#sizeOf}. Above the limit, the arguments are dropped. */
     private long bytes;
 
     private long skip;
     private int bulkBytes;
-    private boolean hasMemory;
+    /** The size up to which the request needs no further reservation. */
+    private long admitted;
+
     private int lastRequestBytes;
 
     /** Creates the decoder of a server without users. */
@@ -65,8 +67,8 @@ final class RequestDecoder {
 
     /**
      * @param memory reserves memory for a large request and returns whether there was room. The argument is the
-     *     request's size or, if that is not known yet, the largest allowed size. The decoder reads no further until it
-     *     returns true
+     *     request's size or, if that is not known yet, an upper limit. A request that outgrows {@link
+     *     OutputBudget#USUAL_REQUEST_BYTES} asks a second time. The decoder reads no further until it returns true
      * @param isStranger whether the client must authenticate. Then only short requests are allowed
      */
     RequestDecoder(RespLimits limits, LongPredicate memory, BooleanSupplier isStranger) {
@@ -176,8 +178,8 @@ final class RequestDecoder {
         announced = (int) count;
         arguments = new byte[Math.min(announced, FIRST_ARGUMENTS)][];
         complete = 0;
-        bytes = 0;
-        hasMemory = false;
+        bytes = RespLimits.sizeOf(0, announced);
+        admitted = SMALL_BYTES;
         state = State.ARGUMENT_LENGTH;
         return true;
     }
@@ -206,7 +208,7 @@ final class RequestDecoder {
             arguments = NO_ARGUMENTS;
             skip = length + 2; // Includes the CRLF.
             state = State.SKIPPED_BYTES;
-        } else if (bytes > SMALL_BYTES && !hasMemory) {
+        } else if (bytes > admitted) {
             bulkBytes = (int) length;
             askForMemory();
         } else {
@@ -218,8 +220,13 @@ final class RequestDecoder {
 
     private void askForMemory() {
         // The total size is known only at the last argument.
-        hasMemory = memory.test(complete + 1 == announced ? bytes : limits.maxBulkBytes());
+        long most = bytes > OutputBudget.USUAL_REQUEST_BYTES
+                ? limits.maxBulkBytes()
+                : Math.min(limits.maxBulkBytes(), OutputBudget.USUAL_REQUEST_BYTES);
+        long wanted = complete + 1 == announced ? bytes : most;
+        boolean hasMemory = memory.test(wanted);
         if (hasMemory) {
+            admitted = wanted;
             bulk.begin(bulkBytes);
         }
         state = hasMemory ? State.ARGUMENT_BYTES : State.WAITING_FOR_MEMORY;

@@ -1,6 +1,5 @@
 package io.raftkv.resp;
 
-import java.util.concurrent.TimeUnit;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -8,6 +7,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.raftkv.net.SocketIo;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The only handler in the pipeline of a server's connection:
@@ -173,7 +173,10 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
                 }
                 if (args == RequestDecoder.TOO_LARGE) {
                     connection.memory().dropRequest();
-                    connection.replies().add(connection, 0).error("ERR " + decoder.lastExcess());
+                    handler.tooLarge(
+                            connection,
+                            "ERR " + decoder.lastExcess(),
+                            connection.replies().add(connection, 0));
                 } else {
                     dispatch(args);
                 }
@@ -214,7 +217,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     private void dispatch(byte[][] args) {
         // Each argument counts 16 bytes more than its content, so that a million empty arguments are not free.
         PendingReply reply = connection.replies().add(connection, decoder.lastRequestBytes() + 16L * args.length);
-        reply.adopt(connection.memory().takeRequest());
+        reply.adopt(connection.memory().takeRequest(), connection.memory().takePermit());
         try {
             handler.command(connection, args, reply);
         } catch (RuntimeException e) {

@@ -2,10 +2,10 @@ package io.raftkv.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -52,16 +52,24 @@ final class RespEncoder {
      * distinguish. So the value can still be sent to a RESP2 peer later.
      */
     static byte[] toBytes(RespValue value) {
-        ByteBuf whole = Unpooled.buffer();
-        RespEncoder encoder = new RespEncoder(UnpooledByteBufAllocator.DEFAULT, part -> {
-            whole.writeBytes(part);
-            part.release();
-        });
+        List<ByteBuf> parts = new ArrayList<>(1);
+        RespEncoder encoder = new RespEncoder(UnpooledByteBufAllocator.DEFAULT, parts::add);
         encoder.protocol(3);
         encoder.isExact = true;
         encoder.value(value);
         encoder.drain();
-        return ByteBufUtil.getBytes(whole);
+        int length = 0;
+        for (ByteBuf part : parts) {
+            length = Math.addExact(length, part.readableBytes());
+        }
+        byte[] whole = new byte[length];
+        int at = 0;
+        for (ByteBuf part : parts) {
+            part.getBytes(part.readerIndex(), whole, at, part.readableBytes());
+            at += part.readableBytes();
+            part.release();
+        }
+        return whole;
     }
 
     int protocol() {

@@ -25,6 +25,15 @@ public interface RespHandler {
     void command(RespConnection connection, byte[][] args, Reply reply);
 
     /**
+     * A request was skipped, because it is larger than {@link RespLimits#maxBulkBytes}. The handler must reply as to a command.
+     *
+     * @param error names the size and the limit
+     */
+    default void tooLarge(RespConnection connection, String error, Reply reply) {
+        reply.error(error);
+    }
+
+    /**
      * The client has closed its output, while the execution of commands is paused. The due replies are still sent, and
      * the connection is closed then. Most such clients are gone.
      */
