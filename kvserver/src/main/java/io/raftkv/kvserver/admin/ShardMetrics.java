@@ -43,7 +43,7 @@ final class ShardMetrics {
         if (!group.view().ready()) {
             return;
         }
-        keys += group.engine().size();
+        keys += group.keyCount();
         dataBytes += group.engine().bytes();
         moving += table.movesWaitFor(group).isEmpty() ? 0 : 1;
         degraded += status.configuration().members().stream().allMatch(this::isAlive) ? 0 : 1;

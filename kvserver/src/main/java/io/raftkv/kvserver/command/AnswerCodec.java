@@ -23,6 +23,11 @@ public final class AnswerCodec implements ResultCodec {
     }
 
     @Override
+    public boolean isKept(Object answer) {
+        return answer != WriteParts.INCOMPLETE;
+    }
+
+    @Override
     public Object decode(Bytes encoded) {
         return encoded.equals(OK) ? RespValue.ok() : RespValue.ofBytes(encoded.toArray());
     }

@@ -47,7 +47,7 @@ public final class CommandEncoder {
             throws CommandException {
         limits.checkCommand(args);
         byte[] encoded = LoggedCommand.encode(level, command.number(), database, args, SessionCommand.ROOM_BYTES);
-        limits.checkEncoded(encoded.length);
+        limits.checkEncoded(encoded.length, level);
         return encoded;
     }
 
@@ -182,7 +182,7 @@ public final class CommandEncoder {
         }
         byte[] encoded = LoggedCommand.encode(
                 level, number, inOneDatabase ? 1 : 0, args.toArray(byte[][]::new), SessionCommand.ROOM_BYTES);
-        limits.checkEncoded(encoded.length);
+        limits.checkEncoded(encoded.length, level);
         return encoded;
     }
 }

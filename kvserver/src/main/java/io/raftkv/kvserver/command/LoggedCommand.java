@@ -30,6 +30,7 @@ final class LoggedCommand {
     static final int MARK = 246;
     static final int PIPELINE = 247;
     static final int ALLOWANCE = 248;
+    static final int PARTS = 249;
 
     private static final byte[] NO_NAME = {};
 

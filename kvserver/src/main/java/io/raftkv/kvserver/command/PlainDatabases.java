@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The databases of clients without cluster support. They are the databases from 1 on in the engine of their shard. Database 0 of each shard
- * belongs to cluster clients.
+ * belongs to cluster clients. Higher numbers are system databases, which no client sees.
  *
  * <p>Threads: any.
  */
@@ -21,7 +21,7 @@ public final class PlainDatabases {
 
     /** Returns whether a database of the engine belongs to clients without cluster support. */
     public static boolean isPlain(int inEngine) {
-        return inEngine > 0;
+        return inEngine > 0 && inEngine <= COUNT;
     }
 
     /** Returns the number in the engine. */

@@ -36,9 +36,7 @@ final class MemoryCommands {
 
     private void stats(RespConnection connection, byte[][] args, Reply reply) {
         long used = table.memory().usedBytes();
-        long keys = table.groups().stream()
-                .mapToLong(group -> group.engine().size())
-                .sum();
+        long keys = table.groups().stream().mapToLong(group -> group.keyCount()).sum();
         long data = dataBytes();
         reply.send(new Fields()
                 .add("peak.allocated", activity.peakMemory())

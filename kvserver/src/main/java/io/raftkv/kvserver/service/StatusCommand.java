@@ -78,7 +78,7 @@ final class StatusCommand implements CommandHandler {
                 .add("members", members(status))
                 .add("sending", sending(status))
                 .add("requests", group.requests())
-                .add("keys", group.engine().size())
+                .add("keys", group.keyCount())
                 .add("bytes", group.engine().bytes())
                 .add("sessions", group.sessions().sessions())
                 .add("session-bytes", group.sessions().resultBytes())

@@ -2,6 +2,7 @@ package io.raftkv.kvserver.shard;
 
 import io.raftkv.kvserver.command.CommandLog;
 import io.raftkv.kvserver.command.Observers;
+import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.ShardDump;
 import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.engine.Engine;
@@ -193,6 +194,16 @@ public final class ShardGroup {
     /** Returns the keys and values. Threads: the loop; any for approximate numbers. */
     public Engine engine() {
         return state.engine();
+    }
+
+    /** Returns the approximate number of keys that clients have stored. Threads: any. */
+    public long keyCount() {
+        Engine engine = engine();
+        long keys = 0;
+        for (int database = 0; database <= PlainDatabases.COUNT; database++) {
+            keys += engine.size(database);
+        }
+        return keys;
     }
 
     /** Returns whether a received snapshot is still being loaded. Threads: any. */

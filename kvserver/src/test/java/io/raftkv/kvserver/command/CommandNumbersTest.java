@@ -37,14 +37,24 @@ class CommandNumbersTest {
 
     private static List<String> lines() {
         SortedMap<Integer, String> names = new TreeMap<>(Map.of(
-                LoggedCommand.TIME, "internal time",
-                LoggedCommand.NO_MEMORY, "internal no-memory",
-                LoggedCommand.EXPIRE, "internal expire",
-                LoggedCommand.FLUSH, "internal flush",
-                LoggedCommand.TRANSACTION, "internal transaction",
-                LoggedCommand.SCRIPTS, "internal scripts",
-                LoggedCommand.MARK, "internal mark",
-                LoggedCommand.PIPELINE, "internal pipeline"));
+                LoggedCommand.TIME,
+                "internal time",
+                LoggedCommand.NO_MEMORY,
+                "internal no-memory",
+                LoggedCommand.EXPIRE,
+                "internal expire",
+                LoggedCommand.FLUSH,
+                "internal flush",
+                LoggedCommand.TRANSACTION,
+                "internal transaction",
+                LoggedCommand.SCRIPTS,
+                "internal scripts",
+                LoggedCommand.MARK,
+                "internal mark",
+                LoggedCommand.PIPELINE,
+                "internal pipeline",
+                LoggedCommand.PARTS,
+                "internal parts"));
         for (int number = 0; number < CommandEncoder.KINDS; number++) {
             Command command = DataCommands.find(number);
             if (command != null) {
