@@ -249,8 +249,24 @@ public final class CommandLog {
             case LoggedCommand.SCRIPTS -> ScriptCommands.store(scripts, in.args(), level);
             case LoggedCommand.TRANSACTION -> execution.transaction(database == 1, in.args(), bytes.length());
             case LoggedCommand.PIPELINE -> execution.pipeline(database == 1, in.args());
+            case LoggedCommand.PARTS -> parts(entry, in.args(), allowance, engine);
             default -> throw unknown(level, number);
         };
+    }
+
+    private RespValue parts(EntryInfo entry, byte[][] args, Allowance allowance, Engine engine) {
+        if (!WriteParts.isLast(args)) {
+            return WriteParts.apply(entry, args, engine);
+        }
+        longWork.begin("a large write"); // Before the first change, because this method may be repeated on another thread.
+        try {
+            longWork.reserveMemory();
+            Bytes whole = WriteParts.assemble(entry, args, engine);
+            WriteParts.drop(entry, engine);
+            return whole == null ? WriteParts.INCOMPLETE : apply(entry, whole, allowance, engine);
+        } finally {
+            longWork.end(0);
+        }
     }
 
     /** Returns the highest feature level of the executed commands. A snapshot of their effects needs a reader with this level. */

@@ -31,6 +31,9 @@ public final class ServerMemory {
     /** A write may always take this part of the heap, so that it can free memory. */
     private static final int LEAST_WRITE_PART = 32;
 
+    /** Data and the copies of a large write may fill the heap up to this percentage, the default of {@code maxmemory}. */
+    private static final int LARGE_WRITE_PERCENT = 70;
+
     private final long heapBytes;
     private volatile long maxWriteSteps = 1_000_000_000;
     private volatile long maxWriteBytes = Long.MAX_VALUE;
@@ -39,6 +42,7 @@ public final class ServerMemory {
     private final AtomicLong heldBytes = new AtomicLong();
     private final List<LongSupplier> parts = new CopyOnWriteArrayList<>();
     private volatile long usedBytes;
+    private volatile long largeWriteBytes;
     private volatile long countedNanos = System.nanoTime() - REFRESH_NANOS;
 
     /**
@@ -75,9 +79,13 @@ public final class ServerMemory {
         maxWriteBytes = bytes;
     }
 
-    /** Returns what the next write of a shard with {@code dataBytes} may take, after a call of {@link #state}. Cheap. */
-    Allowance allowance(MemoryState state, long dataBytes) {
-        long free = Math.max(heapBytes / LEAST_WRITE_PART, heapBytes / 100 * WRITE_PERCENT - UNCOUNTED_BYTES - usedBytes);
+    /**
+     * Returns what the next write of a shard with {@code dataBytes} may take, after a call of {@link #state}. Cheap.
+     *
+     * @param requestBytes the memory that the write takes before it is executed
+     */
+    Allowance allowance(MemoryState state, long dataBytes, long requestBytes) {
+        long free = Math.max(heapBytes / LEAST_WRITE_PART, heapBytes / 100 * WRITE_PERCENT - UNCOUNTED_BYTES - usedBytes - requestBytes);
         return Allowance.of(state, maxWriteSteps, Math.min(maxWriteBytes, free), dataBytes);
     }
 
@@ -107,9 +115,24 @@ public final class ServerMemory {
         }
         long used = usedBytes;
         long max = maxBytes;
-        return used <= max
+        return used <= max && used + largeWriteBytes <= maxWithLargeWrite()
                 ? MemoryState.FREE
                 : used <= (max + heapBytes) / 2 ? MemoryState.FULL : MemoryState.EXHAUSTED;
+    }
+
+    /** Returns whether a large write may take so many bytes besides the data. */
+    boolean hasRoomFor(long bytes) {
+        return usedBytes() + bytes <= maxWithLargeWrite();
+    }
+
+    /** Sets the bytes of the copies of a large write that no source counts. Data cannot grow into this memory. */
+    void setLargeWrite(long bytes) {
+        largeWriteBytes = bytes;
+    }
+
+    /** A low {@code maxmemory} leaves room for a large write beside it. */
+    private long maxWithLargeWrite() {
+        return Math.max(maxBytes, heapBytes / 100 * LARGE_WRITE_PERCENT);
     }
 
     /** Reserves memory for a held request. If this returns true, the caller must {@link #release} the bytes. */

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.shard;
 
+import io.raftkv.kvserver.command.WriteParts;
 import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.command.CommandEncoder;
 import io.raftkv.kvserver.command.CommandLog;
@@ -77,6 +78,7 @@ final class ShardService {
     private final HeldRequests held;
     private final BlockedRequests blocked;
     private final LongReads longReads;
+    private final PartProposals parts;
     private final SlowWrites slowWrites = new SlowWrites();
     /** Reads that wait for an entry with the present time. */
     private List<Request> waitForTime = new ArrayList<>();
@@ -103,6 +105,7 @@ final class ShardService {
         this.held = new HeldRequests(directory.memory());
         this.blocked = new BlockedRequests(group, state, directory.memory(), this::execute);
         this.longReads = new LongReads(group.loop());
+        this.parts = new PartProposals(group, state, sessions);
         this.leaderlessNanos = group.loop().nowNanos();
     }
 
@@ -244,8 +247,11 @@ final class ShardService {
         }
         MemoryState memory = memoryState();
         if (!request.takesMemory() || memory == MemoryState.FREE) {
-            // A blocking command has its place among the others that wait, and takes few steps.
-            if (request.blocking() != null || slowWrites.begin(request, write)) {
+            if (WriteParts.isNeeded(write)) {
+                long copies = (LargeWrites.COPIES - 1L) * write.length(); // All but the new value.
+                parts.propose(write, directory.memory().allowance(memory, state.engine().bytes(), copies), request);
+            } else if (request.blocking() != null || slowWrites.begin(request, write)) {
+                // A blocking command has its place among the others that wait, and takes few steps.
                 propose(write, memory, request);
             } else {
                 refusal = "earlier commands take long";
@@ -264,7 +270,7 @@ final class ShardService {
     private void propose(Bytes write, MemoryState memory, Request request) {
         // Scripts may use the reserve of the disk to delete data, but must not add any.
         MemoryState room = memory == MemoryState.FREE && group.lacksDiskSpace() ? MemoryState.FULL : memory;
-        Bytes allowed = directory.memory().allowance(room, state.engine().bytes()).before(write);
+        Bytes allowed = directory.memory().allowance(room, state.engine().bytes(), 0).before(write);
         if (request.takesMemory()) {
             group.propose(allowed, request);
         } else {
@@ -564,6 +570,7 @@ final class ShardService {
             leaderlessNanos = group.loop().nowNanos();
         }
         leader = next;
+        parts.removeUnused();
         if (!leads()) {
             for (Request request : blocked.removeAll()) {
                 if (!redirect(request)) {

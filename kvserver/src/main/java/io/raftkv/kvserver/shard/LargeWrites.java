@@ -1,0 +1,112 @@
+package io.raftkv.kvserver.shard;
+
+import io.raftkv.kvserver.command.CommandEncoder;
+import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.CommandLog;
+import io.raftkv.kvserver.command.RequestSize;
+import io.raftkv.raft.Bytes;
+import io.raftkv.raft.session.SessionCommand;
+import io.raftkv.resp.ForwardedReply;
+import io.raftkv.resp.Reply;
+import io.raftkv.resp.RespValue;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Executes the {@linkplain RequestSize#isLarge large} writes of a server, one at a time, because each exists several times in memory. They
+ * are encoded in the background, because that would stop an event loop for too long.
+ *
+ * <p>A write that waits here has only its arguments. They count in the memory for clients, or in {@code maxmemory} for a transaction.
+ *
+ * <p>Threads: the loops of the connections.
+ */
+public final class LargeWrites {
+    private static final Logger LOG = LoggerFactory.getLogger(LargeWrites.class);
+
+    /** The arguments, the encoded write, its parts, the assembled write, the arguments of the replica, and the new value. */
+    static final int COPIES = 6;
+
+    /** The copies that are not in the engine, which counts its own memory. */
+    private static final int UNCOUNTED_COPIES = COPIES - 2;
+
+    /** The header of a write without a session. */
+    public static final Bytes NO_SESSION = SessionCommand.plain(Bytes.EMPTY);
+
+    /** Encodes a write. Threads: a background thread. */
+    public interface Encoder {
+        Bytes encode() throws CommandException;
+    }
+
+    /**
+     * A write that is not encoded yet.
+     *
+     * @param header the session header of the write, with any command
+     * @param takesMemory whether the write is refused above {@code maxmemory}
+     */
+    public record Write(int hashSlot, RequestSize size, Bytes header, boolean takesMemory, Encoder encoder) {}
+
+    private final ShardDirectory directory;
+    /** Completes when all writes have their reply. Guarded by this object. */
+    private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
+
+    public LargeWrites(ShardDirectory directory) {
+        this.directory = directory;
+    }
+
+    /** Executes a write after the earlier requests of its connection, and before the later ones. */
+    public void submit(PipelineOrder order, Write write, Reply reply) {
+        order.barrier(reply::nil, done -> submit(write, andThen(reply, done)));
+    }
+
+    /** Executes a write. The caller keeps the order of the client's commands. */
+    public synchronized void submit(Write write, Reply reply) {
+        CompletableFuture<Void> replied = new CompletableFuture<>();
+        last.thenRunAsync(() -> {
+            Runnable start = prepare(write, andThen(reply, () -> {
+                directory.memory().setLargeWrite(0);
+                replied.complete(null);
+            }));
+            reply.connection().eventLoop().execute(start);
+        });
+        last = replied;
+    }
+
+    /** Returns the task that submits the write, or replies with an error. */
+    private Runnable prepare(Write write, Reply reply) {
+        boolean fits = !write.size().isAboveFirstLimits() || reserve(write.size().heapBytes());
+        try {
+            Bytes command = fits ? write.encoder().encode() : CommandEncoder.noMemoryInPlaceOf(write.header());
+            if (command == null) {
+                return () -> reply.send(CommandLog.NO_MEMORY_REPLY);
+            }
+            return Request.inShard(reply, directory, write.hashSlot(), 0, command, write.takesMemory(), null)::submit;
+        } catch (CommandException e) {
+            return () -> reply.send(e.reply());
+        } catch (RuntimeException e) {
+            LOG.error("a large write could not be encoded; the client receives an error", e);
+            return () -> reply.error("ERR the write failed on the server and was not executed, see its log: " + e);
+        }
+    }
+
+    private boolean reserve(long bytes) {
+        boolean fits = directory.memory().hasRoomFor(COPIES * bytes);
+        if (fits) {
+            directory.memory().setLargeWrite(UNCOUNTED_COPIES * bytes);
+        }
+        return fits;
+    }
+
+    private static Reply andThen(Reply reply, Runnable task) {
+        return new ForwardedReply(reply) {
+            @Override
+            public void send(RespValue value) {
+                try {
+                    reply.send(value);
+                } finally {
+                    task.run();
+                }
+            }
+        };
+    }
+}
