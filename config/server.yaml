@@ -6,4 +6,4 @@ coordinator:
   - 127.0.0.1:50001
   - 127.0.0.1:50002
 maxKeyBytes: 65536
-maxValueBytes: 8388608
+maxValueBytes: 536870912

@@ -61,8 +61,13 @@ public record ServerConfig(
         @Setting(text = "The largest key in bytes.", min = 1, max = MIB, defaultValue = "65536")
         int maxKeyBytes,
 
-        // The limit of the decoder is a little above 8 MiB, so a value of exactly this size fits into a command.
-        @Setting(text = "The largest value in bytes.", min = 1, max = 8 * MIB, defaultValue = "" + 8 * MIB)
+        @Setting(
+                text =
+                        "The largest value, command or transaction in bytes. A server lowers it to 1/32 of its heap, but"
+                                + " not below 8 MiB.",
+                min = 1,
+                max = 512 * MIB,
+                defaultValue = "" + 512 * MIB)
         int maxValueBytes,
 
         @Setting(

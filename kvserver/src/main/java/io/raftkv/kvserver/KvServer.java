@@ -24,7 +24,6 @@ import io.raftkv.net.SocketIo;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.raft.server.ServerFolder;
 import io.raftkv.raft.transport.netty.NettyTransport;
-import io.raftkv.resp.RespLimits;
 import io.raftkv.resp.RespServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -140,7 +139,7 @@ public final class KvServer implements AutoCloseable {
     }
 
     private void open() throws IOException {
-        Limits limits = new Limits(config.maxKeyBytes(), config.maxValueBytes());
+        Limits limits = Limits.of(config, table.memory().heapBytes());
         Map<String, String> settings = ServerConfig.SETTINGS.values(config);
         KvHandler handler = new KvHandler(table, limits, settings, access);
         KvHandler plainClients = config.plain() == 0 ? null : new KvHandler(table, limits, settings, handler);
@@ -169,12 +168,12 @@ public final class KvServer implements AutoCloseable {
         if (config.shareKeyspaceEvents()) {
             handler.shareKeyspaceEvents(loops.next());
         }
-        RespServer listening = builder(config.listen().port(), handler)
+        RespServer listening = builder(config.listen().port(), handler, limits)
                 .otherProtocol(NettyTransport.FIRST_BYTE, replicas::accept)
                 .start();
         server = listening;
         if (plainClients != null) {
-            plain = builder(config.plain(), plainClients)
+            plain = builder(config.plain(), plainClients, limits)
                     .closeGraceMs(PLAIN_GRACE_MS)
                     .start();
         }
@@ -188,14 +187,14 @@ public final class KvServer implements AutoCloseable {
         link.start();
     }
 
-    private RespServer.Builder builder(int port, KvHandler handler) {
+    private RespServer.Builder builder(int port, KvHandler handler, Limits limits) {
         return RespServer.builder()
                 .host(config.listen().host())
                 .port(port)
                 .bossAndWorkers(loops)
                 .handler(handler)
                 .tls(security.tls(), config.tls().tlsOnly())
-                .limits(RespLimits.DEFAULT.withMaxBulkBytes(config.maxValueBytes() + Limits.HEADROOM_BYTES))
+                .limits(limits.ofRequests())
                 .maxConnections(config.maxConnections());
     }
 

@@ -65,9 +65,6 @@ import org.slf4j.LoggerFactory;
 final class ReplicaManager implements ShardOpener {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaManager.class);
 
-    /** Peers accept frames of up to 64 MiB, and a frame may also contain other commands. */
-    private static final int MAX_COMMAND_BYTES = 32 << 20;
-
     private static final int DRAIN_MS = 3_000;
 
     private static final String SHARDS_ON_DISK = "shards-on-disk";
@@ -194,12 +191,7 @@ final class ReplicaManager implements ShardOpener {
      * @throws IllegalArgumentException if the settings are not consistent; the message names the allowed values
      */
     static RaftOptions raftOptions(ServerConfig config) {
-        int maxCommandBytes = new Limits(config.maxKeyBytes(), config.maxValueBytes()).maxCommandBytes();
-        if (maxCommandBytes > MAX_COMMAND_BYTES) {
-            throw new IllegalArgumentException("maxValueBytes is " + config.maxValueBytes()
-                    + "; what peers send each other allows at most "
-                    + (config.maxValueBytes() - (maxCommandBytes - MAX_COMMAND_BYTES)));
-        }
+        int maxCommandBytes = Limits.ENTRY_BYTES;
         return new RaftOptions().with(o -> {
             o.heartbeatMs = config.raft().heartbeatMs();
             o.electionMinMs = config.raft().electionMinMs();

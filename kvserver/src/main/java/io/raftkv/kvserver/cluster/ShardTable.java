@@ -2,6 +2,7 @@ package io.raftkv.kvserver.cluster;
 
 import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.engine.DiskStatus;
+import io.raftkv.kvserver.shard.LargeWrites;
 import io.raftkv.kvserver.shard.ServerMemory;
 import io.raftkv.kvserver.shard.ShardDirectory;
 import io.raftkv.kvserver.shard.ShardGroup;
@@ -64,6 +65,7 @@ public final class ShardTable implements ShardDirectory {
     private volatile Map<Integer, String> waiting = Map.of();
 
     private final ServerMemory memory;
+    private final LargeWrites largeWrites = new LargeWrites(this);
     private volatile Supplier<DiskStatus> disk = () -> DiskStatus.NONE;
     private volatile BooleanSupplier isDiskNearlyFull = () -> false;
     private final PeerConnector peers;
@@ -316,6 +318,11 @@ public final class ShardTable implements ShardDirectory {
     @Override
     public @Nullable HostPort addressOf(long serverId) {
         return addresses.get(serverId);
+    }
+
+    /** Returns the queue of large writes for all shards. */
+    public LargeWrites largeWrites() {
+        return largeWrites;
     }
 
     @Override

@@ -6,7 +6,10 @@ import io.raftkv.kvserver.shard.SessionToken;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
 
 /**
  * Writes {@link ShardWork} as the arguments of a command.
@@ -14,6 +17,10 @@ import java.util.List;
  * <p>Threads: one.
  */
 final class WorkWriter {
+    /** A transaction may have millions of commands. They share these arguments. */
+    private static final byte[][] SMALL_NUMBERS =
+            IntStream.range(0, 256).mapToObj(WorkWriter::textOf).toArray(byte[][]::new);
+
     final List<byte[]> args = new ArrayList<>();
 
     WorkWriter text(String text) {
@@ -22,7 +29,12 @@ final class WorkWriter {
     }
 
     WorkWriter number(long number) {
-        return text(Long.toString(number));
+        args.add(number >= 0 && number < SMALL_NUMBERS.length ? SMALL_NUMBERS[(int) number] : textOf(number));
+        return this;
+    }
+
+    private static byte[] textOf(long number) {
+        return Long.toString(number).getBytes(StandardCharsets.ISO_8859_1);
     }
 
     WorkWriter session(SessionToken session, long sequence) {
@@ -32,9 +44,11 @@ final class WorkWriter {
 
     /** The leader finds a command by its name. The client may have sent another one: SORT without STORE is executed as SORT_RO. */
     void commands(List<Queued> commands) {
+        Map<String, byte[]> names = new HashMap<>();
         for (Queued queued : commands) {
             number(queued.database()).number(queued.args().length);
-            text(queued.command().spec().name());
+            args.add(names.computeIfAbsent(
+                    queued.command().spec().name(), name -> name.getBytes(StandardCharsets.ISO_8859_1)));
             args.addAll(Arrays.asList(queued.args()).subList(1, queued.args().length));
         }
     }

@@ -4,6 +4,7 @@ import io.raftkv.access.User;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandEncoder;
 import io.raftkv.kvserver.command.CommandEncoder.Queued;
+import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.command.ScriptRights;
 import io.raftkv.kvserver.metrics.LoopStatistics;
 import io.raftkv.kvserver.metrics.MeasuredClient;
@@ -151,6 +152,18 @@ final class ClientState implements MeasuredClient {
         }
     }
 
+    /** Counts the memory of a transaction until the returned reply is sent. */
+    Reply countUntil(Reply reply, long bytes) {
+        allBytes.add(bytes);
+        return new ForwardedReply(reply) {
+            @Override
+            public void send(RespValue value) {
+                allBytes.add(-bytes);
+                reply.send(value);
+            }
+        };
+    }
+
     /** Counts the memory of keys that are about to be watched. */
     void countWatched(long bytes) {
         watchedBytes += bytes;
@@ -180,15 +193,27 @@ final class ClientState implements MeasuredClient {
 
     /** The commands between MULTI and EXEC. */
     static final class Transaction {
+        static final int NO_SLOT = -1;
+
         final List<Queued> commands = new ArrayList<>();
         /** The messages of PUBLISH and SPUBLISH, which are sent when the transaction was executed. */
         final List<Message> messages = new ArrayList<>();
-        /** Bytes of the arguments, because a log entry has a limit. */
-        long bytes;
+        /** The size of all commands and messages, also of those that were refused. */
+        RequestSize total = RequestSize.EMPTY;
         /** Approximate memory of {@link #commands} and {@link #messages}. */
         long heapBytes;
         /** Whether a command was refused. Then EXEC fails. */
         boolean isBroken;
+
+        /** A hash slot of the keys of a cluster client. */
+        int hashSlot = NO_SLOT;
+
+        boolean hasSeveralSlots;
+
+        void use(int slot) {
+            hasSeveralSlots |= hashSlot != NO_SLOT && hashSlot != slot;
+            hashSlot = slot;
+        }
 
         int size() {
             return commands.size() + messages.size();

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.service;
 
+import java.util.concurrent.CompletableFuture;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
@@ -59,7 +60,12 @@ final class ForwardCommand implements CommandHandler {
                 leader.execute(Integer.parseInt(shard), work, cache, new ForwardedReply(reply) {
                     @Override
                     public void send(RespValue value) {
-                        reply.send(encoded(value));
+                        // For a cache, replies and invalidations must keep their order.
+                        if (cache == null && value.heapBytes() > Limits.ENTRY_BYTES) {
+                            CompletableFuture.runAsync(() -> reply.send(encoded(value))); // Too long for the loop.
+                        } else {
+                            reply.send(encoded(value));
+                        }
                     }
                 });
             }

@@ -6,11 +6,13 @@ import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandEncoder;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.pubsub.ChangeNotifier;
 import io.raftkv.kvserver.shard.BlockingCall;
+import io.raftkv.kvserver.shard.LargeWrites;
 import io.raftkv.kvserver.shard.PipelineOrder;
 import io.raftkv.kvserver.shard.Request;
 import io.raftkv.raft.Bytes;
@@ -56,12 +58,7 @@ final class KeyedCommands {
                     Reply last = ClientState.of(connection).waits(command, args, reply);
                     order.submit(Request.blocking(order, last, table, write, command.needsMemory(), call));
                 } else if (command.isWrite()) {
-                    Bytes write = CommandEncoder.encode(command, level, args, limits);
-                    ServerCommands.expectValue(command, args, reply);
-                    order.submit(
-                            keys.length == 0
-                                    ? Request.writeShard(order, reply, table, table.ledSlot(), write)
-                                    : Request.write(order, reply, table, keys, write, command.needsMemory()));
+                    write(command, level, args, keys, order, reply);
                 } else {
                     Request.Read read = new DataRead(command, new Args(args, level), statistics);
                     order.submit(Request.read(
@@ -75,6 +72,27 @@ final class KeyedCommands {
                 reply.send(e.reply());
             }
         };
+    }
+
+    private void write(Command command, int level, byte[][] args, Key[] keys, PipelineOrder order, Reply reply)
+            throws CommandException {
+        ServerCommands.expectValue(command, args, reply);
+        RequestSize size = RequestSize.of(args);
+        if (size.isLarge()) {
+            LargeWrites.Write large = new LargeWrites.Write(
+                    keys.length == 0 ? table.ledSlot() : keys[0].hashSlot(),
+                    size,
+                    LargeWrites.NO_SESSION,
+                    keys.length > 0 && command.needsMemory(),
+                    () -> CommandEncoder.encode(command, level, args, limits));
+            table.largeWrites().submit(order, large, reply);
+            return;
+        }
+        Bytes write = CommandEncoder.encode(command, level, args, limits);
+        order.submit(
+                keys.length == 0
+                        ? Request.writeShard(order, reply, table, table.ledSlot(), write)
+                        : Request.write(order, reply, table, keys, write, command.needsMemory()));
     }
 
     private record DataRead(Command command, Args args, CommandStatistics statistics) implements Request.Read {

@@ -39,6 +39,7 @@ public final class KvHandler implements RespHandler {
     private final @Nullable PlainCommands plain;
 
     private final UserGate gate;
+    private final SizeGate sizes;
     private final CommandStatistics statistics = new CommandStatistics();
     private final ServerActivity activity;
     private final Monitors monitors;
@@ -68,6 +69,7 @@ public final class KvHandler implements RespHandler {
             @Nullable PlainCommands plain) {
         this.messages = messages;
         this.plain = plain;
+        sizes = new SizeGate(table);
         gate = new UserGate(access);
         gate.transactions(connection -> ClientState.of(connection).transaction != null);
         gate.onChange(KvHandler::rightsChanged);
@@ -176,6 +178,11 @@ public final class KvHandler implements RespHandler {
         }
     }
 
+    @Override
+    public void tooLarge(RespConnection connection, String error, Reply reply) {
+        TransactionCommands.refuse(connection, error + Limits.SETTING, reply);
+    }
+
     /** Returns false for a command that a client must not send before it has authenticated. Strangers could flood the operators. */
     private boolean isMonitored(RespConnection connection, byte[][] args) {
         CommandSpec command = commands.find(args);
@@ -193,7 +200,10 @@ public final class KvHandler implements RespHandler {
             client.received();
         }
         String refusal = messages.commands().refusal(connection, commands, args);
-        if (refusal != null) {
+        String excess = sizes.refusal(args);
+        if (excess != null) {
+            TransactionCommands.refuse(connection, excess, reply);
+        } else if (refusal != null) {
             reply.error(refusal);
         } else if (!transactions.queue(connection, args, reply)) {
             commands.command(connection, args, reply);

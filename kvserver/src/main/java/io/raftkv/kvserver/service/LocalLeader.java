@@ -9,12 +9,14 @@ import io.raftkv.kvserver.command.CommandEncoder.Queued;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.plain.LeaderLink;
 import io.raftkv.kvserver.plain.ShardWork;
 import io.raftkv.kvserver.pubsub.PlainCache;
 import io.raftkv.kvserver.shard.BlockingCall;
+import io.raftkv.kvserver.shard.LargeWrites;
 import io.raftkv.kvserver.shard.Request;
 import io.raftkv.kvserver.shard.SessionToken;
 import io.raftkv.kvserver.shard.ShardGroup;
@@ -92,26 +94,9 @@ final class LocalLeader implements LeaderLink.Leader {
                 Request.inShard(reply, table, slot, database, null, false, batch)
                         .submit();
             } else if (work instanceof ShardWork.Write write) {
-                Bytes entry = CommandEncoder.pipelineOnce(
-                        check(write.commands()),
-                        isInOneDatabase(),
-                        write.commands(),
-                        limits,
-                        sessionOf(shard, write.session()),
-                        checked(write.sequence()));
-                Request.inShard(reply, table, slot, 0, entry, needsMemory(write.commands()), null)
-                        .submit();
+                write(shard, slot, write, reply);
             } else if (work instanceof ShardWork.Exec exec) {
-                Bytes entry = CommandEncoder.transactionOnce(
-                        check(exec.commands()),
-                        isInOneDatabase(),
-                        exec.watched(),
-                        exec.commands(),
-                        limits,
-                        sessionOf(shard, exec.session()),
-                        checked(exec.sequence()));
-                Request.inShard(reply, table, slot, 0, entry, needsMemory(exec.commands()), null)
-                        .submit();
+                write(shard, slot, exec, reply);
             } else if (work instanceof ShardWork.Fix fix) {
                 Queued queued = fix.command();
                 Args given = new Args(queued.args(), check(List.of(queued)));
@@ -134,6 +119,47 @@ final class LocalLeader implements LeaderLink.Leader {
             }
         } catch (CommandException e) {
             reply.send(e.reply());
+        }
+    }
+
+    private void write(int shard, int slot, ShardWork.Write write, Reply reply) throws CommandException {
+        List<Queued> commands = write.commands();
+        int level = check(commands);
+        long session = sessionOf(shard, write.session());
+        long sequence = checked(write.sequence());
+        LargeWrites.Encoder encoder =
+                () -> CommandEncoder.pipelineOnce(level, isInOneDatabase(), commands, limits, session, sequence);
+        RequestSize size =
+                commands.size() == 1 ? RequestSize.of(commands.get(0).args()) : RequestSize.of(List.of(), commands);
+        submit(slot, size, session, sequence, needsMemory(commands), encoder, reply);
+    }
+
+    private void write(int shard, int slot, ShardWork.Exec exec, Reply reply) throws CommandException {
+        List<Queued> commands = exec.commands();
+        int level = check(commands);
+        long session = sessionOf(shard, exec.session());
+        long sequence = checked(exec.sequence());
+        LargeWrites.Encoder encoder = () -> CommandEncoder.transactionOnce(
+                level, isInOneDatabase(), exec.watched(), commands, limits, session, sequence);
+        RequestSize size = RequestSize.of(exec.watched(), commands);
+        submit(slot, size, session, sequence, needsMemory(commands), encoder, reply);
+    }
+
+    private void submit(
+            int slot,
+            RequestSize size,
+            long session,
+            long sequence,
+            boolean takesMemory,
+            LargeWrites.Encoder encoder,
+            Reply reply)
+            throws CommandException {
+        if (size.isLarge()) {
+            Bytes header = SessionCommand.command(session, sequence, sequence, Bytes.EMPTY);
+            table.largeWrites().submit(new LargeWrites.Write(slot, size, header, takesMemory, encoder), reply);
+        } else {
+            Request.inShard(reply, table, slot, 0, encoder.encode(), takesMemory, null)
+                    .submit();
         }
     }
 

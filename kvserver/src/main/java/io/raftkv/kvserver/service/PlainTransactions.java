@@ -8,6 +8,7 @@ import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.DataCommands;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.kvserver.command.WriteParts;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.plain.ShardWork;
 import io.raftkv.kvserver.pubsub.TrackedClient;
@@ -66,7 +67,7 @@ final class PlainTransactions extends TransactionCommands {
     }
 
     @Override
-    void checkKeys(Command command, byte[][] args) throws CommandException {
+    void checkKeys(Command command, byte[][] args, Transaction transaction) throws CommandException {
         command.anyKeys(args, limits);
         CommandException refusal = isSpread() ? PlainDatabases.refusal(command, args) : null;
         if (refusal != null) {
@@ -86,7 +87,7 @@ final class PlainTransactions extends TransactionCommands {
         if (transaction.isBroken) {
             throw new CommandException(BROKEN);
         }
-        checkArguments(transaction, watched);
+        checkArguments(transaction, watched, gate.level());
         PlainClient plain = client.plain();
         if (isSpread() && watched.stream().anyMatch(key -> key.database() != plain.database)) {
             throw new CommandException("ERR a transaction can watch only keys of its own database here, because the"
@@ -120,10 +121,11 @@ final class PlainTransactions extends TransactionCommands {
     }
 
     /** Another server may have to execute the transaction. It receives all commands as the arguments of one. */
-    static void checkArguments(Transaction transaction, List<CommandEncoder.Watched> watched) throws CommandException {
-        if (ShardWork.Exec.arguments(watched, transaction.commands) > RespLimits.DEFAULT.maxArguments()) {
-            throw new CommandException("ERR the transaction has more than " + RespLimits.DEFAULT.maxArguments()
-                    + " arguments; send fewer commands at once");
+    static void checkArguments(Transaction transaction, List<CommandEncoder.Watched> watched, int level)
+            throws CommandException {
+        if (level < WriteParts.LEVEL
+                && ShardWork.Exec.arguments(watched, transaction.commands) > RespLimits.DEFAULT.maxArguments()) {
+            throw Limits.needsParts(level);
         }
     }
 

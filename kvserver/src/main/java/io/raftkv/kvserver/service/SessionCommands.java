@@ -6,8 +6,10 @@ import io.raftkv.kvserver.command.CommandEncoder;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.DataCommands;
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.command.ScriptRights;
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.shard.LargeWrites;
 import io.raftkv.kvserver.shard.PipelineOrder;
 import io.raftkv.kvserver.shard.Request;
 import io.raftkv.kvserver.shard.SessionToken;
@@ -126,9 +128,18 @@ final class SessionCommands {
             }
             long session = sessionOf(connection, args[2], keys[0]);
             int level = levels.check(command);
-            Bytes write = CommandEncoder.encodeOnce(command, level, inner, limits, session, sequence, ackedBelow);
+            LargeWrites.Encoder encoder =
+                    () -> CommandEncoder.encodeOnce(command, level, inner, limits, session, sequence, ackedBelow);
             ServerCommands.expectValue(command, inner, reply);
-            submit(connection, reply, keys, write, command.needsMemory());
+            RequestSize size = RequestSize.of(inner);
+            if (size.isLarge()) {
+                Bytes header = SessionCommand.command(session, sequence, ackedBelow, Bytes.EMPTY);
+                LargeWrites.Write large =
+                        new LargeWrites.Write(keys[0].hashSlot(), size, header, command.needsMemory(), encoder);
+                table.largeWrites().submit(ServerCommands.orderOf(connection), large, reply);
+            } else {
+                submit(connection, reply, keys, encoder.encode(), command.needsMemory());
+            }
         } catch (CommandException e) {
             reply.send(e.reply());
         }

@@ -10,16 +10,17 @@ import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.CommandLog;
 import io.raftkv.kvserver.command.DataCommands;
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.command.ScriptRights;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.PageEngine;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.pubsub.TrackedClient;
 import io.raftkv.kvserver.service.ClientState.Transaction;
+import io.raftkv.kvserver.shard.LargeWrites;
 import io.raftkv.kvserver.shard.Request;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.KvCommands;
-import io.raftkv.raft.Bytes;
 import io.raftkv.raft.MemoryState;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.resp.CommandHandler;
@@ -34,12 +35,11 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes MULTI, EXEC, DISCARD, WATCH and UNWATCH. All keys of a transaction have one hash slot. EXEC writes all commands into one log
- * entry, with the versions of the watched keys. Every replica compares the versions when it applies the entry. So a transaction is exact
+ * Executes MULTI, EXEC, DISCARD, WATCH and UNWATCH. All keys of a transaction have one hash slot. EXEC proposes all commands as one
+ * write, with the versions of the watched keys. Every replica compares the versions when it applies the write. So a transaction is exact
  * also after a change of leader or a move.
  *
  * <p>{@link PlainTransactions} are those of clients without cluster support.
@@ -47,11 +47,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loops of the connections.
  */
 class TransactionCommands {
-    /** As for a request, see {@link Limits}. */
-    private static final int MAX_COMMANDS = 100_000;
-
     /** Memory of a watched key, besides its bytes. */
     private static final int WATCHED_BYTES = 64;
+
+    /** The memory of the watched keys of one client. */
+    private static final int MAX_WATCHED_BYTES = 8 << 20;
 
     private static final String CROSSSLOT = "CROSSSLOT Keys in request don't hash to the same slot";
     static final String BROKEN = "EXECABORT Transaction discarded because of previous errors.";
@@ -63,7 +63,7 @@ class TransactionCommands {
     private final CommandTable rows;
     private final ShardTable table;
     final Limits limits;
-    private final UpgradeGate gate;
+    final UpgradeGate gate;
     final PubSubCommands messages;
 
     TransactionCommands(CommandTable rows, ShardTable table, Limits limits, PubSubCommands messages) {
@@ -175,6 +175,15 @@ class TransactionCommands {
         return true;
     }
 
+    /** Replies to a request that cannot be executed. If the request belongs to a transaction, EXEC fails. */
+    static void refuse(RespConnection connection, String error, Reply reply) {
+        Transaction transaction = ClientState.of(connection).transaction;
+        if (transaction != null) {
+            transaction.isBroken = true;
+        }
+        reply.error(error);
+    }
+
     /** The rights of the client have changed. EXEC fails if they do not allow all queued commands any more. */
     static void recheck(ClientState client, User user) {
         Transaction transaction = client.transaction;
@@ -196,7 +205,7 @@ class TransactionCommands {
                     CommandLog.NO_MEMORY_REPLY.errorMessage()); // As in Redis, also if it needs none.
         }
         gate.check(command);
-        checkKeys(command, args);
+        checkKeys(command, args, transaction);
         checkSize(args, transaction);
         return command;
     }
@@ -214,10 +223,13 @@ class TransactionCommands {
         return new CommandEncoder.Queued(0, command, args);
     }
 
-    void checkKeys(Command command, byte[][] args) throws CommandException {
+    void checkKeys(Command command, byte[][] args, Transaction transaction) throws CommandException {
         Key[] keys = command.keys(args, limits);
         if (keys.length > 0) {
             checkServed(keys[0].hashSlot());
+            if (!transaction.isBroken) {
+                transaction.use(keys[0].hashSlot());
+            }
         }
     }
 
@@ -226,13 +238,9 @@ class TransactionCommands {
     }
 
     private void checkSize(byte[][] args, Transaction transaction) throws CommandException {
-        for (byte[] arg : args) {
-            transaction.bytes += arg.length;
-        }
-        if (transaction.bytes > limits.maxCommandBytes() || transaction.size() == MAX_COMMANDS) {
-            throw new CommandException("ERR the transaction is larger than the limits of " + limits.maxCommandBytes()
-                    + " bytes and " + MAX_COMMANDS + " commands");
-        }
+        transaction.total = transaction.total.plus(args);
+        limits.checkTransaction(transaction.total);
+        Limits.checkLevel(transaction.total, gate.level());
     }
 
     private void checkServed(int hashSlot) throws CommandException {
@@ -263,43 +271,60 @@ class TransactionCommands {
         }
         List<CommandEncoder.Watched> watched = List.copyOf(client.watched);
         client.reset();
-        execute(client, transaction, watched, reply);
+        Reply counted =
+                transaction.total.isAboveFirstLimits() ? client.countUntil(reply, transaction.heapBytes) : reply;
+        try {
+            execute(client, transaction, watched, counted);
+        } catch (CommandException e) {
+            counted.send(e.reply());
+        }
     }
 
     void execute(ClientState client, Transaction transaction, List<CommandEncoder.Watched> watched, Reply reply)
             throws CommandException {
-        Set<Key> keys = new LinkedHashSet<>();
-        boolean needsMemory = false;
-        for (CommandEncoder.Queued queued : transaction.commands) {
-            keys.addAll(List.of(queued.command().keys(queued.args(), limits)));
-            needsMemory |= queued.command().needsMemory();
-        }
-        watched.forEach(key -> keys.add(key.key()));
-        Stream<Key> channels = transaction.messages.stream()
+        watched.forEach(key -> transaction.use(key.key().hashSlot()));
+        boolean hasKeys = transaction.hashSlot != Transaction.NO_SLOT;
+        transaction.messages.stream()
                 .filter(ClientState.Message::isInShard)
-                .map(message -> Key.of(message.args()[1]));
-        if (Stream.concat(keys.stream(), channels)
-                        .mapToInt(Key::hashSlot)
-                        .distinct()
-                        .count()
-                > 1) {
+                .forEach(message -> transaction.use(Key.of(message.args()[1]).hashSlot()));
+        List<CommandEncoder.Queued> commands = transaction.commands;
+        if (transaction.hasSeveralSlots) {
             throw new CommandException(CROSSSLOT);
         } else if (transaction.isBroken) {
             throw new CommandException(BROKEN);
-        } else if (keys.isEmpty()
-                && transaction.commands.stream()
-                        .noneMatch(queued -> queued.command().isWrite())) {
-            reply.inOrder(() -> messages.reply(transaction.messages, reply, runWithoutKeys(transaction.commands)));
+        } else if (!hasKeys
+                && commands.stream().noneMatch(queued -> queued.command().isWrite())) {
+            reply.inOrder(() -> messages.reply(transaction.messages, reply, runWithoutKeys(commands)));
             return;
         }
         int level = gate.check("exec", FEATURE_LEVEL);
         reply.expect(ServerCommands.UNKNOWN_REPLY_BYTES);
         Reply result = results(client, transaction, reply);
-        Bytes write = CommandEncoder.transaction(level, watched, transaction.commands, limits);
-        client.order.submit(
-                keys.isEmpty()
-                        ? Request.writeShard(client.order, result, table, table.ledSlot(), write)
-                        : Request.write(client.order, result, table, keys.toArray(Key[]::new), write, needsMemory));
+        int slot = hasKeys ? transaction.hashSlot : table.ledSlot();
+        boolean needsMemory =
+                hasKeys && commands.stream().anyMatch(queued -> queued.command().needsMemory());
+        LargeWrites.Encoder encoder = () -> CommandEncoder.transaction(level, watched, commands, limits);
+        RequestSize size = RequestSize.of(watched, commands);
+        if (size.isLarge()) {
+            LargeWrites.Write large = new LargeWrites.Write(slot, size, LargeWrites.NO_SESSION, needsMemory, encoder);
+            table.largeWrites().submit(client.order, large, result);
+        } else if (hasKeys) {
+            Request.write(client.order, result, table, keysOf(watched, commands), encoder.encode(), needsMemory)
+                    .submit();
+        } else {
+            Request.writeShard(client.order, result, table, slot, encoder.encode())
+                    .submit();
+        }
+    }
+
+    private Key[] keysOf(List<CommandEncoder.Watched> watched, List<CommandEncoder.Queued> commands)
+            throws CommandException {
+        Set<Key> keys = new LinkedHashSet<>();
+        for (CommandEncoder.Queued queued : commands) {
+            keys.addAll(List.of(queued.command().keys(queued.args(), limits)));
+        }
+        watched.forEach(key -> keys.add(key.key()));
+        return keys.toArray(Key[]::new);
     }
 
     /** Returns a reply that also sends the messages of the transaction, and empties the cache of the client. */
@@ -358,9 +383,9 @@ class TransactionCommands {
         for (Key key : keys) {
             bytes += WATCHED_BYTES + key.bytes().length;
         }
-        if (bytes > limits.maxValueBytes()) {
-            throw new CommandException(
-                    "ERR the watched keys would take more than " + limits.maxValueBytes() + " bytes");
+        long most = Math.min(limits.maxValueBytes(), MAX_WATCHED_BYTES);
+        if (bytes > most) {
+            throw new CommandException("ERR the watched keys would take more than " + most + " bytes");
         }
         client.countWatched(bytes - client.watchedBytes);
         watch(client, args, keys, reply);

@@ -26,9 +26,14 @@ final class UpgradeGate {
         return check(command.spec().name(), command.level());
     }
 
+    /** Returns the feature level for a log entry. */
+    int level() {
+        return Math.min(table.state().level(), FeatureLevel.own());
+    }
+
     /** Like {@link #check(Command)}, for a command that needs {@code needed}. */
     int check(String name, int needed) throws CommandException {
-        int level = Math.min(table.state().level(), FeatureLevel.own());
+        int level = level();
         if (needed > level && table.shards() == 0) {
             throw new CommandException(table.redirect(0).errorMessage()); // The level is not known yet either.
         } else if (needed > level) {

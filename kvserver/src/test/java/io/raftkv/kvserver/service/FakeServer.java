@@ -29,6 +29,7 @@ import io.raftkv.raft.session.SessionExpiry;
 import io.raftkv.raft.session.SessionMachine;
 import io.raftkv.raft.transport.netty.NettyLoop;
 import io.raftkv.resp.RespClient;
+import io.raftkv.resp.RespLimits;
 import io.raftkv.resp.RespServer;
 import io.raftkv.resp.RespValue;
 import io.raftkv.testkit.Patience;
@@ -96,7 +97,7 @@ final class FakeServer implements AutoCloseable {
 
     /** @param other the address of {@link FakeGroup#OTHER} */
     FakeServer(int shards, Limits limits, long maxMemory, HostPort other) throws Exception {
-        this(shards, limits, new ServerMemory(maxMemory, HEAP_BYTES), other, null);
+        this(shards, limits, new ServerMemory(maxMemory, limits.maxValueBytes() > 8 << 20 ? 1 << 30 : HEAP_BYTES), other, null);
     }
 
     /** Creates a server with one shard, whose pages are in a store. */
@@ -144,10 +145,16 @@ final class FakeServer implements AutoCloseable {
         AccessControl access = new AccessControl(users.present, users, new AccessLog(), false, false);
         Map<String, String> settings = Map.of("maxKeyBytes", "1024");
         KvHandler handler = new KvHandler(table, limits, settings, access);
-        server = RespServer.builder().bossAndWorkers(loops).handler(handler).start();
+        RespLimits requests = allowsLargeRequests ? limits.ofRequests() : RespLimits.DEFAULT;
+        server = RespServer.builder()
+                .bossAndWorkers(loops)
+                .handler(handler)
+                .limits(requests)
+                .start();
         plain = RespServer.builder()
                 .bossAndWorkers(loops)
                 .handler(new KvHandler(table, limits, settings, handler))
+                .limits(requests)
                 .start();
     }
 

@@ -72,7 +72,7 @@ class PlainClientTest {
         }
     }
 
-    /** Otherwise the leader would close the connection that all clients of a server share. */
+    /** Otherwise a leader of an earlier release would close the connection that all clients of a server share. */
     @Test
     void aTransactionHasNoMoreArgumentsThanARequest() throws Exception {
         List<Watched> watched = List.of(new Watched(1, Key.of(new byte[1]), 1));
@@ -83,10 +83,11 @@ class PlainClientTest {
         ClientState.Transaction transaction = new ClientState.Transaction();
         Queued half = new Queued(1, DataCommands.get("mget"), new byte[RespLimits.DEFAULT.maxArguments() / 2][]);
         transaction.commands.add(half);
-        PlainTransactions.checkArguments(transaction, List.of());
+        PlainTransactions.checkArguments(transaction, List.of(), 3);
         transaction.commands.add(half);
-        assertThatThrownBy(() -> PlainTransactions.checkArguments(transaction, List.of()))
-                .hasMessage("ERR the transaction has more than 1048576 arguments; send fewer commands at once");
+        assertThatThrownBy(() -> PlainTransactions.checkArguments(transaction, List.of(), 3))
+                .hasMessageContaining("needs feature level 4");
+        PlainTransactions.checkArguments(transaction, List.of(), 4);
     }
 
     private record Remembered(WeakReference<PlainClient> client, IntPredicate usedShards) {
