@@ -7,6 +7,7 @@ import io.raftkv.client.RequestEngine;
 import io.raftkv.config.HostPort;
 import io.raftkv.net.SocketIo;
 import io.raftkv.resp.RespClient;
+import io.raftkv.resp.RespLimits;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -57,7 +58,9 @@ final class KvDispatcher implements AutoCloseable {
         this.routing = new Routing(this, config.coordinator().coordinators());
         RespClient.Options options = config.coordinator()
                 .access()
-                .applyTo(RespClient.Options.DEFAULT.withConnectTimeoutMs(config.connectTimeoutMs()));
+                .applyTo(RespClient.Options.DEFAULT
+                        .withLimits(RespLimits.LARGEST)
+                        .withConnectTimeoutMs(config.connectTimeoutMs()));
         this.connections = new ServerConnections(engine, options.withMaxInFlight(config.maxInFlight()));
         this.questions = new ServerConnections(engine, options);
         this.waitingConnections = new WaitingConnections(engine, options);
