@@ -62,9 +62,8 @@ public record ServerConfig(
         int maxKeyBytes,
 
         @Setting(
-                text =
-                        "The largest value, command or transaction in bytes. A server lowers it to 1/32 of its heap, but"
-                                + " not below 8 MiB.",
+                text = "The largest value, command or transaction in bytes. A server lowers it to 1/32 of its heap, but"
+                        + " not below 8 MiB.",
                 min = 1,
                 max = 512 * MIB,
                 defaultValue = "" + 512 * MIB)

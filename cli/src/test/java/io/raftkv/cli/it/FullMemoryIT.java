@@ -1,6 +1,5 @@
 package io.raftkv.cli.it;
 
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,6 +8,7 @@ import io.raftkv.kvclient.KvClient;
 import io.raftkv.kvclient.KvException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntFunction;
@@ -44,7 +44,8 @@ class FullMemoryIT {
             try (KvClient client =
                     KvClient.connect(ClientConfig.of(cluster.coordinators()).withRequestTimeoutMs(60_000))) {
                 for (String script : GREEDY_SCRIPTS) {
-                    assertThat(client.command("EVAL", script, "1", "greedy").errorMessage()).contains("maxWriteBytes");
+                    assertThat(client.command("EVAL", script, "1", "greedy").errorMessage())
+                            .contains("maxWriteBytes");
                 }
                 keys = untilRefused(key -> client.async().put("key" + key, VALUE));
             }

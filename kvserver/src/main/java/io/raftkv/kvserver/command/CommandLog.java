@@ -258,7 +258,8 @@ public final class CommandLog {
         if (!WriteParts.isLast(args)) {
             return WriteParts.apply(entry, args, engine);
         }
-        longWork.begin("a large write"); // Before the first change, because this method may be repeated on another thread.
+        longWork.begin(
+                "a large write"); // Before the first change, because this method may be repeated on another thread.
         try {
             longWork.reserveMemory();
             Bytes whole = WriteParts.assemble(entry, args, engine);

@@ -1,6 +1,5 @@
 package io.raftkv.kvserver.command;
 
-import java.util.Arrays;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Rows;
 import io.raftkv.kvserver.engine.Tx;
@@ -8,6 +7,7 @@ import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 

@@ -28,7 +28,7 @@ public record Limits(int maxKeyBytes, int maxValueBytes) {
 
     /** Follows the text of an error that names a limit of {@link #maxValueBytes}. */
     public static final String SETTING =
- "; the limit follows from the setting maxValueBytes, which is at most 1/32 of the heap (-Xmx)";
+            "; the limit follows from the setting maxValueBytes, which is at most 1/32 of the heap (-Xmx)";
 
     public Limits {
         if (maxKeyBytes < 1 || maxValueBytes < 1 || maxValueBytes > Integer.MAX_VALUE - 2 * HEADROOM_BYTES) {

@@ -1,6 +1,5 @@
 package io.raftkv.kvserver.service;
 
-import java.util.concurrent.CompletableFuture;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
@@ -16,6 +15,7 @@ import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Executes RKV.FORWARD: the {@link ShardWork} that another server needs for its clients, on a shard that this server leads.

@@ -74,7 +74,8 @@ public final class LargeWrites {
 
     /** Returns the task that submits the write, or replies with an error. */
     private Runnable prepare(Write write, Reply reply) {
-        boolean fits = !write.size().isAboveFirstLimits() || reserve(write.size().heapBytes());
+        boolean fits =
+                !write.size().isAboveFirstLimits() || reserve(write.size().heapBytes());
         try {
             Bytes command = fits ? write.encoder().encode() : CommandEncoder.noMemoryInPlaceOf(write.header());
             if (command == null) {

@@ -85,7 +85,9 @@ public final class ServerMemory {
      * @param requestBytes the memory that the write takes before it is executed
      */
     Allowance allowance(MemoryState state, long dataBytes, long requestBytes) {
-        long free = Math.max(heapBytes / LEAST_WRITE_PART, heapBytes / 100 * WRITE_PERCENT - UNCOUNTED_BYTES - usedBytes - requestBytes);
+        long free = Math.max(
+                heapBytes / LEAST_WRITE_PART,
+                heapBytes / 100 * WRITE_PERCENT - UNCOUNTED_BYTES - usedBytes - requestBytes);
         return Allowance.of(state, maxWriteSteps, Math.min(maxWriteBytes, free), dataBytes);
     }
 

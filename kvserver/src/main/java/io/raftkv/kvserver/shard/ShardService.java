@@ -1,9 +1,9 @@
 package io.raftkv.kvserver.shard;
 
-import io.raftkv.kvserver.command.WriteParts;
 import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.command.CommandEncoder;
 import io.raftkv.kvserver.command.CommandLog;
+import io.raftkv.kvserver.command.WriteParts;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.TooManyStepsException;
 import io.raftkv.kvserver.engine.View;
@@ -249,7 +249,10 @@ final class ShardService {
         if (!request.takesMemory() || memory == MemoryState.FREE) {
             if (WriteParts.isNeeded(write)) {
                 long copies = (LargeWrites.COPIES - 1L) * write.length(); // All but the new value.
-                parts.propose(write, directory.memory().allowance(memory, state.engine().bytes(), copies), request);
+                parts.propose(
+                        write,
+                        directory.memory().allowance(memory, state.engine().bytes(), copies),
+                        request);
             } else if (request.blocking() != null || slowWrites.begin(request, write)) {
                 // A blocking command has its place among the others that wait, and takes few steps.
                 propose(write, memory, request);
@@ -270,7 +273,8 @@ final class ShardService {
     private void propose(Bytes write, MemoryState memory, Request request) {
         // Scripts may use the reserve of the disk to delete data, but must not add any.
         MemoryState room = memory == MemoryState.FREE && group.lacksDiskSpace() ? MemoryState.FULL : memory;
-        Bytes allowed = directory.memory().allowance(room, state.engine().bytes(), 0).before(write);
+        Bytes allowed =
+                directory.memory().allowance(room, state.engine().bytes(), 0).before(write);
         if (request.takesMemory()) {
             group.propose(allowed, request);
         } else {

@@ -1,12 +1,13 @@
 package io.raftkv.kvserver.service;
 
-import java.util.concurrent.CompletableFuture;
-import java.util.List;
-import io.raftkv.resp.RespClient;
-import io.raftkv.resp.RespValue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
+import io.raftkv.resp.RespClient;
+import io.raftkv.resp.RespValue;
 import io.raftkv.testkit.Patience;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 

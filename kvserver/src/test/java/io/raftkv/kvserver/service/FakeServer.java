@@ -1,6 +1,5 @@
 package io.raftkv.kvserver.service;
 
-import java.util.concurrent.Semaphore;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.access.AccessControl;
@@ -41,6 +40,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -97,7 +97,12 @@ final class FakeServer implements AutoCloseable {
 
     /** @param other the address of {@link FakeGroup#OTHER} */
     FakeServer(int shards, Limits limits, long maxMemory, HostPort other) throws Exception {
-        this(shards, limits, new ServerMemory(maxMemory, limits.maxValueBytes() > 8 << 20 ? 1 << 30 : HEAP_BYTES), other, null);
+        this(
+                shards,
+                limits,
+                new ServerMemory(maxMemory, limits.maxValueBytes() > 8 << 20 ? 1 << 30 : HEAP_BYTES),
+                other,
+                null);
     }
 
     /** Creates a server with one shard, whose pages are in a store. */

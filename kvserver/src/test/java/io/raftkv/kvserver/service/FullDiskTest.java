@@ -18,8 +18,11 @@ class FullDiskTest {
                     .contains("TRYAGAIN", "delete data or free some space");
             assertThat(server.call("GET", "{k}1")).isEqualTo(RespValue.bulk("a"));
             assertThat(server.call("DEL", "{k}1")).isEqualTo(RespValue.integer(1));
-            assertThat(server.call("EVAL", "return redis.call('set', KEYS[1], 'c')", "1", "{k}1").isError()).isTrue();
-            assertThat(server.call("EVAL", "return redis.call('del', KEYS[1])", "1", "{k}1")).isEqualTo(RespValue.integer(0));
+            assertThat(server.call("EVAL", "return redis.call('set', KEYS[1], 'c')", "1", "{k}1")
+                            .isError())
+                    .isTrue();
+            assertThat(server.call("EVAL", "return redis.call('del', KEYS[1])", "1", "{k}1"))
+                    .isEqualTo(RespValue.integer(0));
             String session = server.call("RKV.SESSION", "OPEN", "{k}2").asText();
             assertThat(server.call("RKV.ONCE", "{k}2", session, "1", "1", "DEL", "{k}2"))
                     .isEqualTo(RespValue.integer(1));

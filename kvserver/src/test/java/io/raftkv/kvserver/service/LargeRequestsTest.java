@@ -1,10 +1,9 @@
 package io.raftkv.kvserver.service;
 
-import static org.awaitility.Awaitility.await;
-import io.raftkv.raft.MemoryState;
 import static io.raftkv.testkit.Patience.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.raftkv.config.ServerConfig;
 import io.raftkv.kvserver.command.CommandEncoder;
@@ -13,6 +12,7 @@ import io.raftkv.kvserver.command.DataCommands;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.command.WriteParts;
+import io.raftkv.raft.MemoryState;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespLimits;
 import io.raftkv.resp.RespValue;

@@ -1,9 +1,8 @@
 package io.raftkv.kvserver.shard;
 
-import io.raftkv.raft.MemoryState;
-import io.raftkv.kvserver.command.Allowance;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftkv.kvserver.command.Allowance;
 import io.raftkv.kvserver.command.AnswerCodec;
 import io.raftkv.kvserver.command.CommandEncoder;
 import io.raftkv.kvserver.command.CommandException;
@@ -15,6 +14,7 @@ import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.EventLoop;
+import io.raftkv.raft.MemoryState;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.StateMachine.FrozenState;

@@ -1,10 +1,10 @@
 package io.raftkv.raft.driver;
 
-import io.raftkv.raft.core.Input;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftOptions;
+import io.raftkv.raft.core.Input;
 import io.raftkv.raft.log.SharedLog;
 import java.util.ArrayDeque;
 import java.util.Deque;

@@ -1,9 +1,9 @@
 package io.raftkv.raft.driver;
 
-import io.raftkv.raft.core.Input;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
+import io.raftkv.raft.core.Input;
 import io.raftkv.raft.log.SharedLog;
 import java.util.Iterator;
 import java.util.concurrent.TimeUnit;
@@ -59,7 +59,8 @@ final class SpaceReclaimer {
      * Without room for that, no round could end. Cheap. Threads: any.
      */
     boolean isBehind() {
-        return log.isSpaceShort() && !log.fits(Math.min(log.fileBytes(), log.stats().bytesWritten() - coveredBytes));
+        return log.isSpaceShort()
+                && !log.fits(Math.min(log.fileBytes(), log.stats().bytesWritten() - coveredBytes));
     }
 
     private void begin() {

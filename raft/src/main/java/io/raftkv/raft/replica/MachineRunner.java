@@ -1,13 +1,13 @@
 package io.raftkv.raft.replica;
 
 import io.raftkv.raft.ApplyElsewhere;
-import java.util.concurrent.RejectedExecutionException;
 import io.raftkv.raft.DurableState;
 import io.raftkv.raft.StateMachine;
 import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

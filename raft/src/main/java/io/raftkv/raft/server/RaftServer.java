@@ -1,7 +1,5 @@
 package io.raftkv.raft.server;
 
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.Set;
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftGroup;
@@ -10,6 +8,8 @@ import io.raftkv.raft.StateMachine;
 import io.raftkv.raft.driver.RaftNode;
 import io.raftkv.raft.replica.MachineRunner;
 import java.io.IOException;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;

@@ -217,7 +217,8 @@ public final class SnapshotStore {
         return write(groupId, meta, false, 0, out -> {});
     }
 
-    private StoredSnapshot write(long groupId, SnapshotMeta meta, boolean hasState, long keptFreeBytes, StateWriter writer)
+    private StoredSnapshot write(
+            long groupId, SnapshotMeta meta, boolean hasState, long keptFreeBytes, StateWriter writer)
             throws IOException {
         disk.createDirectory(folder(groupId));
         deleteAll(groupId, WRITING, index -> true);
@@ -225,7 +226,13 @@ public final class SnapshotStore {
         long bytes;
         int checksum;
         try (DiskFile file = disk.create(temporary)) {
-            BlockWriter out = new BlockWriter(file, groupId, meta, hasState, blockBytes, (position, length) -> checkSpace(position, length, keptFreeBytes));
+            BlockWriter out = new BlockWriter(
+                    file,
+                    groupId,
+                    meta,
+                    hasState,
+                    blockBytes,
+                    (position, length) -> checkSpace(position, length, keptFreeBytes));
             writer.writeTo(out);
             bytes = out.finish();
             checksum = out.checksum();

@@ -2,6 +2,7 @@ package io.raftkv.raft.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftkv.raft.core.Input;
 import io.raftkv.raft.driver.ManualNodes.Node;
 import io.raftkv.raft.driver.ManualNodes.Outcome;
 import io.raftkv.raft.driver.ManualNodes.Text;
@@ -47,7 +48,7 @@ class CommittedEntryReaderTest {
         nodes.link = (from, to, lane) -> from != old.id && to != old.id;
         nodes.append(all, GROUP, " and new");
         Outcome trimmed = new Outcome();
-        leader.node.replicas().get(GROUP).trim(trimmed);
+        leader.node.replicas().get(GROUP).trim(new Input.TrimLog(false), trimmed);
         nodes.until("the log is trimmed", () -> trimmed.done);
         nodes.link = (from, to, lane) -> true;
         nodes.until("a snapshot came first", () -> text.text.toString().equals("stored and new"));

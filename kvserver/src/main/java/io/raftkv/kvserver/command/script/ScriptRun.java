@@ -115,7 +115,11 @@ public final class ScriptRun {
         if (!mayGrow && mayWrite && flags != null) {
             throw new ScriptException(NO_MEMORY);
         }
-        LuaRun run = new LuaRun(globals, meter.stepsLeft() * STEPS_PER_COMMAND_STEP, live -> meter.holdForScript(live * LIVE_FIFTHS / 5), this);
+        LuaRun run = new LuaRun(
+                globals,
+                meter.stepsLeft() * STEPS_PER_COMMAND_STEP,
+                live -> meter.holdForScript(live * LIVE_FIFTHS / 5),
+                this);
         run.seed(host.seed());
         return run;
     }
