@@ -41,11 +41,9 @@ final class Differences {
             sort sort_ro: `ALPHA` compares bytes, because servers could have different locales.
             time: In transactions and scripts, returns the time of the cluster.
             wait: Returns at once, because a write has its reply only after a majority has stored it.
-            xadd xtrim: Removes at most 10,000 entries after a `~`.
+            xadd xtrim: Removes at most 10,000 entries after a `~` without `LIMIT`.
             xgroup: Names of groups and consumers have at most 1,024 bytes.
-            xreadgroup xautoclaim: Returns at most a sixteenth of the memory for a write at once, and the rest at the next call.
             zadd zincrby: The score `-0` is stored as `0`. Redis does so in small sorted sets only.
-            zremrangebyrank zremrangebyscore zremrangebylex zpopmin zpopmax: Removing more than about 33,000 members is refused, unless fewer remain.
             """;
 
     private static final Map<String, String> BY_COMMAND = new TreeMap<>();

@@ -84,18 +84,19 @@ final class ScriptCommands {
         int keys = keys(args, Errors.NOT_AN_INTEGER);
         Scripts scripts = args.calls().scripts();
         long compiled = scripts.compiledBytes();
-        ScriptRun run = new ScriptRun(new Host(args, keys, user));
+        Host host = new Host(args, keys, user);
+        ScriptRun run = new ScriptRun(host);
         try {
             Script script = byDigest ? scripts.find(CommandSpec.lowerCase(args.get(1))) : scripts.execute(args.get(1));
             if (script == null) {
                 throw new CommandException(NO_SCRIPT);
             }
             List<byte[]> all = List.of(args.all());
-            return run.eval(
+            return host.ended(run.eval(
                     script,
                     all.subList(FIRST_KEY, FIRST_KEY + keys),
                     all.subList(FIRST_KEY + keys, all.size()),
-                    isReadOnly);
+                    isReadOnly));
         } catch (ScriptException e) {
             throw new CommandException(String.valueOf(e.getMessage()));
         } finally {
@@ -107,14 +108,15 @@ final class ScriptCommands {
         int keys = keys(args, "ERR Bad number of keys provided");
         String name = new String(args.get(1), StandardCharsets.ISO_8859_1);
         List<byte[]> all = List.of(args.all());
-        ScriptRun run = new ScriptRun(new Host(args, keys, user));
+        Host host = new Host(args, keys, user);
+        ScriptRun run = new ScriptRun(host);
         try {
-            return run.call(
+            return host.ended(run.call(
                     args.calls().scripts(),
                     name,
                     all.subList(FIRST_KEY, FIRST_KEY + keys),
                     all.subList(FIRST_KEY + keys, all.size()),
-                    isReadOnly);
+                    isReadOnly));
         } catch (ScriptException e) {
             throw new CommandException(String.valueOf(e.getMessage()));
         } finally {
@@ -193,6 +195,7 @@ final class ScriptCommands {
         private final @Nullable Key first;
 
         private boolean hasWritten;
+        private @Nullable String ownError;
 
         Host(Args script, int keys, @Nullable User user) {
             this.user = user;
@@ -230,7 +233,8 @@ final class ScriptCommands {
             } else if (command == null
                     || command.level() > script.level()
                     || spec.flags().contains("noscript")) {
-                return RespValue.error("ERR This Redis command is not allowed from script");
+                RespValue error = RespValue.error("ERR This Redis command is not allowed from script");
+                return spec.flags().contains("noscript") ? error : own(error);
             }
             int[] places = spec.keys(args);
             MissingRight refused = user == null ? null : check(user, subcommand, args, places);
@@ -259,10 +263,26 @@ final class ScriptCommands {
             }
             hasWritten |= command.isWrite() && command.spec().flags().contains("write");
             RespValue reply = calls.call(command, args);
+            CommandException spread = reply.isError() ? PlainDatabases.refusal(command, args) : null;
+            if (spread != null && reply.equals(spread.reply())) {
+                own(reply);
+            }
             if (name.equals("select") && !reply.isError()) {
                 calls.select(PlainDatabases.inEngine((int) Decimal.valueOf(args[1])));
             }
             return reply;
+        }
+
+        /** Notes an error that Redis does not have. The script may catch it. */
+        private RespValue own(RespValue error) {
+            ownError = error.errorMessage();
+            return error;
+        }
+
+        /** Returns the reply of the script. If an error that Redis does not have has ended it halfway, the whole write is undone. */
+        RespValue ended(RespValue reply) {
+            boolean isCut = hasWritten && ownError != null && reply.isError() && reply.errorMessage().startsWith(ownError);
+            return isCut ? Command.ownError(reply, script) : reply;
         }
 
         private @Nullable MissingRight check(User checked, CommandSpec command, byte[][] args, int[] keys) {
@@ -277,8 +297,8 @@ final class ScriptCommands {
         /** Returns the error for a key that may be in another shard than the keys of the script, or null. */
         private @Nullable RespValue otherShard(byte[] key) {
             if (first == null) {
-                return RespValue.error(
-                        "ERR Script attempted to access a key, but has declared none; pass its keys as KEYS");
+                return own(RespValue.error(
+                        "ERR Script attempted to access a key, but has declared none; pass its keys as KEYS"));
             }
             return Key.of(key).hashSlot() == first.hashSlot()
                     ? null

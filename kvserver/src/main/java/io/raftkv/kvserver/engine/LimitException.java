@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.engine;
 
 /** Ends a write that has reached a limit which Redis does not have. The write then changes nothing. Scripts cannot catch it. */
+@SuppressWarnings("StaticAssignmentOfThrowable") // Without a stack trace, and compared by identity.
 public final class LimitException extends RuntimeException {
     /** The write takes more steps than its {@link Meter} allows. */
     public static final LimitException STEPS = new LimitException("ERR too many steps");

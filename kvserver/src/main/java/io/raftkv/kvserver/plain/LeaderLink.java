@@ -41,6 +41,9 @@ public final class LeaderLink {
 
     /** A leader that sends no reply for so long hangs, or is cut off. */
     private static final int PATIENCE_MS = 10_000;
+    /** The same for a leader that the replica of this server follows. It does not hang, but it may execute a long write. */
+    private static final int PATIENCE_WITH_FOLLOWED_MS = 40_000;
+
     /** The same for a server that only a redirection has named. Leaders register within this time. */
     private static final int PATIENCE_WITH_UNREGISTERED_MS = 2_000;
 
@@ -142,6 +145,10 @@ public final class LeaderLink {
     private int patienceMs(HostPort server) {
         if (!server.equals(leader())) {
             return 0;
+        }
+        ShardGroup group = table.group(shard);
+        if (group != null && group.group().leader() != null) {
+            return PATIENCE_WITH_FOLLOWED_MS;
         }
         return server.equals(named) && !server.equals(registered()) ? PATIENCE_WITH_UNREGISTERED_MS : PATIENCE_MS;
     }

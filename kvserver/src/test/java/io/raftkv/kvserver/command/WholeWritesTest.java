@@ -201,6 +201,13 @@ class WholeWritesTest {
     }
 
     @Test
+    void aScriptMayCatchARefusalOfOursButIsUndoneOtherwise() throws Exception {
+        run("set", "k", "v");
+        assertUndone(() -> eval("redis.call('del', 'k') redis.call('info')"), "not allowed from script");
+        assertThat(eval("redis.pcall('info') return redis.call('del', 'k')")).isEqualTo(RespValue.integer(1));
+    }
+
+    @Test
     void aScriptCannotFillTheHeap() throws Exception {
         run("set", "k", "v");
         bytes = 8 << 20;

@@ -150,7 +150,7 @@ final class FakeServer implements AutoCloseable {
         AccessControl access = new AccessControl(users.present, users, new AccessLog(), false, false);
         Map<String, String> settings = Map.of("maxKeyBytes", "1024");
         KvHandler handler = new KvHandler(table, limits, settings, access);
-        RespLimits requests = allowsLargeRequests ? limits.ofRequests() : RespLimits.DEFAULT;
+        RespLimits requests = limits.maxValueBytes() > 8 << 20 ? limits.ofRequests() : RespLimits.DEFAULT;
         server = RespServer.builder()
                 .bossAndWorkers(loops)
                 .handler(handler)

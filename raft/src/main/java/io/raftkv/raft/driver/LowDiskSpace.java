@@ -29,7 +29,7 @@ final class LowDiskSpace {
     private final Replica replica;
     private final SharedLog log;
     private final RaftOptions options;
-    private final ShortageWatch watch;
+    private final Shortages shortages;
     private volatile DiskState ofMajority = DiskState.FREE;
     private volatile boolean isLacking;
     /** When {@link #ofMajority} was last {@code FREE}; valid while it is not. */
@@ -39,7 +39,7 @@ final class LowDiskSpace {
         this.replica = replica;
         this.log = node.log();
         this.options = node.raft();
-        this.watch = node.shortages();
+        this.shortages = node.shortages();
     }
 
     /** Follows the state of the core. Threads: the group's event loop, in each iteration. */
@@ -63,7 +63,7 @@ final class LowDiskSpace {
 
     /** Returns why a proposal of this size must be refused, or null. */
     RaftException.@Nullable Busy refusal(int bytes, boolean mayUseReserve) {
-        if (!log.fits(bytes) || (!mayUseReserve && (log.isDiskNearlyFull() || watch.isReclaimerBehind()))) {
+        if (!log.fits(bytes) || (!mayUseReserve && (log.isDiskNearlyFull() || shortages.isReclaimerBehind()))) {
             return new RaftException.Busy("the disk of this server is nearly full; free some space", RETRY_MS);
         }
         if (ofMajority == DiskState.FULL || (!mayUseReserve && ofMajority == DiskState.LOW)) {

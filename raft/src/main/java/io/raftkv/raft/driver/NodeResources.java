@@ -28,7 +28,7 @@ record NodeResources(
         PeerLiveness liveness,
         PeerClocks clocks,
         MemoryBudget budget,
-        ShortageWatch shortages,
+        Shortages shortages,
         ReplayPermits replayPermits,
         RequestTimes requestTimes,
         AtomicReference<@Nullable Replica> transferring,

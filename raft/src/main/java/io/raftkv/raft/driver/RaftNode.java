@@ -61,6 +61,7 @@ public final class RaftNode implements AutoCloseable {
     private final BootHandshake handshake;
     private final BootEpochTimer epochTimer;
     private final PeerLiveness liveness;
+    private final ShortageWatch shortages;
     /** The drain in progress. */
     private final AtomicReference<@Nullable NodeDrain> drain = new AtomicReference<>();
 
@@ -90,6 +91,7 @@ public final class RaftNode implements AutoCloseable {
         this.epochTimer = new BootEpochTimer(first, handshake, () -> log.stats().records(), raft.bootEpochMs);
         this.liveness = new PeerLiveness(
                 options, handshake, server -> replicas.forEachInLoop(replica -> replica.serverLost(server)));
+        this.shortages = new ShortageWatch(options, log, replicas, stopped::get);
         RequestTimes requestTimes = new RequestTimes();
         this.resources = new NodeResources(
                 options,
@@ -106,7 +108,7 @@ public final class RaftNode implements AutoCloseable {
                 liveness,
                 new PeerClocks(first),
                 new MemoryBudget(raft.maxHeldBytes),
-                new ShortageWatch(options, log, replicas, stopped::get),
+                shortages,
                 // One replica can read from disk while each event loop applies the entries of another replica.
                 new ReplayPermits(options.loops().size() + 1),
                 requestTimes,
@@ -122,7 +124,7 @@ public final class RaftNode implements AutoCloseable {
                     new EntryCacheEvictor(raft.maxCachedBytes / options.loops().size(), cachedBytes),
                     () -> {
                         trimmer.trimIfTooLong();
-                        resources.shortages().check();
+                        shortages.check();
                     },
                     this::fail));
         }
@@ -156,7 +158,7 @@ public final class RaftNode implements AutoCloseable {
         node.firstLoop().runInLoop(() -> {
             if (!node.stopped.get()) {
                 node.epochTimer.start();
-                node.resources.shortages().start();
+                node.shortages.start();
             }
         });
         return node;

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: the first event loop, unless stated otherwise.
  */
-final class ShortageWatch {
+final class ShortageWatch implements Shortages {
     private static final Logger LOG = LoggerFactory.getLogger(ShortageWatch.class);
 
     private final RaftNodeOptions options;
@@ -38,13 +38,13 @@ final class ShortageWatch {
         this.reclaimer = new SpaceReclaimer(loop, log, replicas, isStopped);
     }
 
-    /** Returns what the server lacks. Threads: any. */
-    Shortage shortage() {
+    @Override
+    public Shortage shortage() {
         return shortage;
     }
 
-    /** See {@link SpaceReclaimer#isBehind}. Threads: any. */
-    boolean isReclaimerBehind() {
+    @Override
+    public boolean isReclaimerBehind() {
         return reclaimer.isBehind();
     }
 

@@ -536,6 +536,13 @@ public final class Invariants {
                 () -> "restarted in term " + state.term() + ", but had sent term " + replica.promisedTerm);
         ReplicaId sent = votes.get(new Ballot(id, state.term()));
         require(sent == null || sent.equals(state.votedFor()), id, "durability", () -> "lost its vote for " + sent);
+        if (start.index() > replica.log.startIndex()
+                && start.index() <= committed.lastIndex()
+                && start.term() == committed.termAt(start.index())
+                && start.term() != replica.log.termAt(start.index())) {
+            // The crash came after a received snapshot was durable. It replaces a log that contradicts it.
+            replica.promisedIndex = Math.min(replica.promisedIndex, start.index());
+        }
         long last = start.index() + entries.size();
         require(
                 last >= replica.promisedIndex,
