@@ -281,7 +281,10 @@ final class ScriptCommands {
 
         /** Returns the reply of the script. If an error that Redis does not have has ended it halfway, the whole write is undone. */
         RespValue ended(RespValue reply) {
-            boolean isCut = hasWritten && ownError != null && reply.isError() && reply.errorMessage().startsWith(ownError);
+            boolean isCut = hasWritten
+                    && ownError != null
+                    && reply.isError()
+                    && reply.errorMessage().startsWith(ownError);
             return isCut ? Command.ownError(reply, script) : reply;
         }
 
