@@ -10,16 +10,16 @@ import java.util.List;
  * What one write may take. The settings and the memory of servers differ, so the leader puts its own before each write in the log:
  *
  * <pre>
- * u8 level | varint 248 | varint memory: 0 free, 1 full, 2 exhausted | varint steps | varint KiB | varint KiB of data | the write
+ * u8 level | varint 248 | varint memory: 0 free, 1 full, 2 exhausted | varint steps | varint KiB | varint KiB added | the write
  * </pre>
  *
  * @param memory of the leader; full also if a majority lacks memory
  * @param steps of commands, each as much as {@link ScriptRun#STEPS_PER_COMMAND_STEP} steps of a script
  * @param kib the memory for the write
- * @param dataKib the logical size of the shard when the write was proposed. Writes that have added data since then have used a part of
- *     {@code kib}
+ * @param addedKib the lower 31 bits of {@link CommandLog#addedBytes} in KiB, when the write was proposed. What other writes have added since
+ *     then counts against {@code kib}. Negative if it is not known
  */
-public record Allowance(MemoryState memory, int steps, int kib, int dataKib) {
+public record Allowance(MemoryState memory, int steps, int kib, int addedKib) {
     /** The feature level from which writes run to their end, or change nothing. */
     public static final int LEVEL = 4;
 
@@ -27,17 +27,17 @@ public record Allowance(MemoryState memory, int steps, int kib, int dataKib) {
     public static final int MAX_BYTES = 19;
 
     /** For a write without an allowance of its own. */
-    static final Allowance DEFAULT = new Allowance(MemoryState.FREE, 100_000_000, 128 << 10, Integer.MAX_VALUE);
+    static final Allowance DEFAULT = new Allowance(MemoryState.FREE, 100_000_000, 128 << 10, -1);
 
     private static final List<MemoryState> STATES = List.of(MemoryState.FREE, MemoryState.FULL, MemoryState.EXHAUSTED);
 
     /** @param scriptSteps as the setting {@code maxWriteSteps} counts them */
-    public static Allowance of(MemoryState memory, long scriptSteps, long bytes, long dataBytes) {
+    public static Allowance of(MemoryState memory, long scriptSteps, long bytes, long addedBytes) {
         return new Allowance(
                 memory,
                 toInt(scriptSteps / ScriptRun.STEPS_PER_COMMAND_STEP),
                 toInt(bytes >> 10),
-                toInt(dataBytes >> 10));
+                lowerKib(addedBytes));
     }
 
     private static int toInt(long number) {
@@ -52,13 +52,18 @@ public record Allowance(MemoryState memory, int steps, int kib, int dataKib) {
         return (long) kib << 10;
     }
 
-    /** Returns the memory that is left for the write, when the shard has {@code dataBytes}. */
-    long bytesLeft(long dataBytes) {
-        return bytes() - ((long) Math.max(0, toInt(dataBytes >> 10) - dataKib) << 10);
+    /** Returns the memory that is left for the write, when {@link CommandLog#addedBytes} has this value. */
+    long bytesLeft(long addedBytes) {
+        long addedSince = addedKib < 0 ? 0 : (lowerKib(addedBytes) - addedKib) & Integer.MAX_VALUE;
+        return bytes() - (addedSince << 10);
+    }
+
+    private static int lowerKib(long bytes) {
+        return (int) (bytes >> 10) & Integer.MAX_VALUE;
     }
 
     Allowance with(MemoryState other) {
-        return new Allowance(other, steps, kib, dataKib);
+        return new Allowance(other, steps, kib, addedKib);
     }
 
     /** Returns a write with this allowance. Commands on sessions and writes of earlier levels stay as they are. */
@@ -68,6 +73,6 @@ public record Allowance(MemoryState memory, int steps, int kib, int dataKib) {
         return level < LEVEL
                 ? write
                 : LoggedCommand.insert(
-                        write, at, level, LoggedCommand.ALLOWANCE, STATES.indexOf(memory), steps, kib, dataKib);
+                        write, at, level, LoggedCommand.ALLOWANCE, STATES.indexOf(memory), steps, kib, addedKib);
     }
 }

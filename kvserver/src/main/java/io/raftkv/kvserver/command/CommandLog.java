@@ -40,7 +40,7 @@ public final class CommandLog {
     /** The short writes of one entry after which the shard leaves its event loop, in steps. */
     private static final long QUICK_ENTRY_STEPS = 5 * WholeWrites.QUICK_STEPS;
 
-    /** Stands before {@link #lastMicros} in the state. The first version has the number of scripts there. */
+    /** Stands before {@link #lastMicros} and {@link #addedBytes} in the state. The first version has the number of scripts there. */
     private static final int SECOND_VERSION = -2;
 
     /** Users whose rights are kept, because the next script often has the same user. */
@@ -102,6 +102,9 @@ public final class CommandLog {
     /** The last result of TIME, or 0. */
     private long lastMicros;
 
+    /** The bytes that writes with an {@link Allowance} have added until now. Deletions and the gaps of strings do not count. */
+    private long addedBytes;
+
     private volatile @Nullable String difference;
     private int highestLevel = FeatureLevel.FIRST;
     private long lastIndex;
@@ -139,12 +142,12 @@ public final class CommandLog {
     private Runnable save() {
         int savedPlace = place;
         long savedMicros = lastMicros;
-        ReplicaChecksum savedChecksum = checksum.copy();
+        Runnable restoreChecksum = checksum.save();
         scripts.save();
         return () -> {
             place = savedPlace;
             lastMicros = savedMicros;
-            checksum = savedChecksum;
+            restoreChecksum.run();
             scripts.undo();
         };
     }
@@ -171,6 +174,17 @@ public final class CommandLog {
     /** Returns the steps of the last write. */
     public long lastSteps() {
         return steps - stepsBefore;
+    }
+
+    /** Returns a sum of the bytes that writes have added. It never falls, and is equal on all replicas. */
+    public long addedBytes() {
+        return addedBytes;
+    }
+
+    /** Notes that a write has changed the size of the data. */
+    void grew(long bytes) {
+        growth.add(bytes);
+        addedBytes += Math.max(0, bytes);
     }
 
     /** Returns the index of the last entry, also while it is executed. */
@@ -331,12 +345,14 @@ public final class CommandLog {
         ReplicaChecksum sum = checksum.copy();
         Scripts.Output stored = scripts.freeze();
         long micros = lastMicros;
+        long added = addedBytes;
         return target -> {
             DataOutputStream out = new DataOutputStream(target);
             sum.writeTo(out);
-            if (micros != 0) {
+            if (micros != 0 || added != 0) {
                 out.writeInt(SECOND_VERSION);
                 out.writeLong(micros);
+                out.writeLong(added);
             }
             stored.writeTo(out);
             out.flush();
@@ -348,6 +364,7 @@ public final class CommandLog {
         scripts = new Scripts();
         checksum = new ReplicaChecksum();
         lastMicros = 0;
+        addedBytes = 0;
         difference = null;
     }
 
@@ -361,11 +378,13 @@ public final class CommandLog {
         ReplicaChecksum sum = ReplicaChecksum.read(in);
         int first = in.readInt();
         long micros = first == SECOND_VERSION ? in.readLong() : 0;
+        long added = first == SECOND_VERSION ? in.readLong() : 0;
         Scripts stored = Scripts.read(first == SECOND_VERSION ? in.readInt() : first, in);
         return () -> {
             checksum = sum;
             scripts = stored;
             lastMicros = micros;
+            addedBytes = added;
             difference = null;
         };
     }

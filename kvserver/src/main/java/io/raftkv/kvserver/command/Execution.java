@@ -112,12 +112,12 @@ final class Execution {
         memory = allowed.memory();
         WholeWrites.Write write = new WholeWrites.Write(name, isUnit, length > QUICK_WRITE_BYTES, body);
         RespValue reply = mayBeLong
-                ? log.writes.execute(write, allowed, engine)
+                ? log.writes.execute(write, allowed, log.addedBytes(), engine)
                 : log.writes.executeQuickly(write, allowed, engine);
         if (reply != null) {
             Meter meter = log.writes.meter();
             log.steps += meter.steps();
-            log.growth.add(meter.grown());
+            log.grew(meter.grown());
         }
         return reply;
     }

@@ -59,6 +59,12 @@ final class ReplicaChecksum {
         }
     }
 
+    /** Returns a task that takes back the effects of later commands. */
+    Runnable save() {
+        long saved = sum;
+        return () -> sum = saved;
+    }
+
     /** Returns the last mark, for the next one. */
     long markIndex() {
         return markIndex;

@@ -66,8 +66,12 @@ final class WholeWrites {
         return meter;
     }
 
-    /** Executes a write, however long it takes. */
-    RespValue execute(Write write, Allowance allowance, Engine engine) {
+    /**
+     * Executes a write, however long it takes.
+     *
+     * @param addedBytes see {@link CommandLog#addedBytes}
+     */
+    RespValue execute(Write write, Allowance allowance, long addedBytes, Engine engine) {
         RespValue reply = isRepeated ? null : executeQuickly(write, allowance, engine);
         if (reply != null) {
             return reply;
@@ -75,7 +79,7 @@ final class WholeWrites {
         isRepeated = true;
         longWork.begin(write.name());
         isRepeated = false;
-        long bytes = Math.max(quickBytes(allowance), allowance.bytesLeft(engine.bytes()));
+        long bytes = Math.max(quickBytes(allowance), allowance.bytesLeft(addedBytes));
         try {
             return attempt(write, allowance, allowance.steps(), bytes, engine);
         } catch (LimitException e) {

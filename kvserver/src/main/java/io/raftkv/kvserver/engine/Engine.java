@@ -67,6 +67,11 @@ public interface Engine {
      */
     View read(int database, long timeMs);
 
+    /** Like {@link #read}, without a limit of steps. For a reader whose work the last write has bounded. */
+    default View readAll(int database, long timeMs) {
+        return read(database, timeMs);
+    }
+
     /**
      * Sets whether reads end with a {@link TooManyStepsException} if they would read many pages from a disk. The caller removes this limit before
      * anything else uses the engine.

@@ -181,8 +181,17 @@ public final class PageEngine implements Engine {
 
     @Override
     public View read(int database, long timeMs) {
+        return read(database, timeMs, MAX_STEPS);
+    }
+
+    @Override
+    public View readAll(int database, long timeMs) {
+        return read(database, timeMs, KeyspaceView.NO_LIMIT);
+    }
+
+    private View read(int database, long timeMs, long maxSteps) {
         end();
-        view.begin(database(database), timeMs, logTimeMs, MAX_STEPS);
+        view.begin(database(database), timeMs, logTimeMs, maxSteps);
         return view;
     }
 

@@ -150,7 +150,7 @@ final class ShardChanges implements CommandLog.Observer {
         absent.clear();
         expired.clear();
         entries = events.isOn('t')
-                ? KeyEvents.entries(command, args, group.engine().read(database, timeMs))
+                ? KeyEvents.entries(command, args, group.engine().readAll(database, timeMs))
                 : 0;
         if (!events.isOn('n') && !events.isOn('x')) {
             return;
@@ -176,7 +176,7 @@ final class ShardChanges implements CommandLog.Observer {
                     changed,
                     absent,
                     entries,
-                    group.engine().read(database, group.engine().lastTimeMs()),
+                    group.engine().readAll(database, group.engine().lastTimeMs()),
                     (type, event, key) -> publish(database, type, event, key));
         }
         if (!changed.isEmpty() && hasReaders()) {

@@ -3,6 +3,7 @@ package io.raftkv.kvserver.shard;
 import io.raftkv.kvserver.command.LongWork;
 import io.raftkv.raft.ApplyElsewhere;
 import java.util.Locale;
+import java.util.OptionalLong;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -28,6 +29,7 @@ final class LongWrites implements LongWork {
     private Runnable takeSnapshot = () -> {};
     private boolean hasMemory;
     private long stepsSinceSnapshot;
+    private OptionalLong endedNanos = OptionalLong.empty();
     private volatile @Nullable Running running;
 
     private record Running(String name, long sinceNanos) {}
@@ -66,6 +68,7 @@ final class LongWrites implements LongWork {
     @Override
     public void end(long steps) {
         running = null;
+        endedNanos = OptionalLong.of(loop.nowNanos());
         if (hasMemory) {
             hasMemory = false;
             MEMORY.release();
@@ -75,6 +78,11 @@ final class LongWrites implements LongWork {
             stepsSinceSnapshot = 0;
             loop.execute(takeSnapshot);
         }
+    }
+
+    /** Returns whether the last long write has ended less than so long ago. */
+    boolean hasEndedWithin(long nanos) {
+        return endedNanos.isPresent() && loop.nowNanos() - endedNanos.getAsLong() < nanos;
     }
 
     /** Returns the long write that runs, such as "EVAL for 12 s"; or an empty text. Threads: any. */

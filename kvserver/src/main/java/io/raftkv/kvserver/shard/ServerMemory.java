@@ -80,15 +80,16 @@ public final class ServerMemory {
     }
 
     /**
-     * Returns what the next write of a shard with {@code dataBytes} may take, after a call of {@link #state}. Cheap.
+     * Returns what the next write of a shard may take, after a call of {@link #state}. Cheap.
      *
+     * @param addedBytes see {@link io.raftkv.kvserver.command.CommandLog#addedBytes}
      * @param requestBytes the memory that the write takes before it is executed
      */
-    Allowance allowance(MemoryState state, long dataBytes, long requestBytes) {
+    Allowance allowance(MemoryState state, long addedBytes, long requestBytes) {
         long free = Math.max(
                 heapBytes / LEAST_WRITE_PART,
                 heapBytes / 100 * WRITE_PERCENT - UNCOUNTED_BYTES - usedBytes - requestBytes);
-        return Allowance.of(state, maxWriteSteps, Math.min(maxWriteBytes, free), dataBytes);
+        return Allowance.of(state, maxWriteSteps, Math.min(maxWriteBytes, free), addedBytes);
     }
 
     /** Returns the largest size of the heap. */

@@ -250,9 +250,7 @@ final class ShardService {
             if (WriteParts.isNeeded(write)) {
                 long copies = (LargeWrites.COPIES - 1L) * write.length(); // All but the new value.
                 parts.propose(
-                        write,
-                        directory.memory().allowance(memory, state.engine().bytes(), copies),
-                        request);
+                        write, directory.memory().allowance(memory, state.log().addedBytes(), copies), request);
             } else if (request.blocking() != null || slowWrites.begin(request, write)) {
                 // A blocking command has its place among the others that wait, and takes few steps.
                 propose(write, memory, request);
@@ -274,7 +272,7 @@ final class ShardService {
         // Scripts may use the reserve of the disk to delete data, but must not add any.
         MemoryState room = memory == MemoryState.FREE && group.lacksDiskSpace() ? MemoryState.FULL : memory;
         Bytes allowed =
-                directory.memory().allowance(room, state.engine().bytes(), 0).before(write);
+                directory.memory().allowance(room, state.log().addedBytes(), 0).before(write);
         if (request.takesMemory()) {
             group.propose(allowed, request);
         } else {
@@ -547,8 +545,10 @@ final class ShardService {
 
     private boolean isOverdue(Request request) {
         long waited = group.loop().nowNanos() - request.arrivalNanos();
+        LongWrites longWrites = state.longWrites();
+        // The time of a long write is no overload. Writes that have arrived during it would overtake the refused ones.
         return leads()
-                ? waited >= OVERLOAD_NANOS
+                ? waited >= OVERLOAD_NANOS && (longWrites == null || !longWrites.hasEndedWithin(OVERLOAD_NANOS))
                 : waited >= ELECTION_NANOS
                         || leader.leader() == null && request.arrivalNanos() - leaderlessNanos >= ELECTION_NANOS;
     }

@@ -54,7 +54,7 @@ class CommandMemoryTest {
     }
 
     private RespValue apply(long bytes, Bytes write) {
-        Bytes allowed = Allowance.of(MemoryState.FREE, Long.MAX_VALUE, bytes, engine.bytes())
+        Bytes allowed = Allowance.of(MemoryState.FREE, Long.MAX_VALUE, bytes, log.addedBytes())
                 .before(write);
         return log.apply(
                 new EntryInfo(++index, 0, 1_000_000),

@@ -37,6 +37,9 @@ class WholeWritesTest {
     private long bytes = BYTES;
     private long index;
 
+    /** The added bytes when all further writes were proposed; negative if each is proposed after the one before was applied. */
+    private long proposedAt = -1;
+
     private static final class Replica implements LongWork, CommandLog.ScriptListener {
         final PageEngine engine = new PageEngine();
         final CommandLog log = new CommandLog(this);
@@ -108,8 +111,8 @@ class WholeWritesTest {
     }
 
     private RespValue apply(Bytes write) {
-        Bytes allowed =
-                Allowance.of(memory, steps, bytes, inPlace.engine.bytes()).before(write);
+        Bytes allowed = Allowance.of(memory, steps, bytes, proposedAt < 0 ? inPlace.log.addedBytes() : proposedAt)
+                .before(write);
         EntryInfo entry = new EntryInfo(++index, 0, 1_000_000);
         RespValue reply = inPlace.apply(entry, allowed);
         assertThat(moving.apply(entry, allowed)).isEqualTo(reply);
@@ -250,6 +253,17 @@ class WholeWritesTest {
         assertThat(run("pttl", "j")).isEqualTo(RespValue.integer(5_000));
         bytes = BYTES;
         assertThat(run("get", "j").equals(run("get", "k"))).isTrue();
+    }
+
+    @Test
+    void writesThatWereProposedTogetherShareTheirMemory() throws Exception {
+        run("set", "k", "v".repeat(5 << 20));
+        bytes = 12 << 20;
+        proposedAt = inPlace.log.addedBytes();
+        run("setbit", "gap", "4294967295", "1");
+        assertThat(run("copy", "k", "a")).isEqualTo(RespValue.integer(1));
+        assertThat(run("copy", "k", "b")).isEqualTo(RespValue.integer(1));
+        assertUndone(() -> run("copy", "k", "c"), "maxWriteBytes");
     }
 
     @Test

@@ -3,11 +3,17 @@ package io.raftkv.kvserver.service;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftkv.kvserver.command.Limits;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import io.raftkv.testkit.Patience;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -45,6 +51,42 @@ class BusyShardTest {
 
             server.longWritePermits.release();
             assertThat(Patience.get(replies.get(2))).isEqualTo(RespValue.bulk("30000x"));
+        }
+    }
+
+    @Test
+    void aHeldWriteWaitsHoweverLongTheWriteBeforeItTakes() throws Exception {
+        try (FakeServer server = new FakeServer(1)) {
+            server.longWritePermits.drainPermits();
+            server.groups.get(0).keepBack();
+            RespClient client = server.client();
+            client.send("EVAL", "for i = 1, 300000 do end", "1", "k");
+            CompletableFuture<RespValue> held = client.send("RPUSH", "k", "first");
+            await().until(() -> server.table.memory().heldBytes() > 0);
+            server.groups.get(0).release();
+            await().until(server.longWritePermits::hasQueuedThreads);
+
+            server.advance(Duration.ofSeconds(30));
+            server.longWritePermits.release();
+            assertThat(Patience.get(held)).isEqualTo(RespValue.integer(1));
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void aDeletionOfManyKeysHasItsEvents() throws Exception {
+        try (FakeServer server = new FakeServer(1, new Limits(1024, 8 << 20))) {
+            assertThat(server.call("CONFIG", "SET", "notify-keyspace-events", "Eg"))
+                    .isEqualTo(RespValue.ok());
+            Patience.get(server.client().send("PSUBSCRIBE", "__keyevent@0__:expire"));
+            int keys = 101_000;
+            server.call(Stream.concat(
+                            Stream.of("MSET"), IntStream.range(0, 2 * keys).mapToObj(i -> "{k}" + i / 2))
+                    .toArray(String[]::new));
+            assertThat(server.call(Stream.concat(
+                                    Stream.of("DEL"), IntStream.range(0, keys).mapToObj(i -> "{k}" + i))
+                            .toArray(String[]::new)))
+                    .isEqualTo(RespValue.integer(keys));
         }
     }
 }
