@@ -168,6 +168,7 @@ public final class DiskDamage {
                     .filter(name -> name.endsWith(".snap"))
                     .forEach(name -> files.add("snapshots/" + group + "/" + name));
         }
+        files.removeIf(path -> !disk.exists(path)); // Deleted, but not durably.
         return files;
     }
 

@@ -418,6 +418,9 @@ public final class RareSituations {
 
     /** A replica cannot apply a command. Its server continues, and a majority of the others serves the group until a restart. */
     private void failAReplica() {
+        // A replica that has lost data needs the others.
+        run.await("a recovery does not end", () -> cluster.servers().stream()
+                .noneMatch(server -> server.isUp() && server.node().isRecovering()));
         SimServer leader = leader();
         List<SimServer> others = votersBeside(leader);
         if (others.size() < 2) {
