@@ -84,10 +84,15 @@ abstract class Program {
         connections.forEach(SimConnection::closeFromClient);
     }
 
+    private static String beginning(Object value) {
+        String text = value.toString();
+        return text.substring(0, Math.min(text.length(), 500));
+    }
+
     final void expect(String what, Object actual, Object expected) {
         if (!actual.equals(expected)) {
-            String text = this + ": " + what + " is " + actual + ", and should be " + expected;
-            throw world.failure(text.substring(0, Math.min(text.length(), 1_000)));
+            throw world.failure(
+                    this + ": " + what + " is " + beginning(actual) + ", and should be " + beginning(expected));
         }
     }
 

@@ -89,7 +89,7 @@ class ServiceSimulationTest {
         "leave-of-a-shared-address, 3, member",
         "loss-behind-slow-callbacks, 8, both act as the leader by epoch",
         "lease-from-the-reply, 2, both",
-        "no-list-after-a-gap, 9, should be"
+        "no-list-after-a-gap, 15, should be"
     })
     void findsAPlantedBug(String name, long firstSeed, String message) throws Exception {
         LongConsumer run = (LongConsumer) PlantedClassLoader.with(Path.of("src/test/resources/planted", name + ".txt"))
