@@ -21,10 +21,12 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A client keeps what it reads until the server invalidates it. Whatever the timing, its cache must not stay outdated. */
+@ExtendWith(UntrackedBuffers.class)
 class ClientCacheTest {
     private static final int KEYS = 8;
     private static final int ROUNDS = 400;

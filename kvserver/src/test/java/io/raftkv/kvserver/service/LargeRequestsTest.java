@@ -24,11 +24,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Requests that are larger than one entry of the log. */
 @Timeout(180)
+@ExtendWith(UntrackedBuffers.class)
 class LargeRequestsTest {
     private static final Limits LIMITS = new Limits(1024, 24 << 20);
     private static final String VALUE = "0123456".repeat(1_500_000);

@@ -17,9 +17,11 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Commands that take more steps than the loop of a shard allows at once. */
 @Tag("full")
+@ExtendWith(UntrackedBuffers.class)
 class LongCommandsTest {
     /** A little more than {@link io.raftkv.kvserver.engine.Engine#MAX_STEPS}. */
     private static final int FIELDS = 102_000;

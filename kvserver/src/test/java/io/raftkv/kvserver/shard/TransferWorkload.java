@@ -110,7 +110,7 @@ class TransferWorkload extends SimulatedWorkload<TransferWorkload.Call> implemen
     }
 
     private static String script(Client client) {
-        return switch (client.random().nextInt(20)) {
+        return switch (client.random().nextInt(80)) {
             case 0 -> LONG;
             case 1 -> ENDLESS;
             default -> COMPLETE;
