@@ -280,7 +280,7 @@ public final class CommandLog {
             WriteParts.drop(entry, engine);
             return whole == null ? WriteParts.INCOMPLETE : apply(entry, whole, allowance, engine);
         } finally {
-            longWork.end(0);
+            longWork.end(0, 0);
         }
     }
 

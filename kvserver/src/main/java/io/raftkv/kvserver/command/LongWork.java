@@ -27,6 +27,6 @@ public interface LongWork {
     /** The long write needs much memory. May wait until other shards have ended such writes. */
     default void reserveMemory() {}
 
-    /** The long write has ended, after so many steps. */
-    default void end(long steps) {}
+    /** The long write has ended, after so many steps, and with at most so much memory. */
+    default void end(long steps, long peakBytes) {}
 }

@@ -85,7 +85,7 @@ final class WholeWrites {
         } catch (LimitException e) {
             return refusal(e, allowance, bytes);
         } finally {
-            longWork.end(Math.min(meter.steps(), allowance.steps()));
+            longWork.end(Math.min(meter.steps(), allowance.steps()), meter.peakBytes());
         }
     }
 

@@ -30,6 +30,7 @@ public final class Meter {
     private long held;
     private long ofScript;
     private long grown;
+    private long peak;
 
     private boolean hasChanged;
     private boolean isLarge;
@@ -52,6 +53,7 @@ public final class Meter {
         held = 0;
         ofScript = 0;
         grown = 0;
+        peak = 0;
         hasChanged = false;
         isLarge = false;
     }
@@ -69,6 +71,11 @@ public final class Meter {
     /** Returns by how many bytes the data have grown. The gaps of strings do not count. */
     public long grown() {
         return grown;
+    }
+
+    /** Returns the most memory that the write has had, up to its limit. */
+    public long peakBytes() {
+        return peak;
     }
 
     /** The write was undone. */
@@ -139,6 +146,7 @@ public final class Meter {
 
     private void check(long more) {
         long bytes = bytes() + more;
+        peak = Math.max(peak, Math.min(bytes, maxBytes));
         if (bytes > maxBytes && mayStop()) {
             throw LimitException.BYTES;
         } else if (bytes > largeBytes && bytes <= maxBytes && !isLarge) {

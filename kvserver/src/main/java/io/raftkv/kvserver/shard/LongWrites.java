@@ -24,6 +24,9 @@ final class LongWrites implements LongWork {
     /** A snapshot writes so many bytes in the time of a step. */
     private static final int BYTES_PER_STEP = 32;
 
+    /** A restart must not repeat a write that needs more memory. Other shards may have filled the heap by then. */
+    private static final long REPEATABLE_BYTES = Runtime.getRuntime().maxMemory() / 10;
+
     private final ShardLoop loop;
     private final LongSupplier dataBytes;
     private Runnable takeSnapshot = () -> {};
@@ -39,7 +42,7 @@ final class LongWrites implements LongWork {
         this.dataBytes = dataBytes;
     }
 
-    /** Sets what happens when a snapshot is quicker than to repeat the long writes after a restart. */
+    /** Sets what happens when a restart should not repeat the long writes, because of their time or their memory. */
     void onMuchWork(Runnable snapshot) {
         takeSnapshot = snapshot;
     }
@@ -66,7 +69,7 @@ final class LongWrites implements LongWork {
     }
 
     @Override
-    public void end(long steps) {
+    public void end(long steps, long peakBytes) {
         running = null;
         endedNanos = OptionalLong.of(loop.nowNanos());
         if (hasMemory) {
@@ -74,7 +77,8 @@ final class LongWrites implements LongWork {
             MEMORY.release();
         }
         stepsSinceSnapshot += steps;
-        if (stepsSinceSnapshot > STEPS_PER_SNAPSHOT + dataBytes.getAsLong() / BYTES_PER_STEP) {
+        if (peakBytes > REPEATABLE_BYTES
+                || stepsSinceSnapshot > STEPS_PER_SNAPSHOT + dataBytes.getAsLong() / BYTES_PER_STEP) {
             stepsSinceSnapshot = 0;
             loop.execute(takeSnapshot);
         }
