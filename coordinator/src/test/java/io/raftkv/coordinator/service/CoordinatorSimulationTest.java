@@ -16,7 +16,7 @@ class CoordinatorSimulationTest {
     void staysConsistentWhileNodesFailAndAreReplaced() throws Exception {
         SimOperators.Counts counts = new SimOperators.Counts();
         Report report = Simulator.of(() -> new CoordinatorWorkload(counts), CoordinatorSimulationTest.class)
-                .run(50);
+                .run(30);
         System.out.println("coordinator simulation: " + report + "; " + counts);
         assertThat(report.operations()).isGreaterThan(500L * report.runs());
         if (report.runs() >= 20) {

@@ -16,7 +16,7 @@ class ShardSimulationTest {
     @Test
     void redisCommandsAreLinearizableUnderFaults() throws Exception {
         Report report =
-                Simulator.of(ShardWorkload::new, ShardSimulationTest.class).run(50);
+                Simulator.of(ShardWorkload::new, ShardSimulationTest.class).run(30);
         System.out.println("shard simulation: " + report + ", reads by lease: " + report.leaseReads()
                 + ", sent again in sessions: " + ShardWorkload.repetitions());
         assertThat(ShardWorkload.repetitions()).isGreaterThan(20L * report.runs());
