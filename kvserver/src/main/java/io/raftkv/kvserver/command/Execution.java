@@ -43,7 +43,7 @@ final class Execution {
     private final Allowance allowance;
     private final Engine engine;
 
-    /** Null if nobody needs the changes. */
+    /** Null if no observer needs the changes. */
     private final @Nullable Observer observer;
 
     /** Whether commands that use several databases are refused. */

@@ -259,13 +259,9 @@ public final class Scripts {
     /**
      * Reads what {@link #freeze} has written.
      *
+     * @param loaded the first four bytes, which the caller has read
      * @throws IOException if the state is damaged
      */
-    public static Scripts read(DataInputStream in) throws IOException {
-        return read(in.readInt(), in);
-    }
-
-    /** Like {@link #read(DataInputStream)}, after the first four bytes were read as {@code loaded}. */
     public static Scripts read(int loaded, DataInputStream in) throws IOException {
         Scripts scripts = new Scripts();
         try {
