@@ -1,5 +1,8 @@
 package io.raftkv.kvserver.shard;
 
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.util.Set;
 import io.raftkv.raft.sim.Client;
 import io.raftkv.raft.sim.Model;
 import io.raftkv.raft.sim.Operation;
@@ -87,7 +90,30 @@ final class BlockingWorkload extends SimulatedWorkload<BlockingWorkload.Call> im
 
     @Override
     public List<Operation<Call>> relevant(List<Operation<Call>> ofOneKey) {
-        return ofOneKey.stream().map(BlockingWorkload::withText).toList();
+        Set<String> shown = ofOneKey.stream()
+                .map(Operation::result)
+                .flatMap(result -> result instanceof SimulatedShard.Executed executed
+                        ? Stream.of(text(executed.reply()).split("[\\[\\], ]"))
+                        : Stream.empty())
+                .collect(Collectors.toSet());
+        return ofOneKey.stream()
+                .map(operation -> operation.isKnown() ? withText(operation) : simplified(operation, shown))
+                .toList();
+    }
+
+    /**
+     * Removes what no reply can tell apart from an operation with an unknown outcome: the kind of a pop, and elements that no reply shows.
+     * Otherwise the checker would try each order of such operations.
+     */
+    private static Operation<Call> simplified(Operation<Call> unknown, Set<String> shown) {
+        List<String> words = new ArrayList<>(unknown.input().words());
+        if (words.get(0).equals("blpop")) {
+            words = List.of("lpop", words.get(1));
+        } else if (words.get(0).equals("rpush")) {
+            words.subList(2, words.size()).replaceAll(element -> shown.contains(element) ? element : "?");
+        }
+        return new Operation<>(
+                unknown.client(), new Call(words, 0), unknown.called(), unknown.returned(), unknown.result());
     }
 
     /** Returns the operation with its reply as text, in which all kinds of null are equal. */

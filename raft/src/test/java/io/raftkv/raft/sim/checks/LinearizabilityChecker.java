@@ -1,5 +1,6 @@
 package io.raftkv.raft.sim.checks;
 
+import java.util.HashMap;
 import io.raftkv.raft.sim.Model;
 import io.raftkv.raft.sim.Operation;
 import io.raftkv.raft.sim.SimFailure;
@@ -127,6 +128,9 @@ public final class LinearizabilityChecker<I> {
     /** Returns the effect of the operation, or null if its result does not match, or if it has no effect. */
     private Model.Step next(Node node, Object state) {
         Operation<I> operation = operations.get(node.operation);
+        if (node.earlierTwin != null && !linearized.get(node.earlierTwin.operation)) {
+            return null;
+        }
         Model.Step step = model.step(state, operation.input());
         boolean fits = operation.isKnown()
                 ? Objects.equals(operation.result(), step.result())
@@ -176,7 +180,11 @@ public final class LinearizabilityChecker<I> {
         nodes.sort(Comparator.<Node>comparingLong(node -> node.time).thenComparing(node -> !node.call));
         Node head = new Node(-1, 0, false);
         Node last = head;
+        Map<I, Node> unknown = new HashMap<>();
         for (Node node : nodes) {
+            if (node.call && node.match == null) {
+                node.earlierTwin = unknown.put(operations.get(node.operation).input(), node);
+            }
             last.next = node;
             node.previous = last;
             last = node;
@@ -202,6 +210,9 @@ public final class LinearizabilityChecker<I> {
         private final long time;
         private final boolean call;
         private Node match;
+        /** The previous call with the same input, if both have an unknown outcome. It fits wherever this one does, so it is used first. */
+        private Node earlierTwin;
+
         private Node previous;
         private Node next;
 
