@@ -13,16 +13,17 @@
   </licenses>
 
   <modules>
-    <module>testkit</module>
-    <module>net</module>
-    <module>admin</module>
-    <module>resp</module>
-    <module>raft</module>
+    <module>lib/testkit</module>
+    <module>lib/net</module>
+    <module>lib/admin</module>
+    <module>lib/resp</module>
+    <module>lib/raft</module>
+    <module>lib/protocol</module>
     <module>callback-api</module>
-    <module>lua</module>
-    <module>rdb</module>
-    <module>access</module>
-    <module>overview</module>
+    <module>lib/lua</module>
+    <module>lib/rdb</module>
+    <module>lib/access</module>
+    <module>lib/overview</module>
     <module>coordinator</module>
     <module>kvclient</module>
     <module>kvserver</module>
@@ -68,6 +69,7 @@
       <dependency><groupId>io.raftkv</groupId><artifactId>resp</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
+      <dependency><groupId>io.raftkv</groupId><artifactId>protocol</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftkv</groupId><artifactId>callback-api</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftkv</groupId><artifactId>coordinator</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftkv</groupId><artifactId>admin</artifactId><version>${project.version}</version></dependency>
@@ -251,7 +253,7 @@
           </executions>
         </plugin>
         <plugin>
-          <!-- ./mvnw -pl testkit,net,resp,raft,callback-api,kvclient -DskipTests package javadoc:javadoc -->
+          <!-- ./mvnw -pl lib/raft,kvclient -am -DskipTests package javadoc:javadoc -->
           <artifactId>maven-javadoc-plugin</artifactId>
           <version>3.11.3</version>
           <configuration>

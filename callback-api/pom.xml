@@ -8,14 +8,13 @@
   </parent>
   <artifactId>callback-api</artifactId>
   <name>RaftKV :: callback-api</name>
-  <description>The client of the coordinator: RaftClient, RaftCallBack, configuration</description>
+  <description>The client of the coordinator: RaftClient, RaftCallBack, ServiceClient</description>
 
   <properties><raftkv.javaModule>io.raftkv.callback</raftkv.javaModule></properties>
 
   <dependencies>
-    <dependency><groupId>io.raftkv</groupId><artifactId>resp</artifactId></dependency>
+    <dependency><groupId>io.raftkv</groupId><artifactId>protocol</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
-    <dependency><groupId>com.fasterxml.jackson.dataformat</groupId><artifactId>jackson-dataformat-yaml</artifactId></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>testkit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>

@@ -93,7 +93,7 @@
                 </data>
                 <data>
                   <type>directory</type>
-                  <src>${project.basedir}/../monitoring</src>
+                  <src>${project.basedir}/monitoring</src>
                   <mapper><type>perm</type><prefix>/usr/share/doc/raftkv/monitoring</prefix><filemode>644</filemode></mapper>
                 </data>
               </dataSet>

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class ArchitectureTest {
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-            .importPackages("io.raftkv.config", "io.raftkv.protocol", "io.raftkv.client", "io.raftkv.callback");
+            .importPackages("io.raftkv.callback");
 
     @Test
     void dependsOnFewLibraries() {
@@ -21,7 +21,6 @@ class ArchitectureTest {
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(
                         "java..",
-                        "javax.xml.stream..",
                         "io.raftkv.config..",
                         "io.raftkv.protocol..",
                         "io.raftkv.client..",
@@ -29,27 +28,8 @@ class ArchitectureTest {
                         "io.raftkv.resp..",
                         "io.raftkv.net..",
                         "io.netty..",
-                        "com.fasterxml.jackson..",
                         "org.slf4j..",
                         "org.jspecify..")
-                .check(CLASSES);
-    }
-
-    @Test
-    void configurationAndProtocolDependOnNoClient() {
-        noClasses()
-                .that()
-                .resideInAPackage("io.raftkv.config")
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage("io.raftkv.protocol..", "io.raftkv.callback..", "io.raftkv.resp..", "io.netty..")
-                .check(CLASSES);
-        noClasses()
-                .that()
-                .resideInAPackage("io.raftkv.protocol")
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage("io.raftkv.callback..", "io.netty..")
                 .check(CLASSES);
     }
 }

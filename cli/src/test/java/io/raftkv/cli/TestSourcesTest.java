@@ -2,6 +2,7 @@ package io.raftkv.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftkv.testkit.Project;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,8 +42,7 @@ class TestSourcesTest {
 
     private static List<Path> tests() throws IOException {
         List<Path> tests = new ArrayList<>();
-        try (Stream<Path> modules = Files.list(Path.of(".."))) {
-            for (Path module : modules.toList()) {
+            for (Path module : Project.modules()) {
                 Path folder = module.resolve("src/test/java");
                 if (Files.isDirectory(folder)) {
                     try (Stream<Path> files = Files.walk(folder)) {
@@ -50,7 +50,6 @@ class TestSourcesTest {
                     }
                 }
             }
-        }
         return tests;
     }
 }

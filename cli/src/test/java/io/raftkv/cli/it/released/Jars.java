@@ -38,7 +38,7 @@ final class Jars {
     static List<Path> own(Build build) throws IOException {
         return Stream.concat(
                         in(build.lib()).stream().filter(Jars::isOwn),
-                        in(build.home().resolve("raft/target")).stream()
+                        in(build.home().resolve("lib/raft/target")).stream()
                                 .filter(jar -> jar.toString().endsWith("-tests.jar")))
                 .toList();
     }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Builds the commit of a release, and lets it write the files that later builds are compared with. See docs/releases.md. */
 @EnabledIfSystemProperty(named = "record", matches = ".+")
 class RecordReleaseIT {
-    private static final String LIBRARIES = "(kvclient|callback-api|raft|resp|net)-\\d.*";
+    private static final String LIBRARIES = "(kvclient|callback-api|protocol|raft|resp|net)-\\d.*";
 
     private final String commit = System.getProperty("record");
 

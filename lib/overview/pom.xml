@@ -1,0 +1,22 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.raftkv</groupId>
+    <artifactId>raftkv-parent</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+  <artifactId>overview</artifactId>
+  <name>RaftKV :: overview</name>
+  <description>The state of the cluster as operators see it, for ctl and the dashboard</description>
+
+  <dependencies>
+    <dependency><groupId>io.raftkv</groupId><artifactId>callback-api</artifactId></dependency>
+    <dependency><groupId>io.raftkv</groupId><artifactId>resp</artifactId></dependency>
+    <dependency><groupId>io.raftkv</groupId><artifactId>admin</artifactId></dependency>
+    <!-- The browser loads Preact from this jar. -->
+    <dependency><groupId>org.mvnpm</groupId><artifactId>htm</artifactId><scope>runtime</scope></dependency>
+    <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
+  </dependencies>
+</project>

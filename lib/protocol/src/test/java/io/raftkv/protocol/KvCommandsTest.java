@@ -1,0 +1,74 @@
+package io.raftkv.protocol;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftkv.testkit.Project;
+import io.raftkv.resp.CommandSpec;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+class KvCommandsTest {
+    private static int[] keys(String command) {
+        byte[][] args = Arrays.stream(command.split(" "))
+                .map(word -> word.getBytes(StandardCharsets.UTF_8))
+                .toArray(byte[][]::new);
+        return KvCommands.get(command.split(" ")[0]).keys(args);
+    }
+
+    @Test
+    void findsTheKeysOfACommand() {
+        assertThat(keys("get k")).containsExactly(1);
+        assertThat(keys("mset a 1 b 2 c 3")).containsExactly(1, 3, 5);
+        assertThat(keys("bitop and a b c")).containsExactly(2, 3, 4);
+        assertThat(keys("object encoding k")).containsExactly(2);
+        assertThat(keys("object help")).isEmpty();
+        assertThat(keys("ping")).isEmpty();
+    }
+
+    @Test
+    void findsTheDestinationOfSort() {
+        assertThat(keys("sort k")).containsExactly(1);
+        assertThat(keys("sort k by store limit 0 5 get store store d")).containsExactly(1, 10);
+        assertThat(keys("sort k store a store b")).containsExactly(1, 5);
+        assertThat(keys("sort k alpha store")).containsExactly(1);
+    }
+
+    @Test
+    void differencesBelongToCommands() {
+        assertThat(Differences.all().keySet()).allMatch(name -> KvCommands.find(name) != null);
+    }
+
+    /** With {@code -Draftkv.rewrite=true} this test writes the page. Review the difference like code. */
+    @Test
+    void theListOfCommandsIsCurrent() throws IOException {
+        TreeMap<String, TreeMap<String, CommandSpec>> groups = new TreeMap<>();
+        for (CommandSpec row : KvCommands.all()) {
+            groups.computeIfAbsent(row.group(), group -> new TreeMap<>()).put(row.name(), row);
+        }
+        String text = groups.entrySet().stream()
+                .map(group -> "\n## " + group.getKey() + "\n\n| command | | difference from Redis |\n|---|---|---|\n"
+                        + group.getValue().values().stream()
+                                .map(row -> "| `" + row.name().toUpperCase(Locale.ROOT) + "` | " + row.summary() + " | "
+                                        + Differences.all().getOrDefault(row.name(), "") + " |\n")
+                                .collect(Collectors.joining()))
+                .collect(Collectors.joining("", """
+                        # Commands
+
+                        Arguments, replies and errors are those of Redis 7.0. [protocol.md](protocol.md#redis-commands) explains what is
+                        different for all commands, and describes the commands that Redis does not have. `KvCommandsTest` generates this
+                        page.
+                        """, ""));
+        Path file = Project.ROOT.resolve("docs/commands.md");
+        if (Boolean.getBoolean("raftkv.rewrite")) {
+            Files.writeString(file, text);
+        }
+        assertThat(file).hasContent(text);
+    }
+}
