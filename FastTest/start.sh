@@ -240,7 +240,8 @@ stale() {
     for candidate in "$here"/cli/target/lib/cli-*.jar; do
         [ -f "$candidate" ] && jar=$candidate
     done
-    [ -z "$jar" ] || [ -n "$(find "$here"/pom.xml "$here"/{.,lib}/*/{pom.xml,src/main} -newer "$jar" -print 2>/dev/null |
+    [ -z "$jar" ] || [ -n "$(find "$here"/pom.xml "$here"/*/pom.xml "$here"/*/src/main \
+        "$here"/lib/*/pom.xml "$here"/lib/*/src/main -newer "$jar" -print 2>/dev/null |
         head -n 1)" ]
 }
 
