@@ -12,12 +12,18 @@ import org.jspecify.annotations.Nullable;
 public final class LuaGlobals {
     private static final LuaString G = LuaString.of("_G");
 
+    /** {@code _G}, {@code KEYS} and {@code ARGV}. */
+    private static final int OWN_VARIABLES = 3;
+
     /** The value {@code cjson.null}: a userdata without content. */
     public static final Object NULL = new Object();
 
     private final Budget budget = Budget.unlimited();
     private final LuaTable table = new LuaTable(budget);
     private final LuaTable strings = new LuaTable(budget);
+
+    /** The protected {@link #table} with room for the variables of a run. */
+    private @Nullable LuaTable roomy;
 
     /** Creates globals with the libraries. */
     public LuaGlobals() {
@@ -73,12 +79,17 @@ public final class LuaGlobals {
                 }
             }
         }
+        LuaTable larger = new LuaTable(budget, 0, table.hashed() + OWN_VARIABLES);
+        table.forEach(larger::set);
+        larger.metatable = metatable;
+        roomy = larger;
         return this;
     }
 
     /** Returns the globals of a new run. */
     LuaTable copy(Budget owner) {
-        LuaTable copy = table.copy(owner);
+        // Runs with fixed prices have paid for the growth of this table, and must do so again.
+        LuaTable copy = (roomy == null || owner.isFixed() ? table : roomy).copy(owner);
         copy.set(G, copy);
         if (table.readOnly()) {
             copy.freeze();

@@ -94,6 +94,11 @@ public final class LuaTable extends Counted {
         metatable = newMetatable;
     }
 
+    /** Returns the number of used places in the hash part. */
+    int hashed() {
+        return used;
+    }
+
     boolean readOnly() {
         return readOnly;
     }
