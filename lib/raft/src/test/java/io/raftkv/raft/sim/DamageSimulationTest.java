@@ -90,7 +90,8 @@ class DamageSimulationTest {
         } catch (Throwable found) {
             throw new SimFailure(
                     "seed " + seed + " with damage " + damage + ": " + found.getMessage()
-                            + "\nrepeat it with: ./mvnw -pl lib/raft -am" + " test -Dtest=DamageSimulationTest -Dsim.seed="
+                            + "\nrepeat it with: ./mvnw -pl lib/raft -am"
+                            + " test -Dtest=DamageSimulationTest -Dsim.seed="
                             + seed,
                     found);
         }

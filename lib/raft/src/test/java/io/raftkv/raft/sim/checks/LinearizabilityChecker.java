@@ -1,6 +1,5 @@
 package io.raftkv.raft.sim.checks;
 
-import java.util.HashMap;
 import io.raftkv.raft.sim.Model;
 import io.raftkv.raft.sim.Operation;
 import io.raftkv.raft.sim.SimFailure;
@@ -10,6 +9,7 @@ import java.util.BitSet;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;

@@ -2,8 +2,8 @@ package io.raftkv.raft.sim.planted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.testkit.Project;
 import io.raftkv.raft.sim.Logging;
+import io.raftkv.testkit.Project;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
