@@ -15,6 +15,7 @@ import io.raftkv.protocol.Genesis;
 import io.raftkv.protocol.Member;
 import io.raftkv.protocol.Placement;
 import io.raftkv.protocol.ServerId;
+import io.raftkv.protocol.SettingValues;
 import io.raftkv.protocol.ShardMap;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.protocol.UserLines;
@@ -322,6 +323,11 @@ public final class CoordinatorClient implements AutoCloseable {
                 reply -> reply.isNull() ? Optional.empty() : Optional.of(UserLines.of(reply)),
                 "USERS",
                 Long.toString(version));
+    }
+
+    /** Returns the settings that all KV servers share. Needs feature level 4. */
+    public SettingValues settings() {
+        return ask(SettingValues::of, "SETTINGS");
     }
 
     /** Returns the levels of the cluster and its processes. */

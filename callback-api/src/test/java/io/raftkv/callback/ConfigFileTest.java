@@ -3,10 +3,10 @@ package io.raftkv.callback;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import io.raftkv.config.HostPort;
-import io.raftkv.config.ServerConfig;
 import io.raftkv.config.ConfigException;
 import io.raftkv.config.CoordinatorConfig;
+import io.raftkv.config.HostPort;
+import io.raftkv.config.ServerConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

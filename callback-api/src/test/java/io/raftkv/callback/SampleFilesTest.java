@@ -2,9 +2,9 @@ package io.raftkv.callback;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.ServerConfig;
-import io.raftkv.config.CoordinatorConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -42,14 +42,14 @@ class TestSourcesTest {
 
     private static List<Path> tests() throws IOException {
         List<Path> tests = new ArrayList<>();
-            for (Path module : Project.modules()) {
-                Path folder = module.resolve("src/test/java");
-                if (Files.isDirectory(folder)) {
-                    try (Stream<Path> files = Files.walk(folder)) {
-                        files.filter(file -> file.toString().endsWith(".java")).forEach(tests::add);
-                    }
+        for (Path module : Project.modules()) {
+            Path folder = module.resolve("src/test/java");
+            if (Files.isDirectory(folder)) {
+                try (Stream<Path> files = Files.walk(folder)) {
+                    files.filter(file -> file.toString().endsWith(".java")).forEach(tests::add);
                 }
             }
+        }
         return tests;
     }
 }

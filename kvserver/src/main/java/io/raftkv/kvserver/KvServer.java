@@ -12,6 +12,7 @@ import io.raftkv.config.HostPort;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.kvserver.admin.ServerPages;
 import io.raftkv.kvserver.cluster.ClusterFile;
+import io.raftkv.kvserver.cluster.ClusterSettings;
 import io.raftkv.kvserver.cluster.ClusterState;
 import io.raftkv.kvserver.cluster.ClusterUsers;
 import io.raftkv.kvserver.cluster.CoordinatorLink;
@@ -28,7 +29,6 @@ import io.raftkv.resp.RespServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -66,14 +66,13 @@ public final class KvServer implements AutoCloseable {
 
     private final ReplicaManager replicas;
     private final ClusterUsers users;
+    private final ClusterSettings settings;
     private final AccessControl access;
     private final CoordinatorLink link;
     private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
     private final AtomicBoolean closed = new AtomicBoolean();
     private @Nullable AdminServer admin;
     private @Nullable RespServer server;
-    /** For clients without cluster support. */
-    private @Nullable RespServer plain;
 
     private KvServer(ServerConfig config, ClientConfig coordinator, ProcessSecurity security, ServerFolder folder) {
         this.config = config;
@@ -89,10 +88,11 @@ public final class KvServer implements AutoCloseable {
         control.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         this.replicas = new ReplicaManager(config, security.peerKey(), folder, table, loops, control, this::fail);
         ClusterFile file = new ClusterFile(config.data());
-        this.users =
-                new ClusterUsers(security.users(), table, file, CoordinatorClient.open(coordinator, loops), this::fail);
+        CoordinatorClient changes = CoordinatorClient.open(coordinator, loops);
+        this.users = new ClusterUsers(security.users(), table, file, changes, this::fail);
+        this.settings = new ClusterSettings(table, file, changes, this::fail);
         this.access = security.control(users);
-        this.link = new CoordinatorLink(coordinator, table, file, users, replicas, control, this::fail);
+        this.link = new CoordinatorLink(coordinator, table, file, users, settings, replicas, control, this::fail);
     }
 
     /** Leaves one core for the threads that write the log and snapshots. */
@@ -140,15 +140,11 @@ public final class KvServer implements AutoCloseable {
 
     private void open() throws IOException {
         Limits limits = Limits.of(config, table.memory().heapBytes());
-        Map<String, String> settings = ServerConfig.SETTINGS.values(config);
-        KvHandler handler = new KvHandler(table, limits, settings, access);
-        KvHandler plainClients = config.plain() == 0 ? null : new KvHandler(table, limits, settings, handler);
-        ServerPages pages = new ServerPages(
-                table,
-                replicas.counters(),
-                replicas::startedNode,
-                plainClients == null ? List.of(handler) : List.of(handler, plainClients));
+        Map<String, String> values = ServerConfig.SETTINGS.values(config);
+        KvHandler handler = new KvHandler(table, limits, values, access, settings);
+        ServerPages pages = new ServerPages(table, replicas.counters(), replicas::startedNode, handler);
         handler.setMetrics(pages::metrics);
+        selectEvents(handler);
         HostPort operators = config.admin().listen();
         if (operators != null) { // First, because it takes a while to open many shards.
             admin = AdminServer.start(operators.host(), operators.port(), pages.byPath(loops, security.pageGate()));
@@ -164,19 +160,9 @@ public final class KvServer implements AutoCloseable {
             replicas.openAdded();
             link.openKnown();
         }
-        handler.setKeyspaceEvents(config.keyspaceEvents());
-        if (config.shareKeyspaceEvents()) {
-            handler.shareKeyspaceEvents(loops.next());
-        }
-        RespServer listening = builder(config.listen().port(), handler, limits)
-                .otherProtocol(NettyTransport.FIRST_BYTE, replicas::accept)
-                .start();
+        RespServer listening = listen(handler, limits);
         server = listening;
-        if (plainClients != null) {
-            plain = builder(config.plain(), plainClients, limits)
-                    .closeGraceMs(PLAIN_GRACE_MS)
-                    .start();
-        }
+
         if (config.announce().port() == 0) {
             table.setSelf(config.announce().withPort(listening.port()));
         }
@@ -187,15 +173,34 @@ public final class KvServer implements AutoCloseable {
         link.start();
     }
 
-    private RespServer.Builder builder(int port, KvHandler handler, Limits limits) {
-        return RespServer.builder()
+    private void selectEvents(KvHandler handler) {
+        handler.usePeerLoop(loops.next());
+        handler.notifier().setEventClasses(config.keyspaceEvents());
+        if (config.shareKeyspaceEvents()) {
+            handler.notifier().shareEvents();
+        }
+        if (config.plain() != 0) {
+            handler.notifier().servePlainClients();
+        }
+    }
+
+    private RespServer listen(KvHandler handler, Limits limits) throws BindException {
+        RespServer.Builder builder = RespServer.builder()
                 .host(config.listen().host())
-                .port(port)
+                .port(config.listen().port())
+                .otherProtocol(NettyTransport.FIRST_BYTE, replicas::accept)
                 .bossAndWorkers(loops)
                 .handler(handler)
                 .tls(security.tls(), config.tls().tlsOnly())
                 .limits(limits.ofRequests())
                 .maxConnections(config.maxConnections());
+        if (config.plain() != 0) {
+            // CLIENT LIST at the plain port shows the clients of all servers, so their ids must differ. They still fit
+            // a double.
+            long firstId = Math.floorMod(table.serverId(), 900_000) * 10_000_000_000L + 1;
+            builder.secondPort(config.plain()).closeGraceMs(PLAIN_GRACE_MS).firstConnectionId(firstId);
+        }
+        return builder.start();
     }
 
     /** Returns the address that clients and other servers use. */
@@ -236,9 +241,6 @@ public final class KvServer implements AutoCloseable {
         link.close();
         users.close();
         endControlThread();
-        if (plain != null) {
-            plain.close(); // First, because its requests need the shards, or their new leaders.
-        }
         if (server != null) {
             server.close();
         }

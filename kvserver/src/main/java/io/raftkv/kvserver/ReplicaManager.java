@@ -6,15 +6,16 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.config.StorageEngine;
+import io.raftkv.kvserver.apply.Allowance;
+import io.raftkv.kvserver.apply.AnswerCodec;
 import io.raftkv.kvserver.cluster.ShardOpener;
 import io.raftkv.kvserver.cluster.ShardTable;
-import io.raftkv.kvserver.command.Allowance;
-import io.raftkv.kvserver.command.AnswerCodec;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.rocksdb.ShardStores;
 import io.raftkv.kvserver.shard.DataLoops;
 import io.raftkv.kvserver.shard.LeaderView;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.kvserver.shard.ShardIds;
 import io.raftkv.kvserver.shard.ShardLoop;
 import io.raftkv.kvserver.shard.ShardStateMachine;
 import io.raftkv.net.tls.PeerKey;
@@ -217,7 +218,7 @@ final class ReplicaManager implements ShardOpener {
     void openAdded() throws IOException {
         RaftNode node = node();
         for (long groupId : node.groupsOnDisk()) {
-            int shard = ShardGroup.shardOf(groupId);
+            int shard = ShardIds.shardOf(groupId);
             long incarnation = node.incarnationOnDisk(groupId);
             Placement placement = table.state().placements().get(shard);
             if (incarnation == 0 && placement != null) {
@@ -235,7 +236,7 @@ final class ReplicaManager implements ShardOpener {
         List<ReplicaId> voters = genesis.voters().stream()
                 .map(voter -> new ReplicaId(voter.server(), voter.incarnation()))
                 .toList();
-        long groupId = ShardGroup.groupId(genesis.generation(), genesis.shard());
+        long groupId = ShardIds.groupId(genesis.generation(), genesis.shard());
         if (dropping.contains(groupId)) {
             return; // Must precede droppedIncarnation(), which changes only when the deletion is complete.
         }
@@ -270,7 +271,7 @@ final class ReplicaManager implements ShardOpener {
 
     /** @param initial the first configuration of the group; null if this replica was added later */
     private synchronized void open(long groupId, long incarnation, @Nullable Configuration initial) throws IOException {
-        if (table.group(ShardGroup.shardOf(groupId)) != null || dropping.contains(groupId)) {
+        if (table.group(ShardIds.shardOf(groupId)) != null || dropping.contains(groupId)) {
             return;
         }
         ShardStateMachine state = createState(groupId);
@@ -289,7 +290,7 @@ final class ReplicaManager implements ShardOpener {
 
     /** A replica that was on disk stays there, because a snapshot of its data may not exist. */
     private ShardStateMachine createState(long groupId) throws IOException {
-        int shard = ShardGroup.shardOf(groupId);
+        int shard = ShardIds.shardOf(groupId);
         ShardLoop loop = new ShardLoop(dataLoops == null ? node().loopOf(groupId) : dataLoops.of(shard), longWrites);
         ShardStores disk = stores;
         if (disk == null || config.engine() == StorageEngine.MEMORY && !disk.contains(groupId)) {
@@ -309,7 +310,7 @@ final class ReplicaManager implements ShardOpener {
             try {
                 control.execute(() -> openInvited(groupId, added));
             } catch (RejectedExecutionException closing) {
-                LOG.debug("shard {}: no replica created, because this server stops", ShardGroup.shardOf(groupId));
+                LOG.debug("shard {}: no replica created, because this server stops", ShardIds.shardOf(groupId));
             }
         }
     }
@@ -323,13 +324,13 @@ final class ReplicaManager implements ShardOpener {
         } catch (RuntimeException e) {
             LOG.error(
                     "shard {}: could not create a replica here; retrying when the leader asks again",
-                    ShardGroup.shardOf(groupId),
+                    ShardIds.shardOf(groupId),
                     e);
         }
     }
 
     private void openOrReplace(long groupId, ReplicaId added) throws IOException {
-        int shard = ShardGroup.shardOf(groupId);
+        int shard = ShardIds.shardOf(groupId);
         if (shard >= table.shards() || dropping.contains(groupId)) {
             return; // The shard map is not known yet, or the earlier replica is still being deleted.
         }

@@ -94,7 +94,8 @@ class AdminPagesTest {
             metrics = get(server, "/metrics") + get(coordinator, "/metrics");
         }
         List<String> missing = new ArrayList<>();
-        for (String file : List.of("packages/monitoring/alerts.yaml", "packages/monitoring/grafana.json", "docs/operations.md")) {
+        for (String file :
+                List.of("packages/monitoring/alerts.yaml", "packages/monitoring/grafana.json", "docs/operations.md")) {
             TreeSet<String> used = new TreeSet<>();
             Matcher names = METRIC.matcher(Files.readString(Path.of("..", file)));
             while (names.find()) {

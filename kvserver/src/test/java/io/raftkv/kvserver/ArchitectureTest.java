@@ -1,10 +1,15 @@
 package io.raftkv.kvserver;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.library.dependencies.SliceAssignment;
+import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -43,10 +48,10 @@ class ArchitectureTest {
     void commandsKnowNeitherGroupsNorConnections() {
         noClasses()
                 .that()
-                .resideInAPackage("..command..")
+                .resideInAnyPackage("..command..", "..apply..")
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage("..kvserver.shard..", "..kvserver.cluster..", "..kvserver.service..", "io.netty..")
+                .resideInAnyPackage("..kvserver.shard..", "..kvserver.cluster..", "..kvserver.route..", "io.netty..")
                 .check(classes);
     }
 
@@ -54,7 +59,7 @@ class ArchitectureTest {
     void appliedWritesUseNoClockChanceOrHashOrder() {
         noClasses()
                 .that()
-                .resideInAnyPackage("..command..", "..engine..")
+                .resideInAnyPackage("..command..", "..apply..", "..engine..")
                 .should()
                 .dependOnClassesThat()
                 .haveNameMatching("java\\.util\\.(Random|SplittableRandom|HashMap|HashSet|IdentityHashMap|Formatter)")
@@ -79,7 +84,45 @@ class ArchitectureTest {
                 .resideInAPackage("..shard..")
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage("..kvserver.cluster..", "..kvserver.service..")
+                .resideInAnyPackage("..kvserver.cluster..", "..kvserver.route..")
+                .check(classes);
+    }
+
+    /** A request goes from the socket to the log without a call back into an earlier layer. */
+    @Test
+    void layersOfTheRequestPathOnlyUseLaterOnes() {
+        List<String> layers = List.of("service", "tools", "route", "plain", "shard", "apply");
+        for (int i = 1; i < layers.size(); i++) {
+            noClasses()
+                    .that()
+                    .resideInAPackage("..kvserver." + layers.get(i))
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAnyPackage(layers.subList(0, i).stream()
+                            .map(layer -> "..kvserver." + layer)
+                            .toArray(String[]::new))
+                    .check(classes);
+        }
+    }
+
+    /** Classes that need each other are one class in several files. A nested class belongs to its top-level class. */
+    @Test
+    void classesOfTheRequestPathFormNoCycle() {
+        slices().assignedFrom(new SliceAssignment() {
+                    @Override
+                    public SliceIdentifier getIdentifierOf(JavaClass type) {
+                        return type.getPackageName().matches(".*\\.kvserver\\.(service|tools|route|plain|shard)")
+                                ? SliceIdentifier.of(type.getName().replaceFirst("\\$.*", ""))
+                                : SliceIdentifier.ignore();
+                    }
+
+                    @Override
+                    public String getDescription() {
+                        return "top-level classes";
+                    }
+                })
+                .should()
+                .beFreeOfCycles()
                 .check(classes);
     }
 }

@@ -11,6 +11,7 @@ import io.raftkv.config.HostPort;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.coordinator.Coordinator;
 import io.raftkv.kvserver.cluster.ClusterFile;
+import io.raftkv.kvserver.cluster.ClusterSettings;
 import io.raftkv.kvserver.cluster.ClusterUsers;
 import io.raftkv.kvserver.cluster.CoordinatorLink;
 import io.raftkv.kvserver.cluster.ShardOpener;
@@ -153,7 +154,9 @@ class CoordinatorLinkTest {
         ScheduledExecutorService control = Executors.newSingleThreadScheduledExecutor();
         ClusterFile file = new ClusterFile(folder);
         ClusterUsers users = new ClusterUsers(new Users(), table, file, client, fatal::add);
-        try (CoordinatorLink link = new CoordinatorLink(config, table, file, users, opener, control, fatal::add)) {
+        ClusterSettings settings = new ClusterSettings(table, file, client, fatal::add);
+        try (CoordinatorLink link =
+                new CoordinatorLink(config, table, file, users, settings, opener, control, fatal::add)) {
             link.start();
             await().until(() -> attempts.get() >= 4);
             assertThat(fatal).isEmpty();

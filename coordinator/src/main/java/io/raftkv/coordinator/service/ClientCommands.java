@@ -24,6 +24,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
@@ -89,6 +91,8 @@ public final class ClientCommands implements RespHandler {
         servers(reports);
         nodes();
         users();
+        settings();
+
         add("coord.info", (c, args) -> (id, done) -> done.accept(reports.info().toReply()));
         add(
                 "info",
@@ -201,6 +205,20 @@ public final class ClientCommands implements RespHandler {
         change("coord.add", args -> args.node(1), args -> "");
         change("coord.remove", args -> "", args -> args.node(1));
         change("coord.replace", args -> args.node(2), args -> args.node(1));
+    }
+
+    private void settings() {
+        read("settings", args -> state -> state.settings().toReply());
+        write("settings.set", args -> {
+            if (args.size() % 2 == 0) {
+                throw new Refusal("ERR syntax: SETTINGS.SET name value [name value ...]");
+            }
+            SortedMap<String, String> values = new TreeMap<>();
+            for (int i = 1; i < args.size(); i += 2) {
+                values.put(args.text(i), args.text(i + 1));
+            }
+            return new Command.ChangeSettings(values);
+        });
     }
 
     private void users() {

@@ -89,6 +89,8 @@ public sealed interface Command {
         T setUser(SetUser command);
 
         T deleteUsers(DeleteUsers command);
+
+        T changeSettings(ChangeSettings command);
     }
 
     /** Opens a session. The result is the session's id and the number of the last event before it. */
@@ -503,6 +505,18 @@ public sealed interface Command {
         @Override
         public <T> T dispatch(Handler<T> handler) {
             return handler.removeService(this);
+        }
+    }
+
+    /** Changes or adds settings of the KV servers. */
+    record ChangeSettings(SortedMap<String, String> values) implements OfLevelFour {
+        public ChangeSettings {
+            values = Collections.unmodifiableSortedMap(new TreeMap<>(values));
+        }
+
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.changeSettings(this);
         }
     }
 }

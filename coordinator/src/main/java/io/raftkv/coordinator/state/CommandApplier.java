@@ -2,6 +2,7 @@ package io.raftkv.coordinator.state;
 
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.FeatureLevels;
+import io.raftkv.protocol.SettingValues;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.protocol.UserLines;
 import io.raftkv.raft.Bytes;
@@ -389,6 +390,7 @@ final class CommandApplier implements Command.Handler<RespValue> {
             data.services.values().forEach(service -> service.events().skip());
             data.lastRemovedEvent += Limits.RECOVERY_GAP;
             data.lastToken += Limits.RECOVERY_GAP;
+            data.settings = new SettingValues(data.settings.version() + Limits.RECOVERY_GAP, data.settings.values());
         }
         data.shards.skipVersions();
         mapChanged();
@@ -424,6 +426,20 @@ final class CommandApplier implements Command.Handler<RespValue> {
             changeUsers(changed);
         }
         return RespValue.integer(deleted);
+    }
+
+    @Override
+    public RespValue changeSettings(Command.ChangeSettings command) {
+        SettingValues changed = data.settings.with(command.values());
+        long chars = changed.values().entrySet().stream()
+                .mapToLong(setting ->
+                        setting.getKey().length() + setting.getValue().length())
+                .sum();
+        if (chars > Limits.MAX_SETTING_CHARS) {
+            throw Refusal.refused("all settings together can have " + Limits.MAX_SETTING_CHARS + " characters");
+        }
+        data.settings = changed;
+        return RespValue.ok();
     }
 
     private void changeUsers(UserLines changed) {

@@ -42,6 +42,7 @@ public final class CommandCodec {
     private static final int JOIN_QUEUE = 44;
     private static final int LEAVE_QUEUE = 45;
     private static final int REMOVE_SERVICE = 46;
+    private static final int CHANGE_SETTINGS = 47;
 
     private CommandCodec() {}
 
@@ -84,6 +85,7 @@ public final class CommandCodec {
             case LEAVE_MEMBER -> new Command.LeaveMember(in.i64());
             case JOIN_QUEUE -> new Command.JoinQueue(in.i64(), in.i64(), Role.read(in), in.bytes());
             case LEAVE_QUEUE -> new Command.LeaveQueue(in.i64(), in.i64());
+            case CHANGE_SETTINGS -> new Command.ChangeSettings(RecordCodec.settings(in));
             case REMOVE_SERVICE -> new Command.RemoveService(in.text());
             case JOIN_GROUPS -> new Command.JoinGroups(RecordCodec.groups(in));
             case LEAVE_GROUPS -> new Command.LeaveGroups(in.list(WireReader::i32));
@@ -288,6 +290,11 @@ public final class CommandCodec {
                     .text(command.name())
                     .optional(command.expected(), WireWriter::text)
                     .text(command.line());
+        }
+
+        @Override
+        public WireWriter changeSettings(Command.ChangeSettings command) {
+            return RecordCodec.write(out.u8(CHANGE_SETTINGS), command.values());
         }
 
         @Override

@@ -3,6 +3,7 @@ package io.raftkv.coordinator.state;
 import io.raftkv.coordinator.wire.WireException;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.FeatureLevels;
+import io.raftkv.protocol.SettingValues;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.protocol.UserLines;
 import io.raftkv.raft.Bytes;
@@ -152,6 +153,11 @@ public final class CoordinatorState implements StateMachine {
     /** Returns the levels of the cluster and its processes. */
     public FeatureLevels levels() {
         return data.levels();
+    }
+
+    /** Returns the settings that all KV servers share. */
+    public SettingValues settings() {
+        return data.settings;
     }
 
     /** Returns the users of the cluster. */

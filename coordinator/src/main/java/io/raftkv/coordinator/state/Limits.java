@@ -47,6 +47,10 @@ public final class Limits {
     public static final int MAX_SERVERS = 10_000;
 
     public static final int MAX_USERS = 10_000;
+
+    /** The characters of all names and values of the settings of KV servers. */
+    public static final int MAX_SETTING_CHARS = 64 << 10;
+
     public static final int MAX_USER_NAME_BYTES = 256;
     /** Total size of the lines of all users. Each server reads all of them after each change. */
     public static final int MAX_USER_BYTES = 4 << 20;

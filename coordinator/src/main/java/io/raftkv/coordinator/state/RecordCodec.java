@@ -97,4 +97,13 @@ final class RecordCodec {
                 .forEach(entry -> map.put(entry.getKey(), entry.getValue()));
         return map;
     }
+
+    static WireWriter write(WireWriter out, Map<String, String> settings) {
+        return out.list(
+                settings.entrySet(), (o, setting) -> o.text(setting.getKey()).text(setting.getValue()));
+    }
+
+    static SortedMap<String, String> settings(WireReader in) {
+        return map(in, WireReader::text, WireReader::text);
+    }
 }

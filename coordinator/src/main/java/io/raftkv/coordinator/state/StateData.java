@@ -4,6 +4,7 @@ import io.raftkv.coordinator.wire.WireException;
 import io.raftkv.coordinator.wire.WireReader;
 import io.raftkv.coordinator.wire.WireWriter;
 import io.raftkv.protocol.FeatureLevels;
+import io.raftkv.protocol.SettingValues;
 import io.raftkv.protocol.UserLines;
 import io.raftkv.raft.Bytes;
 import java.util.HashMap;
@@ -18,7 +19,7 @@ import java.util.stream.Collectors;
  *
  * <pre>
  * u32 magic "RKCS" | u8 version | u8 level | i64 level changed | i64 next session
- * | in version 2: i64 last token, i64 last event of removed services
+ * | in version 2: i64 last token, i64 last event of removed services, i64 version of the settings, settings
  * | sessions | services | shard registry | members | users, if they were ever changed
  * </pre>
  *
@@ -37,6 +38,7 @@ final class StateData {
     ShardRegistry shards;
     CoordinatorMembers members;
     UserLines users = UserLines.NONE;
+    SettingValues settings = SettingValues.NONE;
     long nextSession = 1;
     /** The last fencing token of any election or lock. */
     long lastToken;
@@ -88,6 +90,7 @@ final class StateData {
         copy.sessions.putAll(sessions);
         services.forEach((name, service) -> copy.services.put(name, service.copy()));
         copy.users = users;
+        copy.settings = settings;
         copy.nextSession = nextSession;
         copy.lastToken = lastToken;
         copy.lastRemovedEvent = lastRemovedEvent;
@@ -104,7 +107,8 @@ final class StateData {
         WireWriter out = new WireWriter();
         out.i32(MAGIC).u8(versionAt(level)).u8(level).i64(levelChangedMs).i64(nextSession);
         if (level >= Service.LEVEL) {
-            out.i64(lastToken).i64(lastRemovedEvent);
+            out.i64(lastToken).i64(lastRemovedEvent).i64(settings.version());
+            RecordCodec.write(out, settings.values());
         }
         out.list(sessions.values(), ServiceSession::write);
         out.list(services.entrySet(), (o, service) -> service.getValue().write(o.text(service.getKey()), level));
@@ -129,6 +133,8 @@ final class StateData {
         long nextSession = in.i64();
         long lastToken = version == 1 ? 0 : in.i64();
         long lastRemovedEvent = version == 1 ? 0 : in.i64();
+        SettingValues settings =
+                version == 1 ? SettingValues.NONE : new SettingValues(in.i64(), RecordCodec.settings(in));
         TreeMap<Long, ServiceSession> sessions = new TreeMap<>();
         in.list(ServiceSession::read).forEach(session -> sessions.put(session.id(), session));
         TreeMap<String, Service> services = new TreeMap<>();
@@ -140,6 +146,7 @@ final class StateData {
             data.users = RecordCodec.users(in);
         }
         in.end();
+        data.settings = settings;
         data.nextSession = nextSession;
         data.lastToken = lastToken;
         data.lastRemovedEvent = lastRemovedEvent;

@@ -4,6 +4,7 @@ import io.raftkv.protocol.Fence;
 import io.raftkv.protocol.Placement;
 import io.raftkv.raft.Bytes;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
@@ -51,7 +52,10 @@ public final class RandomCommands {
                         new Role(random.nextBoolean(), "r" + random.nextInt(2)),
                         Bytes.utf8("label"));
             case 32 -> new Command.LeaveQueue(session, random.nextInt(3));
-            case 33 -> new Command.RemoveService(service);
+            case 33 ->
+                random.nextBoolean()
+                        ? new Command.RemoveService(service)
+                        : new Command.ChangeSettings(new TreeMap<>(Map.of(service, "" + random.nextInt(3))));
             default -> placeShard(random, shards);
         };
     }

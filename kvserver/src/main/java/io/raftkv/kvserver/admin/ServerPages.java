@@ -13,7 +13,6 @@ import io.raftkv.kvserver.service.KvHandler;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.raft.RaftCounters;
 import io.raftkv.raft.driver.RaftNode;
-import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -30,16 +29,12 @@ public final class ServerPages {
     private final ClientMetrics clients;
     private final MetricsPage metrics = new MetricsPage(this::collect);
 
-    /**
-     * @param node returns null until the node is open
-     * @param handlers one for each kind of clients
-     */
-    public ServerPages(
-            ShardTable table, RaftCounters counters, Supplier<@Nullable RaftNode> node, List<KvHandler> handlers) {
+    /** @param node returns null until the node is open */
+    public ServerPages(ShardTable table, RaftCounters counters, Supplier<@Nullable RaftNode> node, KvHandler handler) {
         this.table = table;
         this.counters = counters;
         this.node = node;
-        this.clients = new ClientMetrics(handlers);
+        this.clients = new ClientMetrics(handler);
     }
 
     /** Returns the pages by their paths. */

@@ -2,6 +2,7 @@ package io.raftkv.kvserver.admin;
 
 import io.raftkv.admin.Metrics;
 import io.raftkv.config.HostPort;
+import io.raftkv.kvserver.cluster.Reconciler;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.raft.GroupStatus;
@@ -45,7 +46,7 @@ final class ShardMetrics {
         }
         keys += group.keyCount();
         dataBytes += group.engine().bytes();
-        moving += table.movesWaitFor(group).isEmpty() ? 0 : 1;
+        moving += Reconciler.waitsFor(table, group).isEmpty() ? 0 : 1;
         degraded += status.configuration().members().stream().allMatch(this::isAlive) ? 0 : 1;
         for (long match : status.matchIndex().values()) {
             lag = Math.max(lag, status.lastIndex() - match);

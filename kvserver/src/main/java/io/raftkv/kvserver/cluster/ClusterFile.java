@@ -4,6 +4,7 @@ import io.raftkv.config.DatabaseLayout;
 import io.raftkv.protocol.Genesis;
 import io.raftkv.protocol.Placement;
 import io.raftkv.protocol.ServerId;
+import io.raftkv.protocol.SettingValues;
 import io.raftkv.protocol.ShardMap;
 import io.raftkv.protocol.UserLines;
 import io.raftkv.raft.Bytes;
@@ -67,7 +68,7 @@ public final class ClusterFile {
     }
 
     private static RespValue format(ClusterState state) {
-        return new Fields()
+        Fields fields = new Fields()
                 .add("key", state.clusterKey())
                 .add("map", state.map().toReply())
                 .add("slots", state.slots(), RespValue::nullableBulk)
@@ -76,14 +77,18 @@ public final class ClusterFile {
                 .add("placements", state.placements().values(), Placement::toReply)
                 .add("users", state.users().toReply())
                 .add("level", state.level())
-                .add("databases", state.databases().toString())
-                .toReply();
+                .add("databases", state.databases().toString());
+        if (state.settings().version() > 0) {
+            fields.add("settings", state.settings().toReply());
+        }
+        return fields.toReply();
     }
 
     /** Earlier builds wrote neither users nor the layout of the databases. */
     private static ClusterState parse(Bytes content) {
         Fields fields = Fields.of(RespValue.ofBytes(content.toArray()));
         RespValue users = fields.get("users");
+        RespValue settings = fields.get("settings");
         return ClusterState.UNKNOWN
                 .withClusterKey(fields.get("key").asText())
                 .withMap(ShardMap.of(fields.get("map")))
@@ -92,6 +97,7 @@ public final class ClusterFile {
                 .withGenesis(fields.list("genesis", Genesis::of))
                 .withPlacements(fields.list("placements", Placement::of))
                 .withUsers(users.isNull() ? UserLines.NONE : UserLines.of(users))
+                .withSettings(settings.isNull() ? SettingValues.NONE : SettingValues.of(settings))
                 .withLevel((int) fields.number("level"))
                 .withDatabases(DatabaseLayout.of(Objects.requireNonNullElse(fields.text("databases"), "")));
     }

@@ -6,6 +6,7 @@ import io.raftkv.protocol.ClusterKey;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.Genesis;
 import io.raftkv.protocol.Placement;
+import io.raftkv.protocol.SettingValues;
 import io.raftkv.protocol.ShardMap;
 import io.raftkv.protocol.UserLines;
 import io.raftkv.raft.MembershipGoal;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param genesis the initial configurations, by shard
  * @param placements the placements of shards that have moved, by shard
  * @param users the users of the cluster
+ * @param settings those that all servers share
  * @param level the {@link FeatureLevel} of the cluster, which never falls. Servers accept and write only what this level allows
  * @param databases where the databases of clients without cluster support lie, fixed when the cluster was founded
  */
@@ -42,6 +44,7 @@ public record ClusterState(
         SortedMap<Integer, Genesis> genesis,
         SortedMap<Integer, Placement> placements,
         UserLines users,
+        SettingValues settings,
         int level,
         DatabaseLayout databases) {
     /** The state before a coordinator has replied. */
@@ -53,6 +56,7 @@ public record ClusterState(
             new TreeMap<>(),
             new TreeMap<>(),
             UserLines.NONE,
+            SettingValues.NONE,
             FeatureLevel.FIRST,
             DatabaseLayout.TOGETHER);
 
@@ -88,15 +92,17 @@ public record ClusterState(
     }
 
     ClusterState withClusterKey(String key) {
-        return new ClusterState(key, map, slots, servers, genesis, placements, users, level, databases);
+        return new ClusterState(key, map, slots, servers, genesis, placements, users, settings, level, databases);
     }
 
     ClusterState withMap(ShardMap other) {
-        return new ClusterState(clusterKey, other, slots, servers, genesis, placements, users, level, databases);
+        return new ClusterState(
+                clusterKey, other, slots, servers, genesis, placements, users, settings, level, databases);
     }
 
     ClusterState withSlots(List<@Nullable String> other) {
-        return new ClusterState(clusterKey, map, other, servers, genesis, placements, users, level, databases);
+        return new ClusterState(
+                clusterKey, map, other, servers, genesis, placements, users, settings, level, databases);
     }
 
     ClusterState withSlot(int shard, @Nullable String info) {
@@ -113,41 +119,56 @@ public record ClusterState(
 
     ClusterState withServers(Map<String, Long> other) {
         return new ClusterState(
-                clusterKey, map, slots, new TreeMap<>(other), genesis, placements, users, level, databases);
+                clusterKey, map, slots, new TreeMap<>(other), genesis, placements, users, settings, level, databases);
     }
 
     ClusterState withGenesis(Iterable<Genesis> more) {
         SortedMap<Integer, Genesis> changed = new TreeMap<>(genesis);
         more.forEach(record -> changed.put(record.shard(), record));
-        return new ClusterState(clusterKey, map, slots, servers, changed, placements, users, level, databases);
+        return new ClusterState(
+                clusterKey, map, slots, servers, changed, placements, users, settings, level, databases);
     }
 
     ClusterState withPlacements(Iterable<Placement> all) {
         SortedMap<Integer, Placement> changed = new TreeMap<>();
         all.forEach(placement -> changed.put(placement.shard(), placement));
-        return new ClusterState(clusterKey, map, slots, servers, genesis, changed, users, level, databases);
+        return new ClusterState(clusterKey, map, slots, servers, genesis, changed, users, settings, level, databases);
     }
 
     ClusterState withPlacement(Placement placement) {
         SortedMap<Integer, Placement> changed = new TreeMap<>(placements);
         changed.put(placement.shard(), placement);
-        return new ClusterState(clusterKey, map, slots, servers, genesis, changed, users, level, databases);
+        return new ClusterState(clusterKey, map, slots, servers, genesis, changed, users, settings, level, databases);
     }
 
     /** Changes nothing if the given users are older. */
     ClusterState withUsers(UserLines other) {
         return other.version() <= users.version()
                 ? this
-                : new ClusterState(clusterKey, map, slots, servers, genesis, placements, other, level, databases);
+                : new ClusterState(
+                        clusterKey, map, slots, servers, genesis, placements, other, settings, level, databases);
+    }
+
+    ClusterState withSettings(SettingValues other) {
+        return new ClusterState(clusterKey, map, slots, servers, genesis, placements, users, other, level, databases);
     }
 
     ClusterState withLevel(int other) {
         return new ClusterState(
-                clusterKey, map, slots, servers, genesis, placements, users, Math.max(level, other), databases);
+                clusterKey,
+                map,
+                slots,
+                servers,
+                genesis,
+                placements,
+                users,
+                settings,
+                Math.max(level, other),
+                databases);
     }
 
     ClusterState withDatabases(DatabaseLayout other) {
-        return new ClusterState(clusterKey, map, slots, servers, genesis, placements, users, level, other);
+        return new ClusterState(clusterKey, map, slots, servers, genesis, placements, users, settings, level, other);
     }
 
     /** Returns the servers that the map names for a shard. */

@@ -62,6 +62,7 @@ public final class CoordinatorLink implements AutoCloseable {
     private final ShardTable table;
     private final ClusterFile file;
     private final ClusterUsers users;
+    private final ClusterSettings settings;
     private final ShardOpener opener;
     private final Consumer<Exception> onFatal;
     private final ScheduledExecutorService control;
@@ -88,6 +89,7 @@ public final class CoordinatorLink implements AutoCloseable {
             ShardTable table,
             ClusterFile file,
             ClusterUsers users,
+            ClusterSettings settings,
             ShardOpener opener,
             ScheduledExecutorService control,
             Consumer<Exception> onFatal) {
@@ -95,6 +97,7 @@ public final class CoordinatorLink implements AutoCloseable {
         this.table = table;
         this.file = file;
         this.users = users;
+        this.settings = settings;
         this.opener = opener;
         this.control = control;
         this.onFatal = onFatal;
@@ -296,6 +299,7 @@ public final class CoordinatorLink implements AutoCloseable {
         registrar.slotsRead();
         file.save(table);
         users.learn(coordinator, level);
+        settings.learn(coordinator);
         opener.start(state.clusterKey());
     }
 

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threads: the control thread.
  */
-final class LeaderBalancer {
+public final class LeaderBalancer {
     private final ShardTable table;
     /** The preferred leader that each replica has received. */
     private final Map<ShardGroup, ReplicaId> sent = new HashMap<>();
@@ -66,7 +66,7 @@ final class LeaderBalancer {
     }
 
     /** Returns the preferred leader of each shard. */
-    static Map<Integer, HostPort> preferred(ShardMap map) {
+    public static Map<Integer, HostPort> preferred(ShardMap map) {
         Map<Integer, HostPort> preferred = new TreeMap<>();
         map.groups().forEach((gid, servers) -> {
             List<Integer> shards = IntStream.range(0, map.shards())

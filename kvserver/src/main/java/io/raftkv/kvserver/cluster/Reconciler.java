@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: the control thread.
  */
-final class Reconciler {
+public final class Reconciler {
     private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
 
     private final ShardTable table;
@@ -182,7 +182,7 @@ final class Reconciler {
     }
 
     /** Describes what a move of a shard waits for; empty if the shard is on the servers that the map names. */
-    static String waitsFor(ShardTable table, ShardGroup group) {
+    public static String waitsFor(ShardTable table, ShardGroup group) {
         GroupStatus status = group.group().status();
         Configuration current = status.configuration();
         ClusterState known = table.state();

@@ -2,9 +2,9 @@ package io.raftkv.kvserver.cluster;
 
 import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.engine.DiskStatus;
-import io.raftkv.kvserver.shard.LargeWrites;
 import io.raftkv.kvserver.shard.ServerMemory;
 import io.raftkv.kvserver.shard.ShardDirectory;
+import io.raftkv.kvserver.shard.ShardFinder;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.Genesis;
 import io.raftkv.protocol.KeySlot;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: any. Readers see consistent values. Changes come from the control thread and from the loops of the groups, one at
  * a time.
  */
-public final class ShardTable implements ShardDirectory {
+public final class ShardTable implements ShardFinder {
     /** Free slots above 1/8 of the memory count as used. */
     private static final int FREE_PART = 8;
 
@@ -65,7 +65,6 @@ public final class ShardTable implements ShardDirectory {
     private volatile Map<Integer, String> waiting = Map.of();
 
     private final ServerMemory memory;
-    private final LargeWrites largeWrites = new LargeWrites(this);
     private volatile Supplier<DiskStatus> disk = () -> DiskStatus.NONE;
     private volatile BooleanSupplier isDiskNearlyFull = () -> false;
     private final PeerConnector peers;
@@ -287,11 +286,6 @@ public final class ShardTable implements ShardDirectory {
         return waiting;
     }
 
-    /** Describes what a move of a shard waits for; empty if the shard is on the servers that the map names. */
-    public String movesWaitFor(ShardGroup group) {
-        return Reconciler.waitsFor(this, group);
-    }
-
     /** Returns a hash slot that this server serves, for commands without keys; 0 if it leads no shard. */
     public int ledSlot() {
         int shards = shards();
@@ -304,11 +298,6 @@ public final class ShardTable implements ShardDirectory {
         return 0;
     }
 
-    /** Returns by shard the server that should lead it, by the newest map that is known here. */
-    public Map<Integer, HostPort> preferredLeaders() {
-        return LeaderBalancer.preferred(state.map());
-    }
-
     @Override
     public @Nullable ShardGroup groupOf(int hashSlot) {
         AtomicReferenceArray<@Nullable ShardGroup> all = groups;
@@ -318,11 +307,6 @@ public final class ShardTable implements ShardDirectory {
     @Override
     public @Nullable HostPort addressOf(long serverId) {
         return addresses.get(serverId);
-    }
-
-    /** Returns the queue of large writes for all shards. */
-    public LargeWrites largeWrites() {
-        return largeWrites;
     }
 
     @Override
@@ -368,7 +352,7 @@ public final class ShardTable implements ShardDirectory {
         HostPort owner = shards == 0 ? null : now.ownerOf(KeySlot.shardOf(hashSlot, shards));
         return owner == null || owner.equals(self)
                 ? leaderless(hashSlot, false)
-                : RespValue.error("MOVED " + hashSlot + " " + owner.host() + ":" + owner.port());
+                : ShardDirectory.moved(hashSlot, owner);
     }
 
     @Override

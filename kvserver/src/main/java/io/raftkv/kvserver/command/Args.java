@@ -31,7 +31,7 @@ public final class Args {
         this(args, level, seed, null, 0);
     }
 
-    Args(byte[][] args, int level, long seed, @Nullable Calls calls, long maxBytes) {
+    public Args(byte[][] args, int level, long seed, @Nullable Calls calls, long maxBytes) {
         this.maxBytes = maxBytes;
         this.args = args;
         this.level = level;
@@ -59,21 +59,21 @@ public final class Args {
     }
 
     /** Returns the memory that the command may take, or {@code early} before {@link Allowance#LEVEL}. */
-    long maxBytes(long early) {
+    public long maxBytes(long early) {
         return isWhole() ? maxBytes : early;
     }
 
     /** Returns whether a limit ends the whole transaction or script of this command. */
-    boolean isWhole() {
+    public boolean isWhole() {
         return maxBytes > 0;
     }
 
-    boolean hasCalls() {
+    public boolean hasCalls() {
         return calls != null;
     }
 
     /** Returns the means to call other commands, for scripts. The transaction of the caller ends with the first call. */
-    Calls calls() {
+    public Calls calls() {
         return Objects.requireNonNull(calls, "only scripts call other commands");
     }
 
@@ -83,7 +83,7 @@ public final class Args {
     }
 
     /** Returns the arguments without the first ones. The next one becomes the name. */
-    Args without(int first) {
+    public Args without(int first) {
         return new Args(Arrays.copyOfRange(args, first, args.length), level, seed, calls, maxBytes);
     }
 
@@ -92,7 +92,7 @@ public final class Args {
         return args[index];
     }
 
-    byte[][] all() {
+    public byte[][] all() {
         return args;
     }
 
@@ -105,7 +105,7 @@ public final class Args {
         return option(args[index]);
     }
 
-    static String option(byte[] arg) {
+    public static String option(byte[] arg) {
         return new String(arg, 0, Math.min(arg.length, 32), StandardCharsets.ISO_8859_1).toUpperCase(Locale.ROOT);
     }
 
@@ -114,7 +114,7 @@ public final class Args {
         return is(args[index], option);
     }
 
-    static boolean is(byte[] arg, String option) {
+    public static boolean is(byte[] arg, String option) {
         return arg.length == option.length() && option(arg).equals(option);
     }
 
@@ -124,7 +124,7 @@ public final class Args {
     }
 
     /** @throws CommandException if the argument is not an integer in {@code [min, max]} */
-    long integer(int index, long min, long max) throws CommandException {
+    public long integer(int index, long min, long max) throws CommandException {
         long value = integer(index);
         if (value < min || value > max) {
             throw new CommandException(

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threads: the loop of the shard.
  */
-interface Calls {
+public interface Calls {
     /** Executes a command in the selected database. */
     RespValue call(Command command, byte[][] args);
 

@@ -71,7 +71,7 @@ public final class Command {
     }
 
     /** The arguments that mean the present state, such as the last id of a stream. They are replaced before the command waits. */
-    interface PresentState {
+    public interface PresentState {
         PresentState NONE = new PresentState() {
             @Override
             public boolean isIn(Args args) {
@@ -98,7 +98,7 @@ public final class Command {
      * @param hasDestination whether the command waits for its first key only, because the other keys are destinations
      */
     public record Blocking(Ready ready, Timeout timeout, PresentState presentState, boolean hasDestination) {
-        Blocking(Ready ready, Timeout timeout, boolean hasDestination) {
+        public Blocking(Ready ready, Timeout timeout, boolean hasDestination) {
             this(ready, timeout, PresentState.NONE, hasDestination);
         }
     }
@@ -111,7 +111,9 @@ public final class Command {
     private final ReplyBytes replyBytes;
     private final Predicate<byte[][]> returnsValue;
     private final @Nullable Blocking blocking;
+    private final KeyEvents.Reporter events;
     private final boolean isScript;
+    private final boolean isCountedRead;
 
     private Command(
             CommandSpec spec,
@@ -121,7 +123,8 @@ public final class Command {
             Write write,
             ReplyBytes replyBytes,
             Predicate<byte[][]> returnsValue,
-            @Nullable Blocking blocking) {
+            @Nullable Blocking blocking,
+            KeyEvents.Reporter events) {
         this.spec = spec;
         this.number = number;
         this.level = level;
@@ -130,6 +133,9 @@ public final class Command {
         this.replyBytes = replyBytes;
         this.returnsValue = returnsValue;
         this.blocking = blocking;
+        this.events = events;
+        this.isCountedRead =
+                read != null && spec.flags().contains("readonly") && (spec.firstKey() > 0 || spec.finder() != null);
         this.isScript = spec.group().equals("scripting");
     }
 
@@ -139,12 +145,21 @@ public final class Command {
      * @param number names the command in the log, and is never used for another command
      * @param name of a row of {@link KvCommands}
      */
-    static Command read(int number, String name, Read read) {
-        return new Command(KvCommands.get(name), number, 1, read, read::run, (view, args) -> 0, args -> false, null);
+    public static Command read(int number, String name, Read read) {
+        return new Command(
+                KvCommands.get(name),
+                number,
+                1,
+                read,
+                read::run,
+                (view, args) -> 0,
+                args -> false,
+                null,
+                KeyEvents.ofRow(name));
     }
 
     /** Creates a command that reads, and whose reply may be as large as the values of its keys. */
-    static Command readValues(int number, String name, Read read) {
+    public static Command readValues(int number, String name, Read read) {
         Command command = read(number, name, read);
         return command.replyBytes((view, args) -> {
             long bytes = 0;
@@ -156,38 +171,58 @@ public final class Command {
     }
 
     /** Creates a command that writes. */
-    static Command write(int number, String name, Write write) {
-        return new Command(KvCommands.get(name), number, 1, null, write, (view, args) -> 0, args -> false, null);
+    public static Command write(int number, String name, Write write) {
+        return new Command(
+                KvCommands.get(name),
+                number,
+                1,
+                null,
+                write,
+                (view, args) -> 0,
+                args -> false,
+                null,
+                KeyEvents.ofRow(name));
     }
 
     /** Creates a write that only servers create, so that no client needs its description. */
-    static Command internal(int number, CommandSpec spec, Write write) {
-        return new Command(spec, number, 1, null, write, (view, args) -> 0, args -> false, null);
+    public static Command internal(int number, CommandSpec spec, Write write) {
+        return new Command(
+                spec, number, 1, null, write, (view, args) -> 0, args -> false, null, KeyEvents.ofRow(spec.name()));
     }
 
     /** Returns this command with another limit for its reply. */
-    Command replyBytes(ReplyBytes limit) {
-        return new Command(spec, number, level, read, write, limit, returnsValue, blocking);
+    public Command replyBytes(ReplyBytes limit) {
+        return new Command(spec, number, level, read, write, limit, returnsValue, blocking, events);
     }
 
     /** Returns this write with a condition for a reply that contains a value of unknown size. */
-    Command returnsValue(Predicate<byte[][]> condition) {
-        return new Command(spec, number, level, read, write, replyBytes, condition, blocking);
+    public Command returnsValue(Predicate<byte[][]> condition) {
+        return new Command(spec, number, level, read, write, replyBytes, condition, blocking, events);
     }
 
     /** Returns this command as one that waits until {@code ready}, for as long as {@code timeout} says. It waits for all its keys. */
-    Command waits(Ready ready, Timeout timeout) {
+    public Command waits(Ready ready, Timeout timeout) {
         return waits(new Blocking(ready, timeout, false));
     }
 
     /** Returns this command as one that waits. */
-    Command waits(Blocking how) {
-        return new Command(spec, number, level, read, write, replyBytes, returnsValue, how);
+    public Command waits(Blocking how) {
+        return new Command(spec, number, level, read, write, replyBytes, returnsValue, how, events);
+    }
+
+    /** Returns this write with events that depend on its arguments. */
+    public Command events(KeyEvents.Reporter reporter) {
+        return new Command(spec, number, level, read, write, replyBytes, returnsValue, blocking, reporter);
+    }
+
+    /** Returns what names the keyspace events of this command. */
+    public KeyEvents.Reporter events() {
+        return events;
     }
 
     /** Returns this command with the feature level that the cluster needs for it. */
-    Command since(int needed) {
-        return new Command(spec, number, needed, read, write, replyBytes, returnsValue, blocking);
+    public Command since(int needed) {
+        return new Command(spec, number, needed, read, write, replyBytes, returnsValue, blocking, events);
     }
 
     public CommandSpec spec() {
@@ -195,7 +230,7 @@ public final class Command {
     }
 
     /** Returns the number that names the command in the log. */
-    int number() {
+    public int number() {
         return number;
     }
 
@@ -207,6 +242,26 @@ public final class Command {
     /** Returns how the command waits, or null if it never does. */
     public @Nullable Blocking blocking() {
         return blocking;
+    }
+
+    /** Returns how long a request waits for its keys, see {@link Timeout}. */
+    public long timeoutMs(byte[][] args, int ofEntry) throws CommandException {
+        return blocking == null ? Timeout.NO_WAIT : blocking.timeout.ms(new Args(args, ofEntry));
+    }
+
+    /** Returns whether the keys of this command count as hits and misses. */
+    public boolean isCountedRead() {
+        return isCountedRead;
+    }
+
+    /** Returns how many keys a read has found. A command with one key may look for it several times. */
+    public long hits(long found) {
+        return spec.firstKey() == spec.lastKey() ? Math.min(1, found) : found;
+    }
+
+    /** Returns how many keys a read has not found, see {@link #hits}. */
+    public long misses(long lookups, long found) {
+        return spec.firstKey() == spec.lastKey() ? Math.min(1, lookups) - hits(found) : lookups - found;
     }
 
     /** Returns whether an argument of this blocking command means the present state, such as the last id of a stream. */
@@ -232,7 +287,7 @@ public final class Command {
     }
 
     /** Returns whether the command executes a script or a function, which calls other commands. */
-    boolean isScript() {
+    public boolean isScript() {
         return isScript;
     }
 
@@ -327,7 +382,7 @@ public final class Command {
     }
 
     /** Executes the command as a part of the log. */
-    RespValue run(Tx tx, Args args) {
+    public RespValue run(Tx tx, Args args) {
         try {
             RespValue reply = write.run(tx, args);
             return reply == Glob.SPENT ? ownError(reply, args) : reply;
@@ -347,7 +402,7 @@ public final class Command {
     }
 
     /** Returns an error that Redis does not have, unless it must end the whole write. */
-    static RespValue ownError(RespValue error, Args args) {
+    public static RespValue ownError(RespValue error, Args args) {
         if (args.isWhole()) {
             throw new LimitException(error.errorMessage());
         }

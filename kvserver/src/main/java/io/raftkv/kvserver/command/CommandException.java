@@ -16,7 +16,7 @@ public final class CommandException extends Exception {
     }
 
     /** Returns an error that Redis does not have. It ends the whole transaction or script of the command. */
-    static CommandException ofLimit(String message) {
+    public static CommandException ofLimit(String message) {
         return new CommandException(message, true);
     }
 

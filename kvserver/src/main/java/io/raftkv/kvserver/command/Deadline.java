@@ -5,11 +5,11 @@ import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.View;
 
 /** Reads and sets the time at which a key expires. */
-final class Deadline {
+public final class Deadline {
     private Deadline() {}
 
     /** Returns whether {@code option} is followed by a time. */
-    static boolean isUnit(String option) {
+    public static boolean isUnit(String option) {
         return switch (option) {
             case "EX", "PX", "EXAT", "PXAT" -> true;
             default -> false;
@@ -21,7 +21,7 @@ final class Deadline {
      *
      * @param option EX and PX are relative to now, EXAT and PXAT are dates
      */
-    static long parse(String option, byte[] text, long nowMs, String command) throws CommandException {
+    public static long parse(String option, byte[] text, long nowMs, String command) throws CommandException {
         long time = Decimal.parse(text);
         if (time <= 0) {
             throw invalid(command);
@@ -30,7 +30,8 @@ final class Deadline {
     }
 
     /** Returns a deadline in ms since 1970. */
-    static long of(long time, boolean seconds, boolean relative, long nowMs, String command) throws CommandException {
+    public static long of(long time, boolean seconds, boolean relative, long nowMs, String command)
+            throws CommandException {
         if (seconds && (time > Long.MAX_VALUE / 1_000 || time < Long.MIN_VALUE / 1_000)) {
             throw invalid(command);
         }
@@ -42,7 +43,7 @@ final class Deadline {
     }
 
     /** Sets the deadline of a key that exists. A deadline in the past removes the key. */
-    static void set(Tx tx, Key key, long deadlineMs) {
+    public static void set(Tx tx, Key key, long deadlineMs) {
         if (deadlineMs <= tx.timeMs()) {
             tx.remove(key);
         } else {

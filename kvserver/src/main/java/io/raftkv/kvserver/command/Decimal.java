@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 /** Integers as Redis reads them from text: no sign but one minus, no blanks, no leading zeros, 64 bits. */
 public final class Decimal {
     /** Longer texts are no integers. */
-    static final int MAX_DIGITS = 20;
+    public static final int MAX_DIGITS = 20;
 
     private Decimal() {}
 
@@ -30,7 +30,7 @@ public final class Decimal {
     }
 
     /** The value of a text for which {@link #isInteger} holds. */
-    static long valueOf(byte[] text) {
+    public static long valueOf(byte[] text) {
         boolean minus = text[0] == '-';
         long negative = 0;
         for (int at = minus ? 1 : 0; at < text.length; at++) {
@@ -39,7 +39,7 @@ public final class Decimal {
         return minus ? negative : -negative;
     }
 
-    static byte[] bytesOf(long value) {
+    public static byte[] bytesOf(long value) {
         return Long.toString(value).getBytes(StandardCharsets.ISO_8859_1);
     }
 
@@ -55,7 +55,7 @@ public final class Decimal {
     }
 
     /** @throws CommandException with {@code error} if the text is no integer, or an integer below {@code least} */
-    static long atLeast(long least, byte[] text, String error) throws CommandException {
+    public static long atLeast(long least, byte[] text, String error) throws CommandException {
         long value = parse(text, error);
         if (value < least) {
             throw new CommandException(error);
@@ -64,7 +64,7 @@ public final class Decimal {
     }
 
     /** @throws CommandException if the sum has more than 64 bits */
-    static long add(long before, long difference) throws CommandException {
+    public static long add(long before, long difference) throws CommandException {
         long after = before + difference;
         if (((before ^ after) & (difference ^ after)) < 0) {
             throw new CommandException("ERR increment or decrement would overflow");

@@ -5,7 +5,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Numbers of 64 bits with a fraction, as the C function {@code strtod} reads them from text. */
-final class Doubles {
+public final class Doubles {
     private static final Pattern BLANKS = Pattern.compile("^\\s++");
     // Possessive, so that a match takes linear time.
     private static final Pattern DECIMAL =
@@ -32,7 +32,7 @@ final class Doubles {
     private Doubles() {}
 
     /** Returns the number, or NaN if the text is no number or the number is out of range. */
-    static double parse(byte[] text) {
+    public static double parse(byte[] text) {
         double simple = parseSimple(text);
         if (!Double.isNaN(simple)) {
             return simple;
@@ -46,7 +46,7 @@ final class Doubles {
     }
 
     /** Returns an argument that must be a number. Redis accepts no blanks there. */
-    static double parse(byte[] text, String error) throws CommandException {
+    public static double parse(byte[] text, String error) throws CommandException {
         double value = text.length == 0 || text[0] <= ' ' ? Double.NaN : parse(text);
         if (Double.isNaN(value)) {
             throw new CommandException(error);
@@ -55,7 +55,7 @@ final class Doubles {
     }
 
     /** Returns the end of a range, as {@code strtod} reads it: an empty text is 0, and a number out of range is rounded. */
-    static double parseBound(byte[] text, String error) throws CommandException {
+    public static double parseBound(byte[] text, String error) throws CommandException {
         double value = text.length == 0 ? 0 : parseSimple(text);
         value = Double.isNaN(value) ? parse(withoutBlanks(text)) : value;
         if (Double.isNaN(value)) {

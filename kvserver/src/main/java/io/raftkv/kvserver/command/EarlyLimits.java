@@ -8,23 +8,23 @@ import java.util.Set;
  * The limits of entries before {@link Allowance#LEVEL}. They refuse single commands, also within a transaction or a script. Old entries
  * must have their old results, so nothing here may change.
  */
-final class EarlyLimits {
+public final class EarlyLimits {
     /** Steps of all commands of a transaction together. */
-    static final long TRANSACTION_STEPS = 10 * Engine.MAX_STEPS;
+    public static final long TRANSACTION_STEPS = 10 * Engine.MAX_STEPS;
 
     /** The replies of a transaction count as steps too. */
-    static final int REPLY_BYTES_PER_STEP = 64;
+    public static final int REPLY_BYTES_PER_STEP = 64;
 
     /** See {@link EntryGrowth}. */
-    static final long ENTRY_BYTES = 128 << 20;
+    public static final long ENTRY_BYTES = 128 << 20;
 
     /** The reply to KEYS. */
-    static final int KEYS_BYTES = 64 << 20;
+    public static final int KEYS_BYTES = 64 << 20;
 
     /** A value of RESTORE, decoded and stored. */
-    static final int RESTORE_BYTES = 128 << 20;
+    public static final int RESTORE_BYTES = 128 << 20;
 
-    static final RespValue TOO_MANY_STEPS_REPLY =
+    public static final RespValue TOO_MANY_STEPS_REPLY =
             RespValue.error("ERR the command was refused because it would take more than " + Engine.MAX_STEPS
                     + " steps at once; use it on smaller values");
 
@@ -34,7 +34,7 @@ final class EarlyLimits {
     private EarlyLimits() {}
 
     /** Returns what counts for {@link EntryGrowth}. The commands that a script has called were counted before. */
-    static long growth(Command command, long bytes) {
+    public static long growth(Command command, long bytes) {
         return bytes == 0
                         || command.isScript()
                         || ADD_ZEROS.contains(command.spec().name())

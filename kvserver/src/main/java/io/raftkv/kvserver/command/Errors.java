@@ -3,12 +3,12 @@ package io.raftkv.kvserver.command;
 import io.raftkv.resp.RespValue;
 
 /** Redis's error texts, word for word: clients match them. */
-final class Errors {
-    static final String SYNTAX = "ERR syntax error";
-    static final String NOT_AN_INTEGER = "ERR value is not an integer or out of range";
-    static final String TOO_LONG = "ERR string exceeds maximum allowed size (proto-max-bulk-len)";
-    static final String NO_KEY = "ERR no such key";
-    static final String SAME_OBJECT = "ERR source and destination objects are the same";
+public final class Errors {
+    public static final String SYNTAX = "ERR syntax error";
+    public static final String NOT_AN_INTEGER = "ERR value is not an integer or out of range";
+    public static final String TOO_LONG = "ERR string exceeds maximum allowed size (proto-max-bulk-len)";
+    public static final String NO_KEY = "ERR no such key";
+    public static final String SAME_OBJECT = "ERR source and destination objects are the same";
     static final String CURSOR = "ERR invalid cursor";
 
     static final RespValue WRONG_TYPE_REPLY =
@@ -16,7 +16,7 @@ final class Errors {
 
     private Errors() {}
 
-    static String wrongArguments(String command) {
+    public static String wrongArguments(String command) {
         return "ERR wrong number of arguments for '" + command + "' command";
     }
 }

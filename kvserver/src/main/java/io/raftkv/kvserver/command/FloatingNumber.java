@@ -14,15 +14,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threads: immutable.
  */
-final class FloatingNumber {
-    static final String NO_FLOAT = "ERR value is not a valid float";
+public final class FloatingNumber {
+    public static final String NO_FLOAT = "ERR value is not a valid float";
     static final String INFINITE_SUM = "ERR increment would produce NaN or Infinity";
 
-    static final FloatingNumber ZERO = new FloatingNumber(BigInteger.ZERO, 0);
+    public static final FloatingNumber ZERO = new FloatingNumber(BigInteger.ZERO, 0);
     private static final FloatingNumber INFINITY = new FloatingNumber(BigInteger.ONE, Integer.MAX_VALUE);
 
     /** Redis refuses longer texts. */
-    static final int MAX_CHARS = 5 * 1024 - 1;
+    public static final int MAX_CHARS = 5 * 1024 - 1;
 
     private static final int PRECISION = 64;
     /** The exponent of the lowest bit of the smallest numbers. */
@@ -55,7 +55,7 @@ final class FloatingNumber {
     }
 
     /** Like {@link #parse}, and counts the steps of a command that adds the number to another one. */
-    static FloatingNumber read(View view, byte[] text, String error) throws CommandException {
+    public static FloatingNumber read(View view, byte[] text, String error) throws CommandException {
         view.step(steps(text.length));
         FloatingNumber number = parse(text, error);
         view.step(number.isInfinite() ? 0 : steps(number.exponent / 3)); // Nearly the number of decimal digits.
@@ -156,12 +156,12 @@ final class FloatingNumber {
     }
 
     /** Returns whether this is an infinity, of any sign. */
-    boolean isInfinite() {
+    public boolean isInfinite() {
         return exponent == Integer.MAX_VALUE;
     }
 
     /** @throws CommandException if the sum is infinite or not defined */
-    FloatingNumber plus(FloatingNumber other) throws CommandException {
+    public FloatingNumber plus(FloatingNumber other) throws CommandException {
         if (!isInfinite() && !other.isInfinite()) {
             int lowest = Math.min(exponent, other.exponent);
             BigInteger sum =
@@ -175,7 +175,7 @@ final class FloatingNumber {
     }
 
     /** Returns the number as text, rounded to 17 digits after the point. The number must not be infinite. */
-    byte[] bytes() {
+    public byte[] bytes() {
         return text().getBytes(StandardCharsets.ISO_8859_1);
     }
 

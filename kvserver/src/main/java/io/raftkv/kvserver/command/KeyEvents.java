@@ -2,18 +2,18 @@ package io.raftkv.kvserver.command;
 
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.View;
-import io.raftkv.kvserver.engine.WrongTypeException;
+import io.raftkv.protocol.KeyEvent;
+import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.CommandSpec;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Names the events that Redis reports for the keys that a command has changed.
+ * Reports the keyspace events of one execution of a command, as Redis does. Most commands have one event, which their row names. Others have a
+ * {@link Reporter}.
  *
- * <p>Threads: immutable.
+ * <p>Threads: the loop of the shard.
  */
 public final class KeyEvents {
     /** Receives the events of a command in their order. */
@@ -23,183 +23,102 @@ public final class KeyEvents {
         void event(char type, String event, Key key);
     }
 
-    /**
-     * The event of most commands.
-     *
-     * @param isLast whether there is no such event if the command has removed the key; {@code del} follows the others
-     */
-    private record Row(char type, String event, boolean isLast) {}
+    /** Names the events of a command whose arguments decide them. */
+    @FunctionalInterface
+    public interface Reporter {
+        /** Called only if the command has changed a key. */
+        void report(KeyEvents events, byte[][] args);
 
-    private static final Set<String> DEADLINES = Set.of("ex", "px", "exat", "pxat");
-    private static final Map<String, Row> ROWS = new TreeMap<>();
-
-    static {
-        // The class of the events, their names, and commands whose events have another name.
-        rows(
-                '$',
-                "set getset=set setnx=set mset=set msetnx=set setex=set psetex=set append setrange setbit bitfield=setbit");
-        rows('$', "incr=incrby decr=incrby incrby decrby=incrby incrbyfloat pfadd pfmerge=pfadd bitop=set!");
-        rows('h', "hset hmset=hset hsetnx=hset hdel hincrby hincrbyfloat");
-        rows('l', "lpush lpushx=lpush rpush rpushx=rpush lpop rpop blpop=lpop brpop=rpop linsert lset lrem ltrim");
-        rows('l', "sort=sortstore!");
-        rows('s', "sadd srem spop sinterstore! sunionstore! sdiffstore!");
-        rows('z', "zadd zincrby=zincr zrem zremrangebyscore zremrangebyrank zremrangebylex zpopmin zpopmax");
-        rows('z', "bzpopmin=zpopmin bzpopmax=zpopmax zrangestore! zunionstore! zinterstore! zdiffstore! geoadd=zadd");
-        rows('z', "georadius=georadiusstore! georadiusbymember=georadiusstore! geosearchstore!");
-        rows('t', "xadd xdel xtrim xsetid");
-        rows('g', "del! unlink=del! getdel=del! persist expire! pexpire=expire! expireat=expire! pexpireat=expire!");
-        rows('g', "copy=copy_to restore!");
-    }
-
-    private KeyEvents() {}
-
-    private static void rows(char type, String text) {
-        for (String word : text.split(" ")) {
-            String[] names = word.replace("!", "").split("=");
-            ROWS.put(names[0], new Row(type, names[names.length - 1], word.endsWith("!")));
-        }
-    }
-
-    /** Returns the number of entries of the stream to which the command adds one; 0 for other commands. */
-    public static long entries(Command command, byte[][] args, View view) {
-        if (!command.spec().name().equals("xadd")) {
-            return 0;
-        }
-        try {
-            StreamEntries stream = StreamEntries.of(view, Key.of(args[1]));
-            return stream == null ? 0 : stream.size();
-        } catch (WrongTypeException e) {
+        /** Returns a number about the data before the command, for {@link KeyEvents#before}. */
+        default long before(View view, byte[][] args) {
             return 0;
         }
     }
 
+    private final Set<Key> changed;
+    /** The keys whose event {@code new} is still due. */
+    private final Set<Key> created;
+
+    private final long before;
+    private final View after;
+    private final Receiver receiver;
+
     /**
-     * Reports the events of a command.
-     *
-     * @param entries the result of {@link #entries} before the command
      * @param changed the keys that the command has changed, created or removed
      * @param absent those of its keys that did not exist before
+     * @param before the result of {@link Reporter#before}
      * @param after the data after the command
      */
-    public static void report(
-            Command command,
-            byte[][] args,
-            Set<Key> changed,
-            Set<Key> absent,
-            long entries,
-            View after,
-            Receiver receiver) {
-        if (changed.isEmpty()) {
-            return;
-        }
-        String name = command.spec().name();
-        Set<Key> created = new TreeSet<>(
-                switch (name) {
-                    case "copy", "restore" -> changed; // They delete the old key first.
-                    case "rename", "renamenx" -> Set.of(); // See below.
-                    default -> absent;
-                });
-        report(name, args, changed, after, (type, event, key) -> {
-            if (created.remove(key) && !event.equals("del")) {
-                receiver.event('n', "new", key);
-            }
-            receiver.event(type, event, key);
-        });
-        if (name.equals("xadd") && entries(command, args, after) <= entries) {
-            receiver.event('t', "xtrim", Key.of(args[1]));
-        }
+    public KeyEvents(Set<Key> changed, Set<Key> absent, long before, View after, Receiver receiver) {
+        this.changed = changed;
+        this.created = new TreeSet<>(absent);
+        this.before = before;
+        this.after = after;
+        this.receiver = receiver;
     }
 
-    private static void report(String name, byte[][] args, Set<Key> changed, View after, Receiver receiver) {
-        switch (name) {
-            case "rename", "renamenx" -> {
-                receiver.event('n', "new", Key.of(args[2]));
-                receiver.event('g', "rename_from", Key.of(args[1]));
-                receiver.event('g', "rename_to", Key.of(args[2]));
-            }
-            case "mset", "msetnx" -> {
-                for (int i = 1; i < args.length; i += 2) {
-                    receiver.event('$', "set", Key.of(args[i]));
-                }
-            }
-            case "smove" -> {
-                report('s', "srem", Key.of(args[1]), changed, after, receiver);
-                report('s', "sadd", Key.of(args[2]), changed, after, receiver);
-            }
-            case "lmove", "blmove" -> moved(side(args[3]), side(args[4]), args, changed, after, receiver);
-            case "rpoplpush", "brpoplpush" -> moved("r", "l", args, changed, after, receiver);
-            default -> {
-                Row row = rowOf(name, args);
-                for (Key key : changed) {
-                    boolean isLeft = after.contains(key);
-                    if (row != null && (isLeft || !row.isLast)) {
-                        receiver.event(row.type, row.event, key);
-                    }
-                    if (!isLeft) {
-                        receiver.event('g', "del", key);
-                    } else if (name.endsWith("setex") || name.equals("set") && setsDeadline(args)) {
-                        receiver.event('g', "expire", key);
-                    }
-                }
-            }
-        }
+    /** Returns the reporter of the event in the row of a command. */
+    static Reporter ofRow(String name) {
+        KeyEvent event = KvCommands.eventOf(name);
+        return (events, args) -> events.changed.forEach(key -> events.changed(event, key));
     }
 
-    /** Returns the event of a command whose name alone does not decide, or that of the table. */
-    private static @Nullable Row rowOf(String name, byte[][] args) {
-        return switch (name) {
-            case "getex" -> new Row('g', CommandSpec.lowerCase(args[2]).equals("persist") ? "persist" : "expire", true);
-            case "zadd" -> ROWS.get(increments(args) ? "zincrby" : "zadd");
-            case "lmpop" -> ROWS.get(behindKeys(args, 1).equals("left") ? "lpop" : "rpop");
-            case "blmpop" -> ROWS.get(behindKeys(args, 2).equals("left") ? "lpop" : "rpop");
-            case "zmpop" -> ROWS.get(behindKeys(args, 1).equals("min") ? "zpopmin" : "zpopmax");
-            case "bzmpop" -> ROWS.get(behindKeys(args, 2).equals("min") ? "zpopmin" : "zpopmax");
-            case "xgroup" -> new Row('t', "xgroup-" + CommandSpec.lowerCase(args[1]), false);
-            case "xreadgroup", "xclaim", "xautoclaim" -> null;
-            default -> ROWS.get(name);
+    /** Returns the same reporter for a command that deletes its destination first, so that it is always new. */
+    public static Reporter replacing(String name) {
+        Reporter reporter = ofRow(name);
+        return (events, args) -> {
+            events.created.addAll(events.changed);
+            reporter.report(events, args);
         };
     }
 
-    private static void report(char type, String event, Key key, Set<Key> changed, View after, Receiver receiver) {
-        if (changed.contains(key)) {
-            receiver.event(type, event, key);
-            if (!after.contains(key)) {
-                receiver.event('g', "del", key);
-            }
+    public long before() {
+        return before;
+    }
+
+    public View after() {
+        return after;
+    }
+
+    /** Reports the event of the row of another command, for each changed key. */
+    public void as(String command) {
+        KeyEvent event = KvCommands.eventOf(command);
+        changed.forEach(key -> changed(event, key));
+    }
+
+    /** Reports the event of the row of another command if a key has changed. */
+    public void as(String command, byte[] key) {
+        if (changed.contains(Key.of(key))) {
+            changed(KvCommands.eventOf(command), Key.of(key));
         }
     }
 
-    /** An element was moved from a list to another one, or within a list. */
-    private static void moved(String from, String to, byte[][] args, Set<Key> changed, View after, Receiver receiver) {
-        report('l', to + "push", Key.of(args[2]), changed, after, receiver);
-        report('l', from + "pop", Key.of(args[1]), changed, after, receiver);
-    }
-
-    private static String side(byte[] arg) {
-        return CommandSpec.lowerCase(arg).substring(0, 1);
-    }
-
-    private static boolean setsDeadline(byte[][] args) {
-        for (int i = 3; i < args.length; i++) {
-            if (DEADLINES.contains(CommandSpec.lowerCase(args[i]))) {
-                return true;
-            }
+    private void changed(@Nullable KeyEvent event, Key key) {
+        boolean isKept = after.contains(key);
+        if (event != null && (isKept || !event.needsKey())) {
+            report(event.type(), event.name(), key.bytes());
         }
-        return false;
-    }
-
-    /** Returns whether ZADD has the option INCR, before the first score. */
-    private static boolean increments(byte[][] args) {
-        for (int i = 2; i < args.length && Character.isLetter(args[i].length == 0 ? '0' : args[i][0]); i++) {
-            if (CommandSpec.lowerCase(args[i]).equals("incr")) {
-                return true;
-            }
+        if (!isKept) {
+            receiver.event('g', "del", key);
         }
-        return false;
     }
 
-    /** Returns the argument behind the keys, whose number is at {@code count}. */
-    private static String behindKeys(byte[][] args, int count) {
+    /** Reports an event, whatever has happened to the key. */
+    public void report(char type, String event, byte[] key) {
+        if (created.contains(Key.of(key))) {
+            created(key);
+        }
+        receiver.event(type, event, Key.of(key));
+    }
+
+    /** Reports that a key is new. */
+    public void created(byte[] key) {
+        created.remove(Key.of(key));
+        receiver.event('n', "new", Key.of(key));
+    }
+
+    /** Returns the argument behind the keys in lower case. The number of keys is at {@code count}. */
+    public static String behindKeys(byte[][] args, int count) {
         return CommandSpec.lowerCase(args[count + 1 + (int) Decimal.valueOf(args[count])]);
     }
 }

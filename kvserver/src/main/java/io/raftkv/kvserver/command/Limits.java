@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.command;
 
 import io.raftkv.config.ServerConfig;
+import io.raftkv.kvserver.apply.WriteParts;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.resp.RespLimits;
 
@@ -86,7 +87,7 @@ public record Limits(int maxKeyBytes, int maxValueBytes) {
         }
     }
 
-    void checkCommand(byte[][] args) throws CommandException {
+    public void checkCommand(byte[][] args) throws CommandException {
         long bytes = 0;
         for (byte[] arg : args) {
             if (arg.length > maxValueBytes) {
@@ -100,7 +101,7 @@ public record Limits(int maxKeyBytes, int maxValueBytes) {
         }
     }
 
-    void checkEncoded(int bytes, int level) throws CommandException {
+    public void checkEncoded(int bytes, int level) throws CommandException {
         if (bytes > maxCommandBytes()) {
             throw new CommandException("ERR command of " + bytes + " encoded bytes is larger than the limit of "
                     + maxCommandBytes() + " bytes; send fewer keys at once" + SETTING);

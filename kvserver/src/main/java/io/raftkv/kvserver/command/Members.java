@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threads: as {@link Rows}.
  */
-final class Members {
+public final class Members {
     /** Above all hashes. */
-    static final long END = Position.firstOf(1);
+    public static final long END = Position.firstOf(1);
 
     /** The members of an absent key. */
-    static final Members EMPTY = new Members(null);
+    public static final Members EMPTY = new Members(null);
 
     private static final int HASH_BYTES = 6;
     private static final byte[] NO_VALUE = {};
@@ -39,12 +39,12 @@ final class Members {
     }
 
     /** Returns the members of a value for reading. An absent key has none. */
-    static Members of(View view, Key key, Type type) {
+    public static Members of(View view, Key key, Type type) {
         return new Members(view.rows(key, type));
     }
 
     /** Returns the members of a value that the command is about to change. */
-    static Members change(Tx tx, Key key, Type type) {
+    public static Members change(Tx tx, Key key, Type type) {
         return new Members(tx.create(key, type));
     }
 
@@ -70,50 +70,50 @@ final class Members {
         return rows;
     }
 
-    boolean isEmpty() {
+    public boolean isEmpty() {
         return rows == null;
     }
 
-    long size() {
+    public long size() {
         return rows == null ? 0 : rows.size();
     }
 
     /** Returns what is stored with a member, or null if there is no such member. */
-    byte @Nullable [] get(byte[] member) {
+    public byte @Nullable [] get(byte[] member) {
         return rows == null ? null : rows.get(rowOf(member));
     }
 
     /** Returns the length of what is stored with a member, or 0 if there is no such member. */
-    long length(byte[] member) {
+    public long length(byte[] member) {
         return rows == null ? 0 : rows.length(rowOf(member));
     }
 
-    boolean contains(byte[] member) {
+    public boolean contains(byte[] member) {
         return rows != null && rows.contains(rowOf(member));
     }
 
     /** Returns whether this value has the member at which a cursor of any value stands. */
-    boolean contains(Cursor other) {
+    public boolean contains(Cursor other) {
         return rows != null && rows.contains(other.row);
     }
 
     /** Compares the members of two cursors, in the order that the members of all values have. */
-    static int compare(Cursor first, Cursor second) {
+    public static int compare(Cursor first, Cursor second) {
         return Arrays.compareUnsigned(first.row, second.row);
     }
 
     /** Writes a member. Returns whether it is new. */
-    boolean put(byte[] member, byte[] value) {
+    public boolean put(byte[] member, byte[] value) {
         return rows().put(rowOf(member), value);
     }
 
     /** Removes a member. Returns whether it existed. */
-    boolean remove(byte[] member) {
+    public boolean remove(byte[] member) {
         return rows().remove(rowOf(member));
     }
 
     /** Adds a member without a value. Returns false if it exists; then nothing changes. */
-    boolean add(byte[] member) {
+    public boolean add(byte[] member) {
         byte[] row = rowOf(member);
         return !rows().contains(row) && rows().put(row, NO_VALUE);
     }
@@ -123,7 +123,7 @@ final class Members {
      *
      * @param count see {@link Randomness#ranks}
      */
-    void random(View view, Randomness random, long count, Consumer<Cursor> visitor) {
+    public void random(View view, Randomness random, long count, Consumer<Cursor> visitor) {
         random.ranks(view, count, size()).forEach(rank -> {
             Cursor at = at(rank);
             at.next();
@@ -132,7 +132,7 @@ final class Members {
     }
 
     /** Returns the expected bytes of {@code count} random members and their values. */
-    static long randomBytes(View view, Key key, Type type, long count) {
+    public static long randomBytes(View view, Key key, Type type, long count) {
         long size = of(view, key, type).size();
         long bytes = view.bytes(key);
         if (size == 0 || count >= size) {
@@ -143,7 +143,7 @@ final class Members {
     }
 
     /** Returns a cursor before the member with this rank. The key must exist. */
-    Cursor at(long rank) {
+    public Cursor at(long rank) {
         return new Cursor(rows().at(rank));
     }
 
@@ -153,7 +153,7 @@ final class Members {
     }
 
     /** Moves over the members. */
-    static final class Cursor implements ScanRequest.Cursor {
+    public static final class Cursor implements ScanRequest.Cursor {
         private final Rows.Cursor cursor;
         private byte[] row = {};
 

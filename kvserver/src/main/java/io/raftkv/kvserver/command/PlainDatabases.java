@@ -68,7 +68,7 @@ public final class PlainDatabases {
     }
 
     /** Checks a number, and returns the number in the engine. */
-    static int inRange(long number) throws CommandException {
+    public static int inRange(long number) throws CommandException {
         if (number < 0 || number >= COUNT) {
             throw new CommandException("ERR DB index is out of range");
         }

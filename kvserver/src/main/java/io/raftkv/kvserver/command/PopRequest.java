@@ -5,13 +5,13 @@ package io.raftkv.kvserver.command;
  *
  * @param fromStart whether the elements are taken from the start: LEFT or MIN
  */
-record PopRequest(int firstKey, int endOfKeys, boolean fromStart, long count) {
+public record PopRequest(int firstKey, int endOfKeys, boolean fromStart, long count) {
     /**
      * @param numberAt the place of {@code numkeys}
      * @param start the name of the start, in upper case
      * @param end the name of the other side, in upper case
      */
-    static PopRequest parse(Args args, int numberAt, String start, String end) throws CommandException {
+    public static PopRequest parse(Args args, int numberAt, String start, String end) throws CommandException {
         long keys = Decimal.atLeast(1, args.get(numberAt), "ERR numkeys should be greater than 0");
         if (keys >= args.count() - numberAt - 1) {
             throw new CommandException(Errors.SYNTAX);

@@ -39,7 +39,7 @@ public final class Randomness {
      * @param count that many different ranks, or all; if negative, {@code -count} ranks that may be equal
      * @param size the number of members, at least 1
      */
-    LongStream ranks(View view, long count, long size) {
+    public LongStream ranks(View view, long count, long size) {
         view.step(count < 0 ? -count : Math.min(count, size));
         view.allocate(count > 0 && count < size ? count * RANK_BYTES : 0);
         if (count < 0) {

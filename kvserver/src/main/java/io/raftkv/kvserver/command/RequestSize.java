@@ -1,7 +1,7 @@
 package io.raftkv.kvserver.command;
 
-import io.raftkv.kvserver.command.CommandEncoder.Queued;
-import io.raftkv.kvserver.command.CommandEncoder.Watched;
+import io.raftkv.kvserver.apply.CommandEncoder.Queued;
+import io.raftkv.kvserver.apply.CommandEncoder.Watched;
 import io.raftkv.resp.RespLimits;
 import java.util.List;
 

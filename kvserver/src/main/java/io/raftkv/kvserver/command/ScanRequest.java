@@ -28,7 +28,7 @@ public final class ScanRequest implements KeyWalk {
     private static final int COMPARISONS_PER_STEP = 128;
 
     /** A reply of this size ends early; keys are up to 64 KiB. */
-    static final int MAX_REPLY_BYTES = 4 * 1024 * 1024;
+    public static final int MAX_REPLY_BYTES = 4 * 1024 * 1024;
 
     private final long cursor;
     private int budget = DEFAULT_COUNT;
@@ -52,14 +52,14 @@ public final class ScanRequest implements KeyWalk {
     }
 
     /** Creates a scan that looks at as many keys as one call may. */
-    static ScanRequest page(byte[] pattern) {
+    public static ScanRequest page(byte[] pattern) {
         ScanRequest scan = new ScanRequest(0);
         scan.pattern = new Glob(pattern);
         scan.budget = MAX_COUNT;
         return scan;
     }
 
-    static long cursor(byte[] text, long end) throws CommandException {
+    public static long cursor(byte[] text, long end) throws CommandException {
         long cursor = Decimal.parse(text, Errors.CURSOR);
         if (cursor < 0 || cursor >= end) {
             throw new CommandException(Errors.CURSOR);
@@ -139,7 +139,7 @@ public final class ScanRequest implements KeyWalk {
     }
 
     /** Moves over the members of a value in the order of their hashes. */
-    interface Cursor {
+    public interface Cursor {
         /** Moves to the next member. Returns false if there is none. */
         boolean next();
 
@@ -156,7 +156,7 @@ public final class ScanRequest implements KeyWalk {
      *
      * @param withValues whether the value of each member follows the member
      */
-    static RespValue members(View view, Args args, Type type, boolean withValues) throws CommandException {
+    public static RespValue members(View view, Args args, Type type, boolean withValues) throws CommandException {
         long cursor = cursor(args.get(2), Members.END);
         Members members = Members.of(view, args.key(1), type);
         return members(view, args, cursor, members.size(), members::from, withValues);
@@ -168,7 +168,7 @@ public final class ScanRequest implements KeyWalk {
      * @param size the number of members
      * @param from returns a cursor before the first member with this hash or a higher one
      */
-    static RespValue members(
+    public static RespValue members(
             View view, Args args, long cursor, long size, LongFunction<Cursor> from, boolean withValues)
             throws CommandException {
         ScanRequest scan = new ScanRequest(cursor);
@@ -206,15 +206,15 @@ public final class ScanRequest implements KeyWalk {
     }
 
     /** Returns whether the pattern takes too many steps for a single key. The same cursor would not get further. */
-    boolean isStuck() {
+    public boolean isStuck() {
         return undecided >= 0 && decided == 0;
     }
 
-    List<RespValue> found() {
+    public List<RespValue> found() {
         return found;
     }
 
-    long foundBytes() {
+    public long foundBytes() {
         return replyBytes;
     }
 

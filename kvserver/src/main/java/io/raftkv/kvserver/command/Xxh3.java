@@ -12,7 +12,7 @@ import java.util.HexFormat;
  *
  * <p>Threads: any.
  */
-final class Xxh3 {
+public final class Xxh3 {
     private static final long PRIME32_1 = 0x9E3779B1L;
     private static final long PRIME32_2 = 0x85EBCA77L;
     private static final long PRIME32_3 = 0xC2B2AE3DL;
@@ -41,7 +41,7 @@ final class Xxh3 {
 
     private Xxh3() {}
 
-    static long hash(byte[] input) {
+    public static long hash(byte[] input) {
         return input.length <= 16 ? ofSmall(input) : input.length <= 240 ? ofMedium(input) : ofLarge(input);
     }
 

@@ -3,6 +3,7 @@ package io.raftkv.kvserver.metrics;
 import io.raftkv.resp.CommandObserver;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.RespConnection;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +16,10 @@ final class CommandMeter implements CommandObserver {
     private final int number;
     private final CommandStatistics statistics;
     private final boolean hasKeys;
+    /** Of calls in transactions and scripts. Threads: any. */
+    private final LongAdder callsInside = new LongAdder();
+
+    private final LongAdder failuresInside = new LongAdder();
 
     CommandMeter(CommandSpec command, int number, CommandStatistics statistics) {
         this.command = command;
@@ -25,6 +30,30 @@ final class CommandMeter implements CommandObserver {
 
     CommandSpec command() {
         return command;
+    }
+
+    int number() {
+        return number;
+    }
+
+    void calledInside(long calls, long failures) {
+        callsInside.add(calls);
+        if (failures > 0) {
+            failuresInside.add(failures);
+        }
+    }
+
+    long callsInside() {
+        return callsInside.sum();
+    }
+
+    void addCallsInside(CommandTimes times) {
+        times.untimed(callsInside.sum(), failuresInside.sum());
+    }
+
+    void reset() {
+        callsInside.reset();
+        failuresInside.reset();
     }
 
     @Override
@@ -45,7 +74,7 @@ final class CommandMeter implements CommandObserver {
         if (loop.takeSample() && hasKeys) {
             int[] keys = command.keys(args);
             if (keys.length > 0) {
-                loop.sample(args[keys[0]], args);
+                loop.sample(MeasuredClient.of(connection).database(), args[keys[0]], args);
             }
         }
     }

@@ -1,14 +1,13 @@
 package io.raftkv.kvserver.metrics;
 
 import io.netty.channel.EventLoop;
-import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.apply.CallCounts;
+import io.raftkv.kvserver.shard.DatabaseKey;
 import io.raftkv.resp.CommandObserver;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.CommandTable;
 import io.raftkv.resp.RespConnection;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -45,7 +44,9 @@ public final class CommandStatistics {
 
     private static final int MAX_CODE_LENGTH = 32;
 
-    private final List<CommandMeter> meters = new ArrayList<>();
+    /** By the name of the command. Both ports use the same ones. */
+    private final Map<String, CommandMeter> meters = new TreeMap<>();
+
     private final Map<EventLoop, LoopStatistics> loops = new ConcurrentHashMap<>();
     private final Map<String, LongAdder> errors = new ConcurrentHashMap<>();
     private final LongAdder allErrors = new LongAdder();
@@ -73,9 +74,7 @@ public final class CommandStatistics {
     }
 
     private CommandObserver meter(CommandSpec command) {
-        CommandMeter meter = new CommandMeter(command, meters.size(), this);
-        meters.add(meter);
-        return meter;
+        return meters.computeIfAbsent(command.name(), name -> new CommandMeter(command, meters.size(), this));
     }
 
     /** Returns the counters for the connections of an event loop. */
@@ -86,16 +85,33 @@ public final class CommandStatistics {
     /** Counts an error, and returns whether the command was refused before its execution. */
     boolean countError(String error) {
         int end = error.indexOf(' ');
-        String code = error.substring(0, Math.min(MAX_CODE_LENGTH, end < 0 ? error.length() : end));
-        allErrors.increment();
+        String code = end < 0 ? error : error.substring(0, end);
+        countErrors(code, 1);
+        return REJECTIONS.contains(code) || error.startsWith(WRONG_ARITY);
+    }
+
+    private void countErrors(String fullCode, long number) {
+        String code = fullCode.substring(0, Math.min(MAX_CODE_LENGTH, fullCode.length()));
+        allErrors.add(number);
         LongAdder count = errors.get(code);
         if (count == null && errors.size() < MAX_CODES && code.matches("[A-Za-z0-9_-]+")) {
             count = errors.computeIfAbsent(code, added -> new LongAdder());
         }
         if (count != null) {
-            count.increment();
+            count.add(number);
         }
-        return REJECTIONS.contains(code) || error.startsWith(WRONG_ARITY);
+    }
+
+    /** Adds the commands inside a transaction or a script. Their time belongs to EXEC or to the script. */
+    public void add(CallCounts counts) {
+        for (CallCounts.Count count : counts.commands()) {
+            CommandMeter meter = meters.get(count.name());
+            if (meter != null) {
+                meter.calledInside(count.calls(), count.failures());
+            }
+        }
+        counts.errors().forEach(this::countErrors);
+        looked(counts.hits(), counts.misses());
     }
 
     /** Returns the time from which on {@link #slow} must be called. */
@@ -120,66 +136,65 @@ public final class CommandStatistics {
         }
     }
 
-    /**
-     * Counts the keys that a read has looked for.
-     *
-     * @param lookups how often the read has looked for a key; some commands look several times for the same one
-     */
-    public void looked(long lookups, long found, CommandSpec command) {
-        if (command.firstKey() == command.lastKey()) {
-            (found > 0 ? hits : misses).increment();
-        } else {
+    /** Counts the keys that a read has looked for. */
+    public void looked(long found, long missed) {
+        if (found > 0) {
             hits.add(found);
-            misses.add(lookups - found);
+        }
+        if (missed > 0) {
+            misses.add(missed);
         }
     }
 
-    /** Returns the counts of all commands that were used, by name. */
-    public SortedMap<String, CommandTimes> commands() {
-        SortedMap<String, CommandTimes> result = new TreeMap<>();
-        for (int i = 0; i < meters.size(); i++) {
-            CommandTimes sum = null;
-            for (LoopStatistics loop : loops.values()) {
-                CommandTimes times = loop.find(i);
-                if (times != null) {
-                    sum = sum == null ? new CommandTimes() : sum;
-                    sum.addAll(times);
-                }
-            }
-            if (sum != null) {
-                result.put(meters.get(i).command().name(), sum);
-            }
-        }
-        return result;
-    }
-
-    /**
-     * Returns the counts of all commands with a flag, such as {@code write}, together. Commands that wait for their keys are omitted, as
-     * their times say nothing about the server.
-     */
-    public CommandTimes withFlag(String flag) {
+    private CommandTimes timesOf(CommandMeter meter) {
         CommandTimes sum = new CommandTimes();
-        for (int i = 0; i < meters.size(); i++) {
-            Set<String> flags = meters.get(i).command().flags();
-            if (flags.contains(flag) && !flags.contains("blocking")) {
-                for (LoopStatistics loop : loops.values()) {
-                    CommandTimes times = loop.find(i);
-                    if (times != null) {
-                        sum.addAll(times);
-                    }
-                }
+        for (LoopStatistics loop : loops.values()) {
+            CommandTimes times = loop.find(meter.number());
+            if (times != null) {
+                sum.addAll(times);
             }
         }
         return sum;
     }
 
-    /** Returns the number of executed commands. */
+    /** Returns the counts of all commands that were used, by name. */
+    public SortedMap<String, CommandTimes> commands() {
+        SortedMap<String, CommandTimes> result = new TreeMap<>();
+        meters.forEach((name, meter) -> {
+            CommandTimes times = timesOf(meter);
+            meter.addCallsInside(times);
+            if (times.calls() + times.rejections() > 0) {
+                result.put(name, times);
+            }
+        });
+        return result;
+    }
+
+    /**
+     * Returns the counts of all commands with a flag, such as {@code write}, together. Commands that wait for their keys are omitted, as
+     * their times say nothing about the server. So are those of other servers, which have counted them for their clients.
+     */
+    public CommandTimes withFlag(String flag) {
+        CommandTimes sum = new CommandTimes();
+        for (CommandMeter meter : meters.values()) {
+            Set<String> flags = meter.command().flags();
+            if (flags.contains(flag) && !flags.contains("blocking") && !flags.contains("internal")) {
+                sum.addAll(timesOf(meter));
+            }
+        }
+        return sum;
+    }
+
+    /** Returns the number of executed commands, without those of other servers. */
     public long executed() {
         long sum = 0;
-        for (LoopStatistics loop : loops.values()) {
-            for (int i = 0; i < meters.size(); i++) {
-                CommandTimes times = loop.find(i);
-                sum += times == null ? 0 : times.calls();
+        for (CommandMeter meter : meters.values()) {
+            if (!meter.command().flags().contains("internal")) {
+                sum += meter.callsInside();
+                for (LoopStatistics loop : loops.values()) {
+                    CommandTimes times = loop.find(meter.number());
+                    sum += times == null ? 0 : times.calls();
+                }
             }
         }
         return sum;
@@ -205,18 +220,18 @@ public final class CommandStatistics {
     }
 
     /** Returns estimates of the commands per second for the keys that are used most. */
-    public Map<Key, Double> hotKeys() {
-        Map<Key, Double> rates = new HashMap<>();
+    public Map<DatabaseKey, Double> hotKeys() {
+        Map<DatabaseKey, Double> rates = new HashMap<>();
         loops.values().forEach(loop -> loop.hotKeys.addTo(rates));
         rates.replaceAll((key, samples) -> samples * LoopStatistics.COMMANDS_PER_SAMPLE);
         return rates;
     }
 
-    /** Returns an estimate of the bytes of all commands on keys of a hash slot. */
-    public long receivedBytes(int slot) {
+    /** Returns an estimate of the bytes of all commands on keys of a hash slot, at one port. */
+    public long receivedBytes(int slot, boolean isPlain) {
         long bytes = 0;
         for (LoopStatistics loop : loops.values()) {
-            bytes += loop.sampledBytes(slot);
+            bytes += loop.sampledBytes(slot, isPlain);
         }
         return bytes * LoopStatistics.COMMANDS_PER_SAMPLE;
     }
@@ -224,6 +239,7 @@ public final class CommandStatistics {
     /** Sets all counters to 0, as CONFIG RESETSTAT does. A command that ends at this moment may be lost. */
     public void reset() {
         loops.values().forEach(LoopStatistics::reset);
+        meters.values().forEach(CommandMeter::reset);
         errors.clear();
         allErrors.reset();
         hits.reset();

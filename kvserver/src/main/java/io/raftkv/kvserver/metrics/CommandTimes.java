@@ -18,8 +18,9 @@ public final class CommandTimes {
     private static final int NANOS = BUCKETS;
     private static final int REJECTED = BUCKETS + 1;
     private static final int FAILED = BUCKETS + 2;
+    private static final int UNTIMED = BUCKETS + 3;
 
-    private final AtomicLongArray counts = new AtomicLongArray(BUCKETS + 3);
+    private final AtomicLongArray counts = new AtomicLongArray(BUCKETS + 4);
 
     private static int bucketOf(long micros) {
         int shift = 63 - BITS - Long.numberOfLeadingZeros(micros | PER_POWER);
@@ -41,6 +42,12 @@ public final class CommandTimes {
         add(NANOS, nanos);
     }
 
+    /** Counts executions whose time belongs to another command. */
+    void untimed(long calls, long failures) {
+        add(UNTIMED, calls);
+        add(FAILED, failures);
+    }
+
     void failed() {
         add(FAILED, 1);
     }
@@ -58,6 +65,11 @@ public final class CommandTimes {
 
     /** Returns the number of executions. */
     public long calls() {
+        return timedCalls() + counts.get(UNTIMED);
+    }
+
+    /** Returns the number of executions outside of transactions and scripts. */
+    public long timedCalls() {
         long calls = 0;
         for (int i = 0; i < BUCKETS; i++) {
             calls += counts.get(i);
@@ -81,7 +93,7 @@ public final class CommandTimes {
 
     /** Returns a time in µs that a part of the executions did not exceed, such as 0.99. */
     public long percentile(double part) {
-        long rank = (long) Math.ceil(calls() * part);
+        long rank = (long) Math.ceil(timedCalls() * part);
         int bucket = 0;
         for (long seen = counts.get(0); seen < rank && bucket < BUCKETS - 1; seen += counts.get(bucket)) {
             bucket++;

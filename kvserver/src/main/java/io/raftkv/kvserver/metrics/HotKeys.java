@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.metrics;
 
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.shard.DatabaseKey;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
@@ -21,25 +22,25 @@ final class HotKeys {
 
     private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    private Map<Key, Long> counts = new HashMap<>();
-    private Map<Key, Long> before = Map.of();
+    private Map<DatabaseKey, Long> counts = new HashMap<>();
+    private Map<DatabaseKey, Long> before = Map.of();
     private long windowNanos = System.nanoTime();
     private long beforeNanos;
 
     /** Counts a key, and takes ownership of it. */
-    synchronized void add(byte[] key) {
+    synchronized void add(int database, byte[] key) {
         if (key.length > MAX_KEY_BYTES) {
             return;
         }
         turn();
-        Key counted = Key.of(key);
+        DatabaseKey counted = new DatabaseKey(database, Key.of(key));
         if (counts.size() < COUNTERS || counts.containsKey(counted)) {
             counts.merge(counted, 1L, Long::sum);
             return;
         }
         // Takes one from all counters. Each was increased before, so this costs one step for each sample on average.
-        for (Iterator<Map.Entry<Key, Long>> entries = counts.entrySet().iterator(); entries.hasNext(); ) {
-            Map.Entry<Key, Long> entry = entries.next();
+        for (Iterator<Map.Entry<DatabaseKey, Long>> entries = counts.entrySet().iterator(); entries.hasNext(); ) {
+            Map.Entry<DatabaseKey, Long> entry = entries.next();
             if (entry.getValue() == 1) {
                 entries.remove();
             } else {
@@ -61,7 +62,7 @@ final class HotKeys {
     }
 
     /** Adds the samples per second of each key to {@code sums}. */
-    synchronized void addTo(Map<Key, Double> sums) {
+    synchronized void addTo(Map<DatabaseKey, Double> sums) {
         turn();
         double seconds = Math.max(1, (System.nanoTime() - windowNanos + beforeNanos) / 1e9);
         counts.forEach((key, count) -> sums.merge(key, count / seconds, Double::sum));

@@ -17,7 +17,7 @@ public final class LoopStatistics {
 
     final HotKeys hotKeys = new HotKeys();
     private final AtomicReferenceArray<@Nullable CommandTimes> times;
-    /** Bytes of the sampled commands, by hash slot; null until the first sample. */
+    /** Bytes of the sampled commands, by hash slot, first of cluster clients and then of others; null until the first sample. */
     private volatile @Nullable AtomicLongArray slotBytes;
 
     private int untilSample = 1;
@@ -52,25 +52,25 @@ public final class LoopStatistics {
     }
 
     /** Counts a sampled command. Threads: the event loop. */
-    void sample(byte[] key, byte[][] args) {
-        hotKeys.add(key);
+    void sample(int database, byte[] key, byte[][] args) {
+        hotKeys.add(database, key);
         AtomicLongArray counts = slotBytes;
         if (counts == null) {
-            counts = new AtomicLongArray(KeySlot.SLOTS);
+            counts = new AtomicLongArray(2 * KeySlot.SLOTS);
             slotBytes = counts;
         }
         long bytes = 0;
         for (byte[] arg : args) {
             bytes += arg.length;
         }
-        int slot = KeySlot.of(key);
+        int slot = KeySlot.of(key) + (database == 0 ? 0 : KeySlot.SLOTS);
         counts.lazySet(slot, counts.getPlain(slot) + bytes);
     }
 
     /** Returns the bytes of the sampled commands on keys of a hash slot. */
-    long sampledBytes(int slot) {
+    long sampledBytes(int slot, boolean isPlain) {
         AtomicLongArray counts = slotBytes;
-        return counts == null ? 0 : counts.get(slot);
+        return counts == null ? 0 : counts.get(slot + (isPlain ? KeySlot.SLOTS : 0));
     }
 
     void reset() {

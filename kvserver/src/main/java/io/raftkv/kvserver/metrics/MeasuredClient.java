@@ -10,6 +10,9 @@ public interface MeasuredClient {
     /** Returns whether the client waits for messages that are no replies, as after MONITOR. Then it may be idle. */
     boolean isListening();
 
+    /** Returns the selected database, as the engine numbers it. */
+    int database();
+
     static MeasuredClient of(RespConnection connection) {
         return connection.<MeasuredClient>attachment();
     }

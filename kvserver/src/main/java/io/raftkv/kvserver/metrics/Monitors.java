@@ -1,14 +1,15 @@
 package io.raftkv.kvserver.metrics;
 
+import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.protocol.PasswordArguments;
 import io.raftkv.resp.CommandSpec;
-import io.raftkv.resp.CommandTable;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends all received commands to the connections that have sent MONITOR. A connection that does not read them is closed. Commands of
@@ -22,13 +23,8 @@ public final class Monitors {
 
     private static final int MAX_ARGS = 128;
 
-    private final CommandTable commands;
     private final List<RespConnection> watching = new CopyOnWriteArrayList<>();
     private volatile boolean isWatched;
-
-    public Monitors(CommandTable commands) {
-        this.commands = commands;
-    }
 
     /** Lets a connection receive all commands from now on. */
     public synchronized void add(RespConnection connection) {
@@ -44,23 +40,42 @@ public final class Monitors {
         isWatched = !watching.isEmpty();
     }
 
-    /** Returns whether {@link #send} has a receiver. */
+    /** Returns whether a connection has sent MONITOR. */
     public boolean isWatched() {
         return isWatched;
     }
 
-    public void send(RespConnection connection, byte[][] args) {
-        CommandSpec command = commands.find(args);
+    /**
+     * A client has sent a command. Most commands of strangers are left out, because they could flood the operators.
+     *
+     * @param command null if it is unknown
+     */
+    public void received(RespConnection connection, @Nullable CommandSpec command, byte[][] args) {
         if (command == null || !command.accepts(args.length) || command.flags().contains("admin")) {
             return;
         }
+        if (connection.user() != null
+                || connection.isMember()
+                || command.flags().contains("no_auth")) {
+            send(MeasuredClient.of(connection).database(), SlowLog.address(connection), args);
+        }
+    }
+
+    /** A script has called a command on a database of the engine. */
+    public void calledByScript(int database, byte[][] args) {
+        send(database, "lua", args);
+    }
+
+    private void send(int database, String source, byte[][] args) {
         Instant now = Clock.systemUTC().instant();
         StringBuilder line = new StringBuilder(128)
                 .append(now.getEpochSecond())
                 .append('.')
                 .append(Integer.toString(1_000_000 + now.getNano() / 1_000), 1, 7)
-                .append(" [0 ")
-                .append(SlowLog.address(connection))
+                .append(" [")
+                .append(database == 0 ? 0 : PlainDatabases.forClients(database))
+                .append(' ')
+                .append(source)
                 .append(']');
         byte[][] shown = PasswordArguments.hide(args);
         for (int i = 0; i < Math.min(MAX_ARGS, shown.length); i++) {

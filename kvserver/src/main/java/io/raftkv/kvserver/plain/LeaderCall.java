@@ -7,6 +7,7 @@ import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: one event loop.
  */
 abstract class LeaderCall extends RetriedCall {
+    /** Longer than any election or restart. A client that does not want to wait for so long has a time-out of its own. */
+    static final int TIMEOUT_MS = 60_000;
+
     /** The first words of errors after which nothing was executed, and another attempt may succeed. */
     private static final Set<String> TEMPORARY = Set.of("MOVED", "CLUSTERDOWN", "TRYAGAIN", "BUSY", "NOTREADY");
 
@@ -27,7 +31,7 @@ abstract class LeaderCall extends RetriedCall {
 
     /** @param work returns the work for each attempt */
     LeaderCall(LeaderLink link, EventLoop loop, Supplier<ShardWork> work, Reply reply) {
-        this(link, loop, ShardClient.TIMEOUT_MS, work, reply);
+        this(link, loop, TIMEOUT_MS, work, reply);
     }
 
     LeaderCall(LeaderLink link, EventLoop loop, int timeoutMs, Supplier<ShardWork> work, Reply reply) {
@@ -65,5 +69,15 @@ abstract class LeaderCall extends RetriedCall {
                         ? "UNKNOWN the write may have been applied, or may still be: "
                         : "TRYAGAIN the command was not executed: ")
                 + (hasNoReply ? "the leader has not replied within " + timeoutMs + " ms" : failure.getMessage())));
+    }
+
+    /** Executes work that may be executed twice. */
+    static void repeat(LeaderLink link, EventLoop loop, ShardWork work, Reply reply, Consumer<RespValue> result) {
+        new LeaderCall(link, loop, () -> work, reply) {
+            @Override
+            void done(RespValue value) {
+                result.accept(value);
+            }
+        }.start();
     }
 }

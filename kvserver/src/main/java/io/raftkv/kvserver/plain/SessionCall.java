@@ -1,6 +1,6 @@
 package io.raftkv.kvserver.plain;
 
-import io.raftkv.kvserver.plain.ShardClient.Session;
+import io.raftkv.kvserver.plain.Sessions.Session;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
@@ -16,7 +16,7 @@ final class SessionCall extends LeaderCall {
     private static final RespValue MAYBE_DONE =
             RespValue.error("UNKNOWN the write may have been applied; its session expired before the leader replied");
 
-    private final ShardClient shard;
+    private final Sessions sessions;
     private final Session session;
     private final Runnable onExpired;
     private final Consumer<RespValue> result;
@@ -26,7 +26,7 @@ final class SessionCall extends LeaderCall {
      * @param onExpired called instead of {@code result} if the session had expired before the first attempt
      */
     SessionCall(
-            ShardClient shard,
+            Sessions sessions,
             Session session,
             LeaderLink link,
             EventLoop loop,
@@ -35,7 +35,7 @@ final class SessionCall extends LeaderCall {
             Runnable onExpired,
             Consumer<RespValue> result) {
         super(link, loop, work, reply);
-        this.shard = shard;
+        this.sessions = sessions;
         this.session = session;
         this.onExpired = onExpired;
         this.result = result;
@@ -46,13 +46,13 @@ final class SessionCall extends LeaderCall {
         String code = value instanceof RespValue.Error error ? error.code() : "";
         if (!code.equals("SESSIONEXPIRED")) {
             if (!code.equals("UNKNOWN")) {
-                shard.release(session, !value.isNull());
+                sessions.release(session, !value.isNull());
             }
             result.accept(value);
         } else if (mayBeDone()) {
             result.accept(MAYBE_DONE);
         } else {
-            shard.expired();
+            sessions.expired();
             onExpired.run();
         }
     }

@@ -1,72 +1,46 @@
 package io.raftkv.kvserver.plain;
 
 import io.netty.channel.EventLoop;
+import io.raftkv.kvserver.apply.CommandEncoder.Queued;
+import io.raftkv.kvserver.apply.CommandEncoder.Watched;
 import io.raftkv.kvserver.cluster.ShardTable;
-import io.raftkv.kvserver.command.CommandEncoder.Queued;
-import io.raftkv.kvserver.command.CommandEncoder.Watched;
+import io.raftkv.kvserver.plain.Sessions.Session;
 import io.raftkv.kvserver.pubsub.PlainCache;
-import io.raftkv.kvserver.shard.Request;
-import io.raftkv.kvserver.shard.SessionToken;
+import io.raftkv.kvserver.shard.ShardRead;
 import io.raftkv.raft.transport.netty.NettyLoop;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
  * Executes commands in one shard, wherever its leader is. A write is executed once, even if the leader changes or replies are lost.
  *
- * <p>Each write in progress has a session of its own, which the next write takes over. So there are as many sessions as there were writes at
- * the same time, and no write waits for the acknowledgement of another one.
- *
  * <p>Threads: one event loop.
  */
 public final class ShardClient {
-    /** Longer than any election or restart. A client that does not want to wait for so long has a time-out of its own. */
-    public static final int TIMEOUT_MS = 60_000;
 
-    /** Sessions that were idle for longer are left to expire. Half of the default time to live, as a command may first wait for its keys. */
-    private static final long MAX_IDLE_NANOS = TimeUnit.MINUTES.toNanos(5);
+    public static final int TIMEOUT_MS = LeaderCall.TIMEOUT_MS;
 
     private final NettyLoop loop;
     private final LeaderLink link;
-    /** Sessions without a write in progress. The one that was used last is first. */
-    private final Deque<Session> idle;
-
-    /** A session. {@code sequence} is the number of its last write. */
-    static final class Session {
-        /** For work that only reads. */
-        static final Session NONE = new Session(new SessionToken(0, 1), 0);
-
-        final SessionToken token;
-        long sequence;
-        /** When the shard executed its last write. */
-        private long usedNanos;
-
-        private Session(SessionToken token, long nowNanos) {
-            this.token = token;
-            this.usedNanos = nowNanos;
-        }
-    }
+    private final Sessions sessions;
 
     /** @param leader executes work if this server leads the shard */
     public ShardClient(ShardTable table, int shard, EventLoop loop, LeaderLink.Leader leader) {
-        this(new NettyLoop(loop), new LeaderLink(table, shard, loop, leader, null), new ArrayDeque<>());
+        this(new NettyLoop(loop), new LeaderLink(table, shard, loop, leader, null), new Sessions(new NettyLoop(loop)));
     }
 
-    private ShardClient(NettyLoop loop, LeaderLink link, Deque<Session> idle) {
+    private ShardClient(NettyLoop loop, LeaderLink link, Sessions sessions) {
         this.loop = loop;
         this.link = link;
-        this.idle = idle;
+        this.sessions = sessions;
     }
 
     /** Returns the access of a client with a cache to the same shard. It uses the same sessions, and a connection of its own. */
     ShardClient forCache(PlainCache cache) {
-        return new ShardClient(loop, link.forCache(cache), idle);
+        return new ShardClient(loop, link.forCache(cache), sessions);
     }
 
     /** Connects to the leader if this is another server. */
@@ -91,7 +65,7 @@ public final class ShardClient {
 
     /** Reserves the memory for a large reply before the leader sends it. */
     private void read(ShardWork.Read work, Reply reply, Consumer<RespValue> result) {
-        call(work, reply, value -> {
+        LeaderCall.repeat(link, loop, work, reply, value -> {
             long bytes = ShardWork.Read.bytesOfLarge(value);
             if (bytes == 0) {
                 result.accept(value);
@@ -100,7 +74,7 @@ public final class ShardClient {
             long most = reply.connection().maxReplyBytes();
             Runnable again = () -> read(new ShardWork.Read(bytes, work.commands()), reply, result);
             if (bytes > most) {
-                result.accept(Request.tooLarge(bytes, most));
+                result.accept(ShardRead.tooLarge(bytes, most));
             } else if (reply.reserve(bytes, again)) {
                 again.run();
             }
@@ -109,7 +83,7 @@ public final class ShardClient {
 
     /** Counts the keys, see {@link ShardWork.Count}. */
     void count(Reply reply, Consumer<RespValue> result) {
-        call(new ShardWork.Count(), reply, result);
+        LeaderCall.repeat(link, loop, new ShardWork.Count(), reply, result);
     }
 
     /** Executes commands in their order. The parameters are those of {@link #read}. */
@@ -129,17 +103,18 @@ public final class ShardClient {
      * @param result receives the reply
      */
     public WaitingCommand await(Queued command, long timeoutMs, Reply reply, Consumer<RespValue> result) {
-        return new WaitingCommand(this, loop, link, command, timeoutMs, reply, result);
+        return new WaitingCommand(sessions, loop, link, command, timeoutMs, reply, result);
     }
 
     private void write(Function<Session, ShardWork> work, Reply reply, Consumer<RespValue> result) {
-        session(
+        sessions.take(
+                link,
                 reply,
                 session -> {
                     session.sequence++;
                     ShardWork numbered = work.apply(session);
                     Runnable again = () -> write(work, reply, result);
-                    new SessionCall(this, session, link, loop, () -> numbered, reply, again, result).start();
+                    new SessionCall(sessions, session, link, loop, () -> numbered, reply, again, result).start();
                 },
                 result);
     }
@@ -160,54 +135,5 @@ public final class ShardClient {
                 result.ended(value, mayBeDone());
             }
         }.start();
-    }
-
-    /** Executes work that may be executed twice. */
-    void call(ShardWork work, Reply reply, Consumer<RespValue> result) {
-        new LeaderCall(link, loop, () -> work, reply) {
-            @Override
-            void done(RespValue value) {
-                result.accept(value);
-            }
-        }.start();
-    }
-
-    /** Returns a session that {@link #release} takes back. */
-    void session(Reply reply, Consumer<Session> taken, Consumer<RespValue> refused) {
-        Session session = idle.poll();
-        if (session != null && loop.nowNanos() - session.usedNanos < MAX_IDLE_NANOS) {
-            taken.accept(session);
-            return;
-        }
-        idle.clear(); // The others have been idle for longer.
-        call(new ShardWork.Open(), reply, value -> {
-            SessionToken token = value instanceof RespValue.Bulk bulk ? SessionToken.parse(bulk.bytes()) : null;
-            if (token == null) {
-                refused.accept(value);
-            } else {
-                taken.accept(new Session(token, loop.nowNanos()));
-            }
-        });
-    }
-
-    /**
-     * Takes back a session whose last work has ended.
-     *
-     * @param isUsed whether the shard has executed the work
-     */
-    void release(Session session, boolean isUsed) {
-        if (session == Session.NONE) {
-            return;
-        } else if (isUsed) {
-            session.usedNanos = loop.nowNanos();
-            idle.addFirst(session);
-        } else {
-            idle.addLast(session);
-        }
-    }
-
-    /** Notes that a session has expired. The idle ones have been idle for longer. */
-    void expired() {
-        idle.clear();
     }
 }

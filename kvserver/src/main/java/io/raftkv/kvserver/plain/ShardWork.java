@@ -1,7 +1,7 @@
 package io.raftkv.kvserver.plain;
 
-import io.raftkv.kvserver.command.CommandEncoder.Queued;
-import io.raftkv.kvserver.command.CommandEncoder.Watched;
+import io.raftkv.kvserver.apply.CommandEncoder.Queued;
+import io.raftkv.kvserver.apply.CommandEncoder.Watched;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.pubsub.TrackedClient;
@@ -68,7 +68,7 @@ public sealed interface ShardWork {
         }
     }
 
-    /** Executes commands once, see {@link io.raftkv.kvserver.command.CommandEncoder#pipelineOnce}. */
+    /** Executes commands once, see {@link io.raftkv.kvserver.apply.CommandEncoder#pipelineOnce}. */
     record Write(SessionToken session, long sequence, List<Queued> commands) implements ShardWork {}
 
     /** Executes a transaction once. The result is null if a watched key has changed. */

@@ -1,8 +1,8 @@
 package io.raftkv.kvserver.plain;
 
+import io.raftkv.kvserver.apply.CommandEncoder.Queued;
 import io.raftkv.kvserver.command.Command;
-import io.raftkv.kvserver.command.CommandEncoder.Queued;
-import io.raftkv.kvserver.plain.ShardClient.Session;
+import io.raftkv.kvserver.plain.Sessions.Session;
 import io.raftkv.kvserver.shard.BlockingCall;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
@@ -27,7 +27,7 @@ public final class WaitingCommand {
     /** The least time between two attempts without a result. */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-    private final ShardClient shard;
+    private final Sessions sessions;
     private final EventLoop loop;
     private final LeaderLink link;
     private final boolean isWrite;
@@ -47,14 +47,14 @@ public final class WaitingCommand {
     private boolean hasResult;
 
     WaitingCommand(
-            ShardClient shard,
+            Sessions sessions,
             EventLoop loop,
             LeaderLink link,
             Queued command,
             long timeoutMs,
             Reply reply,
             Consumer<RespValue> result) {
-        this.shard = shard;
+        this.sessions = sessions;
         this.loop = loop;
         this.link = link;
         this.command = command;
@@ -70,7 +70,7 @@ public final class WaitingCommand {
     /** Begins to wait. */
     public void start() {
         if (command.command().meansPresentState(command.args())) {
-            shard.call(new ShardWork.Fix(command), reply, this::fixed);
+            LeaderCall.repeat(link, loop, new ShardWork.Fix(command), reply, this::fixed);
         } else {
             tryAgain();
         }
@@ -117,7 +117,7 @@ public final class WaitingCommand {
         if (hasResult) {
             return;
         } else if (isWrite) {
-            shard.session(reply, this::run, this::finish);
+            sessions.take(link, reply, this::run, this::finish);
         } else {
             run(Session.NONE);
         }
@@ -125,14 +125,14 @@ public final class WaitingCommand {
 
     private void run(Session session) {
         if (hasResult) {
-            shard.release(session, false);
+            sessions.release(session, false);
             return;
         }
         long attemptNanos = loop.nowNanos();
         long sequence = isWrite ? ++session.sequence : 1;
         Supplier<ShardWork> work = () -> work(session, sequence);
         call = new SessionCall(
-                shard, session, link, loop, work, reply, this::sessionExpired, value -> ended(value, attemptNanos));
+                sessions, session, link, loop, work, reply, this::sessionExpired, value -> ended(value, attemptNanos));
         call.start();
     }
 

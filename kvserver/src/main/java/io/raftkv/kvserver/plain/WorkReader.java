@@ -1,10 +1,10 @@
 package io.raftkv.kvserver.plain;
 
+import io.raftkv.kvserver.apply.CommandEncoder.Queued;
+import io.raftkv.kvserver.apply.CommandEncoder.Watched;
+import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.command.Command;
-import io.raftkv.kvserver.command.CommandEncoder.Queued;
-import io.raftkv.kvserver.command.CommandEncoder.Watched;
 import io.raftkv.kvserver.command.CommandException;
-import io.raftkv.kvserver.command.DataCommands;
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.PlainDatabases;

@@ -1,15 +1,11 @@
 package io.raftkv.kvserver.pubsub;
 
-import io.raftkv.access.AccessLog;
-import io.raftkv.access.MissingRight;
 import io.raftkv.config.EventClasses;
 import io.raftkv.kvserver.cluster.ShardTable;
-import io.raftkv.kvserver.command.CommandLog;
-import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.View;
-import io.raftkv.kvserver.shard.Request;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.kvserver.shard.ShardRead;
 import io.raftkv.resp.RespValue;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,21 +18,20 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threads: any.
  */
-public final class ChangeNotifier implements CommandLog.ScriptListener {
+public final class ChangeNotifier {
     private final ShardTable table;
     private final PubSub pubsub;
-    private final PeerMessages peers;
-    private final AccessLog accessLog;
+    private final ScriptEffects scripts;
     private final KeyspaceEvents events;
     private final ClientCaches caches = new ClientCaches();
     /** By Raft group, because a shard can leave this server and return. */
     private final Map<ShardGroup, ShardChanges> shards = new ConcurrentHashMap<>();
 
-    public ChangeNotifier(ShardTable table, PubSub pubsub, PeerMessages peers, AccessLog accessLog) {
+    public ChangeNotifier(ShardTable table, PubSub pubsub, PeerMessages peers, ScriptEffects scripts) {
         this.table = table;
         this.pubsub = pubsub;
-        this.peers = peers;
-        this.accessLog = accessLog;
+
+        this.scripts = scripts;
         this.events = new KeyspaceEvents(pubsub, peers);
         table.onLeaderChange(this::leaderChanged);
         table.onRemoval(group -> group.execute(() -> left(group)));
@@ -45,25 +40,7 @@ public final class ChangeNotifier implements CommandLog.ScriptListener {
     }
 
     private ShardChanges of(ShardGroup group) {
-        return shards.computeIfAbsent(group, added -> new ShardChanges(added, events, caches, this));
-    }
-
-    @Override
-    public void published(int database, boolean isInShard, byte[] channel, byte[] message) {
-        if (isInShard && PlainDatabases.isPlain(database)) {
-            pubsub.publishWithoutShard(null, channel, message);
-            peers.publish(true, channel, message);
-        } else if (isInShard) {
-            pubsub.publishInShard(null, channel, message);
-        } else {
-            pubsub.publish(null, channel, message);
-            peers.publish(channel, message);
-        }
-    }
-
-    @Override
-    public void refused(String user, MissingRight missing) {
-        accessLog.refused(user, missing, AccessLog.Context.LUA, "");
+        return shards.computeIfAbsent(group, added -> new ShardChanges(added, events, caches, scripts));
     }
 
     private void leaderChanged(ShardGroup group) {
@@ -133,18 +110,18 @@ public final class ChangeNotifier implements CommandLog.ScriptListener {
      *
      * @param client null if the client has no cache
      */
-    public Request.Read observed(@Nullable TrackedClient client, Key[] keys, Request.Read read) {
+    public ShardRead observed(@Nullable TrackedClient client, Key[] keys, ShardRead read) {
         TrackedClient reader = client != null && client.mayKeep() ? client : null;
         if (keys.length == 0 || reader == null && !events.isOn('m')) {
             return read;
         }
         Supplier<@Nullable ShardChanges> shard = () -> changesOf(table.groupOf(keys[0].hashSlot()));
-        Request.Read noted = reader == null ? read : new NotedRead(reader, shard, keys, read);
+        ShardRead noted = reader == null ? read : new NotedRead(reader, shard, keys, read);
         return events.isOn('m') ? reportingMisses(shard, keys, noted) : noted;
     }
 
     /** Returns a read of any keys of one shard that also notes what the client has read. */
-    Request.Read observed(TrackedClient client, int shard, Key[] keys, Request.Read read) {
+    ShardRead observed(TrackedClient client, int shard, Key[] keys, ShardRead read) {
         return new NotedRead(client, () -> changesOf(table.group(shard)), keys, read);
     }
 
@@ -153,8 +130,8 @@ public final class ChangeNotifier implements CommandLog.ScriptListener {
         return group != null && group.group().loop().inLoop() ? of(group) : null;
     }
 
-    private Request.Read reportingMisses(Supplier<@Nullable ShardChanges> shard, Key[] keys, Request.Read read) {
-        return new Request.Read() {
+    private ShardRead reportingMisses(Supplier<@Nullable ShardChanges> shard, Key[] keys, ShardRead read) {
+        return new ShardRead() {
             @Override
             public RespValue read(View view) {
                 if (shard.get() != null) {

@@ -2,7 +2,7 @@ package io.raftkv.kvserver.pubsub;
 
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.View;
-import io.raftkv.kvserver.shard.Request;
+import io.raftkv.kvserver.shard.ShardRead;
 import io.raftkv.resp.RespValue;
 import java.util.List;
 import java.util.function.Supplier;
@@ -11,16 +11,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * A read of a client that may keep the reply. It gets an invalidation when the keys change later, or have changed during the read.
  *
- * <p>Threads: as {@link Request.Read}.
+ * <p>Threads: as {@link ShardRead}.
  */
-final class NotedRead implements Request.Read {
+final class NotedRead implements ShardRead {
     private final TrackedClient client;
     private final Supplier<@Nullable ShardChanges> shard;
     private final Key[] keys;
-    private final Request.Read read;
+    private final ShardRead read;
 
     /** @param shard returns the shard of the keys if the caller runs on its loop; or null */
-    NotedRead(TrackedClient client, Supplier<@Nullable ShardChanges> shard, Key[] keys, Request.Read read) {
+    NotedRead(TrackedClient client, Supplier<@Nullable ShardChanges> shard, Key[] keys, ShardRead read) {
         this.client = client;
         this.shard = shard;
         this.keys = keys;

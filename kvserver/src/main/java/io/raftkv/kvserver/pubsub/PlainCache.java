@@ -1,7 +1,7 @@
 package io.raftkv.kvserver.pubsub;
 
 import io.raftkv.kvserver.engine.Key;
-import io.raftkv.kvserver.shard.Request;
+import io.raftkv.kvserver.shard.ShardRead;
 import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +39,7 @@ public final class PlainCache {
     }
 
     /** Returns a read that also notes what the client has read, if this server leads the shard. */
-    public Request.Read observed(int shard, List<Key> keys, Request.Read read) {
+    public ShardRead observed(int shard, List<Key> keys, ShardRead read) {
         return keys.isEmpty() ? read : notifier.observed(client, shard, keys.toArray(Key[]::new), read);
     }
 

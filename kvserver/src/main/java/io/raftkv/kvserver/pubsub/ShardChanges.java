@@ -1,11 +1,13 @@
 package io.raftkv.kvserver.pubsub;
 
 import io.raftkv.access.MissingRight;
+import io.raftkv.kvserver.apply.CallCounts;
+import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.command.Command;
-import io.raftkv.kvserver.command.CommandLog;
 import io.raftkv.kvserver.command.KeyEvents;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.resp.RespConnection;
 import java.util.ArrayList;
@@ -37,8 +39,8 @@ final class ShardChanges implements CommandLog.Observer {
     /** Those of them that the command replaces before they are removed. They need their event now. */
     private final Set<Key> expired = new LinkedHashSet<>();
 
-    /** See {@link KeyEvents#entries}. */
-    private long entries;
+    /** See {@link KeyEvents.Reporter#before}. */
+    private long before;
 
     /** Invalidations that are sent after the reply to the write. */
     private final List<Invalidation> due = new ArrayList<>();
@@ -101,6 +103,23 @@ final class ShardChanges implements CommandLog.Observer {
                 scripts.refused(user, missing);
             }
         }
+
+        @Override
+        public boolean isMonitored() {
+            return scripts.isMonitored() && isNew();
+        }
+
+        @Override
+        public void called(int database, byte[][] args) {
+            scripts.called(database, args);
+        }
+
+        @Override
+        public void counted(CallCounts counts) {
+            if (isNew()) {
+                scripts.counted(counts);
+            }
+        }
     }
 
     /** A client may have subscribed a moment ago, on another loop. So no event tells the shard, but each entry asks. */
@@ -149,9 +168,7 @@ final class ShardChanges implements CommandLog.Observer {
     public void executing(int database, Command command, byte[][] args, long timeMs) {
         absent.clear();
         expired.clear();
-        entries = events.isOn('t')
-                ? KeyEvents.entries(command, args, group.engine().readAll(database, timeMs))
-                : 0;
+        before = events.isOn() ? command.events().before(group.engine().readAll(database, timeMs), args) : 0;
         if (!events.isOn('n') && !events.isOn('x')) {
             return;
         }
@@ -170,14 +187,9 @@ final class ShardChanges implements CommandLog.Observer {
     public void executed(int database, Command command, byte[][] args, Set<Key> changed) {
         if (events.isOn() && !changed.isEmpty() && isNew()) {
             expired.stream().filter(changed::contains).forEach(key -> publish(database, 'x', "expired", key));
-            KeyEvents.report(
-                    command,
-                    args,
-                    changed,
-                    absent,
-                    entries,
-                    group.engine().readAll(database, group.engine().lastTimeMs()),
-                    (type, event, key) -> publish(database, type, event, key));
+            View after = group.engine().readAll(database, group.engine().lastTimeMs());
+            KeyEvents.Receiver receiver = (type, event, key) -> publish(database, type, event, key);
+            command.events().report(new KeyEvents(changed, absent, before, after, receiver), args);
         }
         if (!changed.isEmpty() && hasReaders()) {
             Set<Key> keys = new LinkedHashSet<>(changed);

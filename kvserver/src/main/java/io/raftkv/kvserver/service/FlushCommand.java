@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.service;
 
+import io.raftkv.kvserver.route.AllShards;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;

@@ -7,7 +7,10 @@ import io.raftkv.kvserver.plain.ShardWork;
 import io.raftkv.kvserver.pubsub.ChangeNotifier;
 import io.raftkv.kvserver.pubsub.PlainCache;
 import io.raftkv.kvserver.pubsub.TrackedClient;
-import io.raftkv.kvserver.shard.Request;
+import io.raftkv.kvserver.route.ClientState;
+import io.raftkv.kvserver.route.LocalLeader;
+import io.raftkv.kvserver.route.LocalShards;
+import io.raftkv.kvserver.shard.Delivery;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.ForwardedReply;
 import io.raftkv.resp.Reply;
@@ -28,11 +31,11 @@ final class ForwardCommand implements CommandHandler {
     private final ChangeNotifier notifier;
     private final LocalLeader leader;
 
-    ForwardCommand(ShardTable table, Limits limits, ChangeNotifier notifier) {
-        this.table = table;
-        this.limits = limits;
+    ForwardCommand(LocalShards shards, LocalLeader leader, ChangeNotifier notifier) {
+        this.table = shards.table;
+        this.limits = shards.limits;
         this.notifier = notifier;
-        this.leader = new LocalLeader(table, limits);
+        this.leader = leader;
     }
 
     @Override
@@ -97,7 +100,7 @@ final class ForwardCommand implements CommandHandler {
             throw new CommandException("ERR the result of WAIT needs protocol 3");
         }
         ClientState client = ClientState.of(connection);
-        Request request = leader.request(shard, work, new ForwardedReply(reply) {
+        Delivery request = leader.request(shard, work, new ForwardedReply(reply) {
             @Override
             public void send(RespValue value) {
                 client.waiting.remove(work.id());

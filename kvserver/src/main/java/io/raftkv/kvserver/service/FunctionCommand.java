@@ -5,6 +5,8 @@ import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.script.Library;
 import io.raftkv.kvserver.command.script.LibraryDump;
 import io.raftkv.kvserver.command.script.Scripts;
+import io.raftkv.kvserver.route.AllShards;
+import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandSpec;
@@ -72,7 +74,7 @@ final class FunctionCommand implements CommandHandler {
     /** Reads a shard after the earlier commands of the connection. */
     private void read(RespConnection connection, Reply reply, Function<Scripts, RespValue> reader) {
         EventLoop loop = connection.eventLoop();
-        ServerCommands.orderOf(connection).barrier(reply::nil, done -> {
+        ClientState.orderOf(connection).barrier(reply::nil, done -> {
             ShardGroup shard = anyShard();
             if (shard == null) {
                 reply.error("CLUSTERDOWN this server has no shard yet");

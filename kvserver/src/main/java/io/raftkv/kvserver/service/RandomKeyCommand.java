@@ -3,6 +3,7 @@ package io.raftkv.kvserver.service;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;
@@ -32,7 +33,7 @@ final class RandomKeyCommand implements CommandHandler {
 
     @Override
     public void command(RespConnection connection, byte[][] args, Reply reply) {
-        ServerCommands.orderOf(connection).barrier(reply::nil, done -> {
+        ClientState.orderOf(connection).barrier(reply::nil, done -> {
             List<ShardGroup> shards = new ArrayList<>(table.led());
             shards.removeIf(shard -> shard.engine().size(0) == 0);
             choose(shards, reply, done);

@@ -3,13 +3,15 @@ package io.raftkv.kvserver.service;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.KeyWalk;
-import io.raftkv.kvserver.command.KeysRequest;
 import io.raftkv.kvserver.command.ScanRequest;
+import io.raftkv.kvserver.command.key.KeysRequest;
 import io.raftkv.kvserver.engine.Position;
 import io.raftkv.kvserver.engine.TooManyStepsException;
-import io.raftkv.kvserver.shard.PipelineOrder;
-import io.raftkv.kvserver.shard.Request;
+import io.raftkv.kvserver.route.ClientState;
+import io.raftkv.kvserver.shard.Delivery;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.kvserver.shard.ShardRead;
+import io.raftkv.kvserver.shard.ShardTask;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;
@@ -36,7 +38,7 @@ final class ScanCommands {
     void scan(RespConnection connection, byte[][] args, Reply reply) {
         try {
             ScanRequest request = ScanRequest.parse(args);
-            ServerCommands.orderOf(connection)
+            ClientState.orderOf(connection)
                     .barrier(reply::nil, done -> new Scan(request, reply, done).from(request.cursor()));
         } catch (CommandException e) {
             reply.send(e.reply());
@@ -44,7 +46,7 @@ final class ScanCommands {
     }
 
     void keys(RespConnection connection, byte[][] args, Reply reply) {
-        ServerCommands.orderOf(connection).barrier(reply::nil, done -> keys(args[1], reply, done));
+        ClientState.orderOf(connection).barrier(reply::nil, done -> keys(args[1], reply, done));
     }
 
     private void keys(byte[] pattern, Reply reply, Runnable done) {
@@ -61,11 +63,12 @@ final class ScanCommands {
         try {
             ScanRequest request = ScanRequest.parse(args);
             int hashSlot = Position.hashSlotOf(request.cursor());
-            PipelineOrder order = ServerCommands.orderOf(connection);
-            order.submit(Request.readShard(order, reply, table, hashSlot, view -> {
+            ShardRead page = view -> {
                 int shard = KeySlot.shardOf(hashSlot, table.shards());
                 return request.answer(request.walk(view, request.cursor(), endOf(shard)));
-            }));
+            };
+            new Delivery(ClientState.orderOf(connection), table, ShardTask.readShard(hashSlot, 0, page), reply)
+                    .submit();
         } catch (CommandException e) {
             reply.send(e.reply());
         }

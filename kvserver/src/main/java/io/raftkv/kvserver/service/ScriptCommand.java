@@ -2,6 +2,8 @@ package io.raftkv.kvserver.service;
 
 import io.netty.channel.EventLoop;
 import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.route.AllShards;
+import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandSpec;
@@ -55,7 +57,7 @@ final class ScriptCommand implements CommandHandler {
         for (int i = 2; i < args.length; i++) {
             digests.add(CommandSpec.lowerCase(args[i]));
         }
-        ServerCommands.orderOf(connection).barrier(reply::nil, done -> {
+        ClientState.orderOf(connection).barrier(reply::nil, done -> {
             List<ShardGroup> replicas = new ArrayList<>(table.groups());
             List<RespValue> found =
                     new ArrayList<>(Collections.nCopies(digests.size(), RespValue.integer(replicas.isEmpty() ? 0 : 1)));

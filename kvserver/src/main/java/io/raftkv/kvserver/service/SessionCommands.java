@@ -1,19 +1,20 @@
 package io.raftkv.kvserver.service;
 
+import io.raftkv.kvserver.apply.CommandEncoder;
+import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Command;
-import io.raftkv.kvserver.command.CommandEncoder;
 import io.raftkv.kvserver.command.CommandException;
-import io.raftkv.kvserver.command.DataCommands;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.RequestSize;
-import io.raftkv.kvserver.command.ScriptRights;
+import io.raftkv.kvserver.command.script.ScriptRights;
 import io.raftkv.kvserver.engine.Key;
-import io.raftkv.kvserver.shard.LargeWrites;
-import io.raftkv.kvserver.shard.PipelineOrder;
-import io.raftkv.kvserver.shard.Request;
+import io.raftkv.kvserver.route.ClientState;
+import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.shard.SessionToken;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.kvserver.shard.ShardTask;
+import io.raftkv.kvserver.shard.ShardWrite;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.raft.Bytes;
@@ -29,6 +30,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /**
  * Executes RKV.SESSION and RKV.ONCE, by which a client repeats a write that is executed once (Raft §6.3). A session belongs to one
@@ -46,23 +48,24 @@ final class SessionCommands {
                     + " now, but may have been executed before";
 
     private final CommandTable rows;
+    private final LocalShards shards;
     private final ShardTable table;
     private final Limits limits;
-    private final UpgradeGate levels;
     private final SessionNames names;
     private final Map<String, Command> commands = new HashMap<>();
 
-    private SessionCommands(CommandTable rows, ShardTable table, Limits limits) {
+    private SessionCommands(CommandTable rows, LocalShards shards) {
         this.rows = rows;
-        this.table = table;
-        this.limits = limits;
-        this.levels = new UpgradeGate(table);
+        this.shards = shards;
+        this.table = shards.table;
+        this.limits = shards.limits;
+
         this.names = new SessionNames(table);
         DataCommands.all().forEach(command -> commands.put(command.spec().name(), command));
     }
 
-    static void register(CommandTable rows, ShardTable table, Limits limits) {
-        SessionCommands sessions = new SessionCommands(rows, table, limits);
+    static void register(CommandTable rows, LocalShards shards) {
+        SessionCommands sessions = new SessionCommands(rows, shards);
         rows.register(KvCommands.get("rkv.session"), sessions::session);
         rows.register(KvCommands.get("rkv.once"), sessions::once);
     }
@@ -71,7 +74,8 @@ final class SessionCommands {
         try {
             Key key = Key.of(args[2]);
             // Not refused above maxmemory, because a client needs a session to delete keys.
-            submit(connection, named(connection, reply), new Key[] {key}, sessionCommand(connection, args, key), false);
+            ShardTask task = ShardTask.write(new Key[] {key}, sessionCommand(connection, args, key), false);
+            shards.inOrder(task, named(connection, reply)).submit();
         } catch (CommandException e) {
             reply.send(e.reply());
         }
@@ -127,27 +131,18 @@ final class SessionCommands {
                         + "': need 1 <= ackedBelow <= sequence <= 2^62");
             }
             long session = sessionOf(connection, args[2], keys[0]);
-            int level = levels.check(command);
-            LargeWrites.Encoder encoder =
+            int level = shards.levels.check(command);
+            ShardWrite.Encoder encoder =
                     () -> CommandEncoder.encodeOnce(command, level, inner, limits, session, sequence, ackedBelow);
-            ServerCommands.expectValue(command, inner, reply);
-            RequestSize size = RequestSize.of(inner);
-            if (size.isLarge()) {
-                Bytes header = SessionCommand.command(session, sequence, ackedBelow, Bytes.EMPTY);
-                LargeWrites.Write large =
-                        new LargeWrites.Write(keys[0].hashSlot(), size, header, command.needsMemory(), encoder);
-                table.largeWrites().submit(ServerCommands.orderOf(connection), large, reply);
-            } else {
-                submit(connection, reply, keys, encoder.encode(), command.needsMemory());
-            }
+            LocalShards.expectValue(command, inner, reply);
+            Supplier<Bytes> header = () -> SessionCommand.command(session, sequence, ackedBelow, Bytes.EMPTY);
+            shards.writeInOrder(
+                    new ShardWrite(
+                            keys[0].hashSlot(), keys, RequestSize.of(inner), command.needsMemory(), encoder, header),
+                    reply);
         } catch (CommandException e) {
             reply.send(e.reply());
         }
-    }
-
-    private void submit(RespConnection connection, Reply reply, Key[] keys, Bytes command, boolean needsMemory) {
-        PipelineOrder order = ServerCommands.orderOf(connection);
-        order.submit(Request.write(order, reply, table, keys, command, needsMemory));
     }
 
     private Command writeOf(RespConnection connection, byte[][] args) throws CommandException {

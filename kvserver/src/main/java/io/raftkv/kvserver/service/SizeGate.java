@@ -1,11 +1,11 @@
 package io.raftkv.kvserver.service;
 
-import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
-import io.raftkv.kvserver.command.DataCommands;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.RequestSize;
+import io.raftkv.kvserver.route.UpgradeGate;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.RespLimits;
 import java.util.Set;
@@ -24,8 +24,8 @@ final class SizeGate {
 
     private final UpgradeGate levels;
 
-    SizeGate(ShardTable table) {
-        this.levels = new UpgradeGate(table);
+    SizeGate(UpgradeGate levels) {
+        this.levels = levels;
     }
 
     /** Returns the error of a request that is too large for its command or for the feature level, or null. */

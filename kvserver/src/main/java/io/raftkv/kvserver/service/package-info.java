@@ -1,6 +1,5 @@
 /**
- * Contains the command table of a KV server and the handlers of its commands. {@link io.raftkv.kvserver.service.KvHandler}
- * receives the commands of all connections.
+ * Receives the commands of both ports. {@link io.raftkv.kvserver.service.KvHandler} passes them to the tables that {@code CommandTables} builds.
  *
  * <p>Threads: handlers run on the loop of the connection and never block.
  */

@@ -1,7 +1,7 @@
 package io.raftkv.kvserver.shard;
 
+import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.command.Command;
-import io.raftkv.kvserver.command.CommandLog;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.raft.RaftGroup;
@@ -182,7 +182,9 @@ final class BlockedRequests implements CommandLog.Observer {
 
     /** Notes the result of a request that was executed after it had waited. */
     void executed(BlockingCall call, boolean hasTaken) {
-        KeyLine line = call.takesFrom;
+        KeyLine line = call.takesFrom == null
+                ? null
+                : lines.get(call.takesFrom); // A line exists while its requests are proposed.
         if (line != null) {
             line.ended(call, hasTaken);
             mark(line);

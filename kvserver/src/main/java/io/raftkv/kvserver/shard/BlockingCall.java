@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: the loop of the shard, except {@link #end}.
  */
-public final class BlockingCall implements Request.Read {
+public final class BlockingCall implements ShardRead {
     /** What a client gets when its time is over, whatever the command is. As in Redis. */
     public static final RespValue TIMED_OUT = RespValue.nullArray();
 
@@ -63,7 +63,7 @@ public final class BlockingCall implements Request.Read {
     EventLoop.@Nullable Scheduled timer;
     /** The key from which this command is taking something, or null. */
     @Nullable
-    KeyLine takesFrom;
+    DatabaseKey takesFrom;
     /** See {@link BlockedRequests}. */
     long triedAtChange = -1;
 

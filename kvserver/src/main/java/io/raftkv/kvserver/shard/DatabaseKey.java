@@ -3,4 +3,4 @@ package io.raftkv.kvserver.shard;
 import io.raftkv.kvserver.engine.Key;
 
 /** A key in one of the databases of a shard. */
-record DatabaseKey(int database, Key key) {}
+public record DatabaseKey(int database, Key key) {}

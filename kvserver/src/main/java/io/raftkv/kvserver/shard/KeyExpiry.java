@@ -1,7 +1,7 @@
 package io.raftkv.kvserver.shard;
 
-import io.raftkv.kvserver.command.CommandEncoder;
-import io.raftkv.kvserver.command.CommandLog;
+import io.raftkv.kvserver.apply.CommandEncoder;
+import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;

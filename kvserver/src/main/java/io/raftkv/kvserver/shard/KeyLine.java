@@ -51,7 +51,7 @@ final class KeyLine {
 
     /** Notes that a request is proposed. {@link #ended} has to follow. */
     void begins(BlockingCall call) {
-        call.takesFrom = this;
+        call.takesFrom = key;
         taking++;
     }
 

@@ -1,11 +1,10 @@
 package io.raftkv.kvserver.shard;
 
-import io.raftkv.kvserver.command.CommandEncoder;
+import io.raftkv.kvserver.apply.CommandEncoder;
+import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.command.CommandException;
-import io.raftkv.kvserver.command.CommandLog;
 import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.raft.Bytes;
-import io.raftkv.raft.session.SessionCommand;
 import io.raftkv.resp.ForwardedReply;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
@@ -24,43 +23,24 @@ import org.slf4j.LoggerFactory;
 public final class LargeWrites {
     private static final Logger LOG = LoggerFactory.getLogger(LargeWrites.class);
 
-    /** The arguments, the encoded write, its parts, the assembled write, the arguments of the replica, and the new value. */
-    static final int COPIES = 6;
-
     /** The copies that are not in the engine, which counts its own memory. */
-    private static final int UNCOUNTED_COPIES = COPIES - 2;
+    private static final int UNCOUNTED_COPIES = ServerMemory.LARGE_WRITE_COPIES - 2;
 
-    /** The header of a write without a session. */
-    public static final Bytes NO_SESSION = SessionCommand.plain(Bytes.EMPTY);
-
-    /** Encodes a write. Threads: a background thread. */
-    public interface Encoder {
-        Bytes encode() throws CommandException;
-    }
-
-    /**
-     * A write that is not encoded yet.
-     *
-     * @param header the session header of the write, with any command
-     * @param takesMemory whether the write is refused above {@code maxmemory}
-     */
-    public record Write(int hashSlot, RequestSize size, Bytes header, boolean takesMemory, Encoder encoder) {}
-
-    private final ShardDirectory directory;
+    private final ShardFinder directory;
     /** Completes when all writes have their reply. Guarded by this object. */
     private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
 
-    public LargeWrites(ShardDirectory directory) {
+    public LargeWrites(ShardFinder directory) {
         this.directory = directory;
     }
 
     /** Executes a write after the earlier requests of its connection, and before the later ones. */
-    public void submit(PipelineOrder order, Write write, Reply reply) {
+    public void submit(PipelineOrder order, ShardWrite write, Reply reply) {
         order.barrier(reply::nil, done -> submit(write, andThen(reply, done)));
     }
 
     /** Executes a write. The caller keeps the order of the client's commands. */
-    public synchronized void submit(Write write, Reply reply) {
+    public synchronized void submit(ShardWrite write, Reply reply) {
         CompletableFuture<Void> replied = new CompletableFuture<>();
         last.thenRunAsync(() -> {
             Runnable start = prepare(write, andThen(reply, () -> {
@@ -73,15 +53,18 @@ public final class LargeWrites {
     }
 
     /** Returns the task that submits the write, or replies with an error. */
-    private Runnable prepare(Write write, Reply reply) {
+    private Runnable prepare(ShardWrite write, Reply reply) {
         boolean fits =
                 !write.size().isAboveFirstLimits() || reserve(write.size().heapBytes());
         try {
-            Bytes command = fits ? write.encoder().encode() : CommandEncoder.noMemoryInPlaceOf(write.header());
+            Bytes command = fits
+                    ? write.encoder().encode()
+                    : CommandEncoder.noMemoryInPlaceOf(write.header().get());
             if (command == null) {
                 return () -> reply.send(CommandLog.NO_MEMORY_REPLY);
             }
-            return Request.inShard(reply, directory, write.hashSlot(), 0, command, write.takesMemory(), null)::submit;
+            return new Delivery(directory, ShardTask.writeShard(write.hashSlot(), command, write.takesMemory()), reply)
+                    ::submit;
         } catch (CommandException e) {
             return () -> reply.send(e.reply());
         } catch (RuntimeException e) {
@@ -91,7 +74,7 @@ public final class LargeWrites {
     }
 
     private boolean reserve(long bytes) {
-        boolean fits = directory.memory().hasRoomFor(COPIES * bytes);
+        boolean fits = directory.memory().hasRoomFor(ServerMemory.LARGE_WRITE_COPIES * bytes);
         if (fits) {
             directory.memory().setLargeWrite(UNCOUNTED_COPIES * bytes);
         }

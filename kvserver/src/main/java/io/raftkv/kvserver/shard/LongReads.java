@@ -57,7 +57,7 @@ final class LongReads {
      *
      * @param maxBytes the reserved memory, or more
      */
-    void start(Request request, Request.Read read, Engine engine, long maxBytes) {
+    void start(Request request, ShardRead read, Engine engine, long maxBytes) {
         if (!hasRoom()) {
             request.replyWith(TOO_MANY);
             return;
@@ -75,11 +75,11 @@ final class LongReads {
         });
     }
 
-    private static RespValue reply(Request request, Request.Read read, Engine.Frozen frozen, long maxBytes) {
+    private static RespValue reply(Request request, ShardRead read, Engine.Frozen frozen, long maxBytes) {
         try {
-            View view = frozen.read(request.database());
+            View view = frozen.read(request.task.database());
             long bytes = read.replyBytes(view);
-            return bytes > maxBytes ? Request.tooLarge(bytes, maxBytes) : read.read(view);
+            return bytes > maxBytes ? ShardRead.tooLarge(bytes, maxBytes) : read.read(view);
         } catch (RuntimeException e) {
             LOG.error("a long read failed; the client receives an error", e);
             return RespValue.error("ERR the read failed on the server, see its log: " + e);

@@ -1,6 +1,6 @@
 package io.raftkv.kvserver.shard;
 
-import io.raftkv.kvserver.command.LongWork;
+import io.raftkv.kvserver.apply.LongWork;
 import io.raftkv.raft.ApplyElsewhere;
 import java.util.Locale;
 import java.util.OptionalLong;

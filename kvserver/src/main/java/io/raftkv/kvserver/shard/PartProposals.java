@@ -1,7 +1,7 @@
 package io.raftkv.kvserver.shard;
 
-import io.raftkv.kvserver.command.Allowance;
-import io.raftkv.kvserver.command.WriteParts;
+import io.raftkv.kvserver.apply.Allowance;
+import io.raftkv.kvserver.apply.WriteParts;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;

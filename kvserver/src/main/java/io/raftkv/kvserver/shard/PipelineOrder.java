@@ -38,23 +38,23 @@ public final class PipelineOrder {
      * A request in the order. Either {@link #start} is called once, and the item must call {@link #finished}, or {@link #abandon} is
      * called once.
      */
-    public abstract static class Item {
+    interface Item {
         /** Returns the positions of the keys; empty for a barrier. */
-        abstract long[] positions();
+        long[] positions();
 
-        abstract boolean isWrite();
+        boolean isWrite();
 
         /** Starts the request. Threads: the loop of the connection. */
-        abstract void start();
+        void start();
 
         /**
          * Ends an item that never starts, because the client has disconnected. It must still reply, to release the memory of the reply.
          * Threads: the loop of the connection.
          */
-        abstract void abandon();
+        void abandon();
 
         /** Returns whether this is a command that may wait for its keys. */
-        boolean mayWait() {
+        default boolean mayWait() {
             return false;
         }
 
@@ -63,7 +63,7 @@ public final class PipelineOrder {
          *
          * @return false if this command never waits
          */
-        boolean endWaiting(RespValue end) {
+        default boolean endWaiting(RespValue end) {
             return false;
         }
 
@@ -73,7 +73,7 @@ public final class PipelineOrder {
     }
 
     /** Starts {@code item} as soon as the order allows. */
-    public void submit(Item item) {
+    void submit(Item item) {
         if (item.isBarrier() ? running == 0 && waiting.isEmpty() : barriers == 0 && isFree(item, true)) {
             barriers += item.isBarrier() ? 1 : 0;
             launch(item);
@@ -102,32 +102,32 @@ public final class PipelineOrder {
     public void barrier(Runnable abandon, Consumer<Runnable> work, @Nullable Consumer<RespValue> end) {
         submit(new Item() {
             @Override
-            long[] positions() {
+            public long[] positions() {
                 return NO_KEYS;
             }
 
             @Override
-            boolean isWrite() {
+            public boolean isWrite() {
                 return false;
             }
 
             @Override
-            void start() {
+            public void start() {
                 work.accept(() -> finished(this));
             }
 
             @Override
-            void abandon() {
+            public void abandon() {
                 abandon.run();
             }
 
             @Override
-            boolean mayWait() {
+            public boolean mayWait() {
                 return end != null;
             }
 
             @Override
-            boolean endWaiting(RespValue value) {
+            public boolean endWaiting(RespValue value) {
                 if (end != null) {
                     end.accept(value);
                 }

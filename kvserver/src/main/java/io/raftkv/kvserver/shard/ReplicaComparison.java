@@ -1,6 +1,6 @@
 package io.raftkv.kvserver.shard;
 
-import io.raftkv.kvserver.command.CommandLog;
+import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Lets the leader of a shard write a mark into the log once a minute, if there were writes. At each mark, the replicas compare their data, see
- * {@link io.raftkv.kvserver.command.CommandLog#mark}. A difference is a defect of RaftKV or of the machine.
+ * {@link io.raftkv.kvserver.apply.CommandLog#mark}. A difference is a defect of RaftKV or of the machine.
  *
  * <p>Threads: the loop of the shard.
  */
@@ -49,7 +49,7 @@ final class ReplicaComparison {
         if (difference != null && !isReported) {
             LOG.error(
                     "shard {}: this replica or the leader must be replaced, because {}; see docs/recovery.md",
-                    ShardGroup.shardOf(group.id()),
+                    ShardIds.shardOf(group.id()),
                     difference);
         }
         isReported = difference != null;

@@ -1,6 +1,6 @@
 package io.raftkv.kvserver.shard;
 
-import io.raftkv.kvserver.command.Allowance;
+import io.raftkv.kvserver.apply.Allowance;
 import io.raftkv.raft.MemoryState;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -33,6 +33,9 @@ public final class ServerMemory {
 
     /** Data and the copies of a large write may fill the heap up to this percentage, the default of {@code maxmemory}. */
     private static final int LARGE_WRITE_PERCENT = 70;
+
+    /** The arguments, the encoded write, its parts, the assembled write, the arguments of the replica, and the new value. */
+    static final int LARGE_WRITE_COPIES = 6;
 
     private final long heapBytes;
     private volatile long maxWriteSteps = 1_000_000_000;
@@ -82,7 +85,7 @@ public final class ServerMemory {
     /**
      * Returns what the next write of a shard may take, after a call of {@link #state}. Cheap.
      *
-     * @param addedBytes see {@link io.raftkv.kvserver.command.CommandLog#addedBytes}
+     * @param addedBytes see {@link io.raftkv.kvserver.apply.CommandLog#addedBytes}
      * @param requestBytes the memory that the write takes before it is executed
      */
     Allowance allowance(MemoryState state, long addedBytes, long requestBytes) {

@@ -63,7 +63,7 @@ public record SessionToken(long group, long session) {
 
     /** Returns the shard of the session. */
     public int shard() {
-        return ShardGroup.shardOf(group);
+        return ShardIds.shardOf(group);
     }
 
     /** Returns the text by which clients name the session. */

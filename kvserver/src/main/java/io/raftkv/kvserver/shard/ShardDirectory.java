@@ -5,14 +5,11 @@ import io.raftkv.resp.RespValue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds shards and servers, and builds the replies that redirect clients.
+ * Finds servers, and builds the replies that redirect clients.
  *
  * <p>Threads: any.
  */
 public interface ShardDirectory {
-    /** Returns this server's replica of the shard with a hash slot, or null. */
-    @Nullable
-    ShardGroup groupOf(int hashSlot);
 
     /** Returns the announced address of a server, or null if it is unknown. */
     @Nullable
@@ -31,4 +28,9 @@ public interface ShardDirectory {
      *     leader. So the client is redirected to one of them if a majority is up
      */
     RespValue leaderless(int hashSlot, boolean ledLast);
+
+    /** Returns the reply that sends a client to another server. */
+    static RespValue moved(int hashSlot, HostPort to) {
+        return RespValue.error("MOVED " + hashSlot + " " + to.host() + ":" + to.port());
+    }
 }

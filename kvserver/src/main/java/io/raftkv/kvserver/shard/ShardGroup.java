@@ -1,9 +1,9 @@
 package io.raftkv.kvserver.shard;
 
-import io.raftkv.kvserver.command.CommandLog;
-import io.raftkv.kvserver.command.Observers;
+import io.raftkv.kvserver.apply.CommandLog;
+import io.raftkv.kvserver.apply.Observers;
 import io.raftkv.kvserver.command.PlainDatabases;
-import io.raftkv.kvserver.command.ShardDump;
+import io.raftkv.kvserver.command.dump.ShardDump;
 import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.View;
@@ -87,7 +87,7 @@ public final class ShardGroup {
             comparison.start();
             LongWrites longWrites = state.longWrites();
             if (longWrites != null) {
-                longWrites.onMuchWork(() -> group.takeSnapshot(ShardService.IGNORED));
+                longWrites.onMuchWork(() -> group.takeSnapshot(ShardWrites.IGNORED));
             }
             group.setListener(new Leadership());
         });
@@ -125,24 +125,14 @@ public final class ShardGroup {
         }
     }
 
-    /** Returns the id of the Raft group of a shard: the generation in the upper 32 bits, the shard below. */
-    public static long groupId(long generation, int shard) {
-        return generation << 32 | shard;
-    }
-
-    /** Returns the shard of a Raft group. */
-    public static int shardOf(long groupId) {
-        return (int) groupId;
-    }
-
     /** Returns the number of the shard. Threads: any. */
     public int shard() {
-        return shardOf(group.id());
+        return ShardIds.shardOf(group.id());
     }
 
     /** Returns the generation of the shard. Threads: any. */
     public long generation() {
-        return group.id() >>> 32;
+        return ShardIds.generationOf(group.id());
     }
 
     /** Returns the Raft group, as it appears on the loop of the shard. Threads: any. */

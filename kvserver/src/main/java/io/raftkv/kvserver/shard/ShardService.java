@@ -1,19 +1,12 @@
 package io.raftkv.kvserver.shard;
 
-import io.raftkv.config.HostPort;
-import io.raftkv.kvserver.command.CommandEncoder;
-import io.raftkv.kvserver.command.CommandLog;
-import io.raftkv.kvserver.command.WriteParts;
-import io.raftkv.kvserver.engine.Engine;
-import io.raftkv.kvserver.engine.TooManyStepsException;
+import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
-import io.raftkv.raft.MemoryState;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.ReadMode;
-import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.session.SessionMachine;
 import io.raftkv.raft.session.SessionReply;
 import io.raftkv.resp.RespConnection;
@@ -24,8 +17,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Serves the requests for one shard. The leader proposes writes and reads its state. Other replicas redirect the client to the
@@ -37,16 +28,9 @@ import org.slf4j.LoggerFactory;
  * <p>Threads: the loop of the shard.
  */
 final class ShardService {
-    private static final Logger LOG = LoggerFactory.getLogger(ShardService.class);
 
     /** Uses the leader's lease. In clusters with strict reads there is none, and the leader asks a majority. */
     static final ReadMode READ_MODE = ReadMode.LEASE;
-
-    /**
-     * How long a request waits for a leader, from its arrival. Longer than an election, and shorter than 2 s, the default
-     * time-out of clients.
-     */
-    private static final long ELECTION_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
 
     /** How long a request waits at an overloaded leader, from its arrival. */
     private static final long OVERLOAD_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -56,30 +40,17 @@ final class ShardService {
     /** Bytes of held requests that are retried at once. The group would refuse more. */
     private static final long RETRIED_BYTES = 16 << 20;
 
-    static final Completion IGNORED = new Completion() {
-        @Override
-        public void succeeded(@Nullable Object nothing) {}
-
-        @Override
-        public void failed(RaftException failure) {}
-    };
-
     private final RaftGroup group;
     private final ShardStateMachine state;
     private final SessionMachine sessions;
     private final ShardDirectory directory;
 
-    private LeaderView leader = LeaderView.NONE;
-    /** Whether this replica was the last leader that is known here. */
-    private boolean ledLast;
-    /** When the last leader was lost; valid while no leader is known. */
-    private long leaderlessNanos;
+    private final KnownLeader leader;
 
     private final HeldRequests held;
     private final BlockedRequests blocked;
-    private final LongReads longReads;
-    private final PartProposals parts;
-    private final SlowWrites slowWrites = new SlowWrites();
+    private final ShardReads reads;
+    private final ShardWrites writes;
     /** Reads that wait for an entry with the present time. */
     private List<Request> waitForTime = new ArrayList<>();
 
@@ -104,9 +75,9 @@ final class ShardService {
         this.directory = directory;
         this.held = new HeldRequests(directory.memory());
         this.blocked = new BlockedRequests(group, state, directory.memory(), this::execute);
-        this.longReads = new LongReads(group.loop());
-        this.parts = new PartProposals(group, state, sessions);
-        this.leaderlessNanos = group.loop().nowNanos();
+        this.leader = new KnownLeader(group, directory);
+        this.reads = new ShardReads(group, state);
+        this.writes = new ShardWrites(group, state, sessions, directory.memory());
     }
 
     /** Sets the listener that gets the connection of each write, after the reply was sent and before the next write is applied. */
@@ -122,24 +93,16 @@ final class ShardService {
         request.arrived(number, group.loop().nowNanos());
         if (failed || closed) {
             giveUp(request);
-        } else if (leads() && (held.isEmpty() || !request.isWrite())) {
+        } else if (leader.isSelf() && (held.isEmpty() || !request.isWrite())) {
             // Reads may overtake held writes. PipelineOrder keeps the order for each connection and key.
             submit(request);
-        } else if (!redirect(request)) {
-            hold(request);
+        } else {
+            redirectOrHold(request);
         }
     }
 
-    /**
-     * Returns whether this replica is the leader, ready or not. A leader accepts requests before it is ready: their entries follow
-     * the first entry of its term, and reads wait for that entry.
-     */
-    private boolean leads() {
-        return group.self().equals(leader.leader());
-    }
-
     private void submit(Request request) {
-        BlockingCall call = request.blocking();
+        BlockingCall call = request.task.blocking();
         if (call == null) {
             execute(request);
         } else if (call.end() == null
@@ -172,7 +135,7 @@ final class ShardService {
     }
 
     private void look(Request request, BlockingCall call) {
-        View view = view(request);
+        View view = reads.view(request);
         if (call.isRepeated() && hasResult(request)) {
             execute(request);
         } else if (!call.isReady(view, false)) {
@@ -199,16 +162,14 @@ final class ShardService {
      * copy must get the same result, although the keys may have nothing more.
      */
     private boolean hasResult(Request request) {
-        Bytes write = request.write();
+        Bytes write = request.task.write();
         return write != null && sessions.wasExecuted(write);
     }
 
     private void block(Request request, BlockingCall call) {
         request.repeatAt(0);
-        if (!leads() && call.end() == null) {
-            if (!redirect(request)) {
-                hold(request);
-            }
+        if (!leader.isSelf() && call.end() == null) {
+            redirectOrHold(request);
         } else if (!blocked.add(request, call)) {
             request.replyWith(tryAgain("too many requests wait on this server"));
         }
@@ -233,75 +194,41 @@ final class ShardService {
         return blocked.size();
     }
 
-    /** Submits the request to the Raft group, which calls {@link #completed} or {@link #refused}. */
+    /** Submits the request to the Raft group. */
     private void execute(Request request) {
-        Bytes write = request.write();
+        Completion completion = new Completion() {
+            @Override
+            public void succeeded(@Nullable Object result) {
+                completed(request, result);
+            }
+
+            @Override
+            public void failed(RaftException failure) {
+                refused(request, failure);
+            }
+        };
+        Bytes write = request.task.write();
         if (write == null) {
-            group.read(READ_MODE, () -> null, request);
-            return;
-        } else if (request.takesMemory() && group.lacksDiskSpace()) {
-            // A held request would delay the deletions behind it.
-            request.replyWith(RespValue.error("TRYAGAIN the command was not executed, because shard " + shard()
-                    + " needs a server whose disk is nearly full; delete data or free some space"));
+            group.read(READ_MODE, () -> null, completion);
             return;
         }
-        MemoryState memory = memoryState();
-        if (!request.takesMemory() || memory == MemoryState.FREE) {
-            if (WriteParts.isNeeded(write)) {
-                long copies = (LargeWrites.COPIES - 1L) * write.length(); // All but the new value.
-                parts.propose(
-                        write, directory.memory().allowance(memory, state.log().addedBytes(), copies), request);
-            } else if (request.blocking() != null || slowWrites.begin(request, write)) {
-                // A blocking command has its place among the others that wait, and takes few steps.
-                propose(write, memory, request);
-            } else {
-                refusal = "earlier commands take long";
-                hold(request);
-            }
-        } else {
-            Bytes refused = CommandEncoder.noMemoryInPlaceOf(write);
-            if (refused == null) {
-                reply(request, CommandLog.NO_MEMORY_REPLY);
-            } else {
-                group.propose(refused, request);
-            }
+        RespValue instead = writes.propose(request, write, completion);
+        if (instead == ShardWrites.LATER) {
+            refusal = "earlier commands take long";
+            hold(request);
+        } else if (instead != null) {
+            reply(request, instead);
         }
-    }
-
-    private void propose(Bytes write, MemoryState memory, Request request) {
-        // Scripts may use the reserve of the disk to delete data, but must not add any.
-        MemoryState room = memory == MemoryState.FREE && group.lacksDiskSpace() ? MemoryState.FULL : memory;
-        Bytes allowed =
-                directory.memory().allowance(room, state.log().addedBytes(), 0).before(write);
-        if (request.takesMemory()) {
-            group.propose(allowed, request);
-        } else {
-            group.proposeUsingReserve(allowed, request);
-        }
-    }
-
-    /** Returns the memory of this server. It counts as full if a server that a majority needs has no memory for more data. */
-    private MemoryState memoryState() {
-        MemoryState own = directory.memory().state();
-        if (own != MemoryState.FREE || !group.lacksMemory()) {
-            return own;
-        }
-        // Makes the followers report their memory again, even if the group hibernates.
-        group.read(IGNORED);
-        return MemoryState.FULL;
     }
 
     /** Replies to a write that was applied, or reads now that the state is linearizable. */
-    void completed(Request request, @Nullable Object result) {
+    private void completed(Request request, @Nullable Object result) {
         assert group.loop().inLoop();
-        Bytes write = request.write();
-        if (write != null) {
-            slowWrites.applied(request, write, state.log().lastSteps());
-            if (!held.isEmpty() && slowWrites.isLow()) {
-                retrySoon();
-            }
+        Bytes write = request.task.write();
+        if (write != null && writes.applied(request, write) && !held.isEmpty()) {
+            retrySoon();
         }
-        Request.Read read = request.read();
+        ShardRead read = request.task.read();
         if (read != null) {
             read(request, read);
             return;
@@ -309,8 +236,8 @@ final class ShardService {
             reply(request, value);
         } else if (result instanceof SessionReply sessionReply) {
             RespValue value = SessionToken.toReply(sessionReply, group.id());
-            if (request.blocking() != null) {
-                blocked.executed(request.blocking(), !value.isNull());
+            if (request.task.blocking() != null) {
+                blocked.executed(request.task.blocking(), !value.isNull());
             }
             request.replyWith(value);
         } else {
@@ -324,7 +251,7 @@ final class ShardService {
 
     /** Sends the reply, or lets a blocking command wait that was executed in vain. */
     private void reply(Request request, RespValue value) {
-        BlockingCall call = request.blocking();
+        BlockingCall call = request.task.blocking();
         if (call != null) {
             blocked.executed(call, !value.isNull());
             if (value.isNull()) {
@@ -336,64 +263,14 @@ final class ShardService {
         request.replyWith(value);
     }
 
-    private View view(Request request) {
-        Engine engine = state.engine();
-        long repeatedMs = request.timeMs();
-        return engine.read(
-                request.database(),
-                repeatedMs == 0 ? group.clusterTimeMs() : Math.max(repeatedMs, engine.lastTimeMs()));
-    }
-
-    /**
-     * Executes the read if there is memory for the reply. Otherwise the request starts again when memory becomes free.
-     */
-    private void read(Request request, Request.Read read) {
-        Engine engine = state.engine();
-        View view = view(request);
-        long most = request.reply().connection().maxReplyBytes();
-        long bytes = replyBytes(read, view, most, engine);
-        if (bytes > most) {
-            request.replyWith(Request.tooLarge(bytes, most));
-        } else if (request.reserveReply(bytes)) {
-            RespValue reply = reply(read, view, engine);
-            if (reply == null) {
-                longReads.start(request, read, engine, most);
-            } else if (engine.readAheadOfLog()) {
-                request.repeatAt(view.timeMs());
-                waitForTime(request);
-            } else {
-                reply(request, reply);
-            }
-        }
-    }
-
-    /** Returns the size of a reply, or {@code most} if only the background can find the size, or if the read fails. */
-    private long replyBytes(Request.Read read, View view, long most, Engine engine) {
-        engine.limitDiskReads(longReads.hasRoom());
-        try {
-            return read.replyBytes(view);
-        } catch (RuntimeException e) {
-            return most;
-        } finally {
-            engine.limitDiskReads(false);
-        }
-    }
-
-    /**
-     * Returns the reply, or null if the read takes too many steps or pages of the disk for the loop. An exception in a read is a defect of that
-     * command alone. Thrown from a completion, it would stop the server.
-     */
-    private @Nullable RespValue reply(Request.Read read, View view, Engine engine) {
-        engine.limitDiskReads(longReads.hasRoom());
-        try {
-            return read.read(view);
-        } catch (TooManyStepsException e) {
-            return null;
-        } catch (RuntimeException e) {
-            LOG.error("shard {}: a read failed; the client receives an error", shard(), e);
-            return RespValue.error("ERR the read failed on the server, see its log: " + e);
-        } finally {
-            engine.limitDiskReads(false);
+    private void read(Request request, ShardRead read) {
+        View view = reads.view(request);
+        RespValue reply = reads.read(request, read, view);
+        if (reply != null && state.engine().readAheadOfLog()) {
+            request.repeatAt(view.timeMs());
+            waitForTime(request);
+        } else if (reply != null) {
+            reply(request, reply);
         }
     }
 
@@ -426,16 +303,13 @@ final class ShardService {
     }
 
     /** Redirects, holds or fails a request that the Raft group did not execute. */
-    void refused(Request request, RaftException failure) {
-        slowWrites.ended(request);
-        if (request.blocking() != null) {
-            blocked.executed(request.blocking(), false);
+    private void refused(Request request, RaftException failure) {
+        writes.refused(request);
+        if (request.task.blocking() != null) {
+            blocked.executed(request.task.blocking(), false);
         }
         if (failure instanceof RaftException.NotLeader notLeader) {
-            HostPort elsewhere = otherServer(notLeader.leader());
-            if (elsewhere != null) {
-                request.replyWith(moved(request, elsewhere));
-            } else {
+            if (!leader.redirect(request, notLeader.leader())) {
                 hold(request);
             }
         } else if (failure instanceof RaftException.Busy busy) {
@@ -447,12 +321,12 @@ final class ShardService {
         } else if (failure instanceof RaftException.OutcomeUnknown) {
             hold(request); // A read has no effect, so it can be repeated.
         } else {
-            request.replyWith(leaderless(request));
+            request.replyWith(leader.missing(request));
         }
     }
 
     private int shard() {
-        return ShardGroup.shardOf(group.id());
+        return ShardIds.shardOf(group.id());
     }
 
     /** Replaces the id of the Raft group, which clients and operators do not know, by the number of the shard. */
@@ -460,31 +334,15 @@ final class ShardService {
         return String.valueOf(failure.getMessage()).replace("group " + group.id(), "shard " + shard());
     }
 
-    private boolean redirect(Request request) {
-        HostPort elsewhere = otherServer(leader.leader());
-        if (elsewhere == null) {
-            return false;
+    private void redirectOrHold(Request request) {
+        if (!leader.redirect(request)) {
+            hold(request);
         }
-        request.replyWith(moved(request, elsewhere));
-        return true;
-    }
-
-    /** Returns the address of the leader, or null if it is this server: clients would be redirected forever. */
-    private @Nullable HostPort otherServer(@Nullable ReplicaId replica) {
-        return replica == null || replica.equals(group.self()) ? null : directory.addressOf(replica.server());
-    }
-
-    private static RespValue moved(Request request, HostPort to) {
-        return RespValue.error("MOVED " + request.hashSlot() + " " + to.host() + ":" + to.port());
-    }
-
-    private RespValue leaderless(Request request) {
-        return directory.leaderless(request.hashSlot(), ledLast);
     }
 
     /** Lets a request wait that was not executed. */
     private void hold(Request request) {
-        BlockingCall call = request.blocking();
+        BlockingCall call = request.task.blocking();
         RespValue end = call == null ? null : call.end();
         if (end != null) {
             request.replyWith(end);
@@ -524,21 +382,21 @@ final class ShardService {
         long retriedBytes = 0;
         for (Request first = held.first(); first != null; first = held.first()) {
             boolean isGivenUp = closed || failed || isOverdue(first);
-            if (!isGivenUp && (leads() ? retriedBytes >= RETRIED_BYTES : otherServer(leader.leader()) == null)) {
+            if (!isGivenUp && (leader.isSelf() ? retriedBytes >= RETRIED_BYTES : !leader.isElsewhere())) {
                 return;
             }
             held.removeFirst();
             int left = held.size();
             if (isGivenUp) {
                 giveUp(first);
-            } else if (leads()) {
+            } else if (leader.isSelf()) {
                 retriedBytes += first.bytes();
                 submit(first);
                 if (held.size() > left) {
                     return; // The group has refused this request at once, and would refuse the others too.
                 }
             } else {
-                redirect(first);
+                leader.redirect(first);
             }
         }
     }
@@ -547,17 +405,16 @@ final class ShardService {
         long waited = group.loop().nowNanos() - request.arrivalNanos();
         LongWrites longWrites = state.longWrites();
         // The time of a long write is no overload. Writes that have arrived during it would overtake the refused ones.
-        return leads()
+        return leader.isSelf()
                 ? waited >= OVERLOAD_NANOS && (longWrites == null || !longWrites.hasEndedWithin(OVERLOAD_NANOS))
-                : waited >= ELECTION_NANOS
-                        || leader.leader() == null && request.arrivalNanos() - leaderlessNanos >= ELECTION_NANOS;
+                : leader.isOverdue(request);
     }
 
     private void giveUp(Request request) {
         if (failed) {
-            request.replyWith(directory.redirect(request.hashSlot()));
-        } else if (!redirect(request)) {
-            request.replyWith(leads() && !closed ? tryAgain(refusal) : leaderless(request));
+            request.replyWith(directory.redirect(request.task.hashSlot()));
+        } else if (!leader.redirect(request)) {
+            request.replyWith(leader.isSelf() && !closed ? tryAgain(refusal) : leader.missing(request));
         }
     }
 
@@ -568,18 +425,11 @@ final class ShardService {
 
     /** Retries or redirects the held requests under the new leader. */
     void leaderChanged(LeaderView next) {
-        if (next.leader() != null) {
-            ledLast = next.leader().equals(group.self());
-        } else if (leader.leader() != null) {
-            leaderlessNanos = group.loop().nowNanos();
-        }
-        leader = next;
-        parts.removeUnused();
-        if (!leads()) {
+        leader.changed(next.leader());
+        writes.leaderChanged();
+        if (!leader.isSelf()) {
             for (Request request : blocked.removeAll()) {
-                if (!redirect(request)) {
-                    hold(request);
-                }
+                redirectOrHold(request);
             }
         }
         retryHeld();

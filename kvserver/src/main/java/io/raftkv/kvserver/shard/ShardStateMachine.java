@@ -1,8 +1,8 @@
 package io.raftkv.kvserver.shard;
 
-import io.raftkv.kvserver.command.CommandLog;
-import io.raftkv.kvserver.command.LongWork;
-import io.raftkv.kvserver.command.Observers;
+import io.raftkv.kvserver.apply.CommandLog;
+import io.raftkv.kvserver.apply.LongWork;
+import io.raftkv.kvserver.apply.Observers;
 import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.PageEngine;

@@ -1,6 +1,6 @@
 package io.raftkv.kvserver.shard;
 
-import io.raftkv.kvserver.command.CommandEncoder;
+import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.raft.Bytes;
 import java.util.Arrays;
 

@@ -1,6 +1,6 @@
 package io.raftkv.kvserver.shard;
 
-import io.raftkv.kvserver.command.CommandLog;
+import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.engine.PageEngine;
 import io.raftkv.kvserver.engine.StoredEngine;
 import io.raftkv.protocol.FeatureLevel;

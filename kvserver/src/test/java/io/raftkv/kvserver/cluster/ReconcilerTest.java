@@ -3,7 +3,7 @@ package io.raftkv.kvserver.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.config.HostPort;
-import io.raftkv.kvserver.command.AnswerCodec;
+import io.raftkv.kvserver.apply.AnswerCodec;
 import io.raftkv.kvserver.shard.FakeGroup;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.ShardStateMachine;
@@ -83,8 +83,8 @@ class ReconcilerTest {
         ReplicaId next = new ReplicaId(FakeGroup.OTHER.server(), 2);
         want(3, ":7001", ":7002");
         group.become(alone.next(alone.voters(), new TreeSet<>(), new TreeSet<>(List.of(next)), 3));
-        assertThat(table.movesWaitFor(shard)).isEqualTo("moving: 127.0.0.1:7002 has nothing yet");
+        assertThat(Reconciler.waitsFor(table, shard)).isEqualTo("moving: 127.0.0.1:7002 has nothing yet");
         want(3, ":7001", ":7002", ":7003");
-        assertThat(table.movesWaitFor(shard)).isEqualTo("moving: 127.0.0.1:7002 has nothing yet; then 1 more");
+        assertThat(Reconciler.waitsFor(table, shard)).isEqualTo("moving: 127.0.0.1:7002 has nothing yet; then 1 more");
     }
 }

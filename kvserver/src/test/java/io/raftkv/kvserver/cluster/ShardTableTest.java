@@ -3,7 +3,7 @@ package io.raftkv.kvserver.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.config.HostPort;
-import io.raftkv.kvserver.command.AnswerCodec;
+import io.raftkv.kvserver.apply.AnswerCodec;
 import io.raftkv.kvserver.shard.FakeGroup;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.ShardStateMachine;

@@ -2,7 +2,7 @@ package io.raftkv.kvserver.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.shard.DatabaseKey;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
@@ -12,7 +12,7 @@ class HotKeysTest {
     private final HotKeys keys = new HotKeys();
 
     private void add(String key) {
-        keys.add(key.getBytes(StandardCharsets.UTF_8));
+        keys.add(0, key.getBytes(StandardCharsets.UTF_8));
     }
 
     /** One of 50 commands uses the hot key. All others use a new key each. */
@@ -21,18 +21,18 @@ class HotKeysTest {
         for (int i = 0; i < 100_000; i++) {
             add(i % 50 == 0 ? "hot" : "cold" + i);
         }
-        Map<Key, Double> rates = new HashMap<>();
+        Map<DatabaseKey, Double> rates = new HashMap<>();
         keys.addTo(rates);
         assertThat(rates).hasSizeLessThanOrEqualTo(256);
-        Map.Entry<Key, Double> highest =
+        Map.Entry<DatabaseKey, Double> highest =
                 rates.entrySet().stream().max(Map.Entry.comparingByValue()).orElseThrow();
-        assertThat(highest.getKey()).hasToString("hot");
+        assertThat(highest.getKey().key()).hasToString("hot");
     }
 
     @Test
     void ignoresLongKeys() {
         add("x".repeat(2_000));
-        Map<Key, Double> rates = new HashMap<>();
+        Map<DatabaseKey, Double> rates = new HashMap<>();
         keys.addTo(rates);
         assertThat(rates).isEmpty();
     }

@@ -5,10 +5,10 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.access.AccessControl;
 import io.raftkv.access.AccessLog;
 import io.raftkv.config.HostPort;
+import io.raftkv.kvserver.apply.AnswerCodec;
 import io.raftkv.kvserver.cluster.ClusterFiles;
 import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.cluster.ShardTable;
-import io.raftkv.kvserver.command.AnswerCodec;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.engine.CacheMemory;
 import io.raftkv.kvserver.engine.PageStore;
@@ -73,13 +73,13 @@ final class FakeServer implements AutoCloseable {
 
     private final Limits limits;
     private final RespServer server;
-    /** For clients without cluster support. */
-    private final RespServer plain;
     /** Null if the shards are in memory. */
     private final @Nullable Disk disk;
 
     /** The users. Only tests of users change them. */
     final LocalUsers users = new LocalUsers();
+
+    final LocalSettings settings = new LocalSettings();
 
     private final List<RespClient> clients = new ArrayList<>();
 
@@ -149,16 +149,13 @@ final class FakeServer implements AutoCloseable {
         }
         AccessControl access = new AccessControl(users.present, users, new AccessLog(), false, false);
         Map<String, String> settings = Map.of("maxKeyBytes", "1024");
-        KvHandler handler = new KvHandler(table, limits, settings, access);
+        KvHandler handler = new KvHandler(table, limits, settings, access, this.settings);
+        handler.notifier().servePlainClients();
         RespLimits requests = limits.maxValueBytes() > 8 << 20 ? limits.ofRequests() : RespLimits.DEFAULT;
         server = RespServer.builder()
                 .bossAndWorkers(loops)
                 .handler(handler)
-                .limits(requests)
-                .start();
-        plain = RespServer.builder()
-                .bossAndWorkers(loops)
-                .handler(new KvHandler(table, limits, settings, handler))
+                .secondPort(0)
                 .limits(requests)
                 .start();
     }
@@ -219,7 +216,7 @@ final class FakeServer implements AutoCloseable {
 
     /** Returns the port for clients without cluster support. */
     int plainPort() {
-        return plain.port();
+        return server.secondPort();
     }
 
     RespClient client() throws Exception {
@@ -228,7 +225,7 @@ final class FakeServer implements AutoCloseable {
 
     /** Opens a connection without cluster support. */
     RespClient plainClient() throws Exception {
-        return client(plain.port(), RespClient.Options.DEFAULT);
+        return client(server.secondPort(), RespClient.Options.DEFAULT);
     }
 
     RespClient client(int port, RespClient.Options options) throws Exception {
@@ -246,7 +243,7 @@ final class FakeServer implements AutoCloseable {
 
     /** Closes the ports, as a server that stops in good order. */
     void stopServing() {
-        plain.close();
+
         server.close();
     }
 

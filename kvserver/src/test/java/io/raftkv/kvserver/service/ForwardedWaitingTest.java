@@ -48,7 +48,7 @@ class ForwardedWaitingTest {
 
     /** Ends the waiting of the only client that waits, as a server does that stops. */
     private void unblock() throws Exception {
-        RespClient other = server.plainClient();
+        RespClient other = server.client();
         String id = get(other.send("CLIENT", "LIST"))
                 .asText()
                 .lines()

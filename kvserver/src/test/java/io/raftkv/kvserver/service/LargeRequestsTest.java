@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftkv.config.ServerConfig;
-import io.raftkv.kvserver.command.CommandEncoder;
-import io.raftkv.kvserver.command.CommandLog;
-import io.raftkv.kvserver.command.DataCommands;
+import io.raftkv.kvserver.apply.CommandEncoder;
+import io.raftkv.kvserver.apply.CommandLog;
+import io.raftkv.kvserver.apply.DataCommands;
+import io.raftkv.kvserver.apply.WriteParts;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.RequestSize;
-import io.raftkv.kvserver.command.WriteParts;
 import io.raftkv.raft.MemoryState;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespLimits;

@@ -3,7 +3,7 @@ package io.raftkv.kvserver.service;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
-import io.raftkv.kvserver.command.DataCommands;
+import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.rocksdb.ShardStores;
 import io.raftkv.kvserver.service.LargeClient.Call;
 import io.raftkv.kvserver.service.LargeClient.Outcome;

@@ -5,13 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.kvserver.command.CommandEncoder.Queued;
-import io.raftkv.kvserver.command.CommandEncoder.Watched;
-import io.raftkv.kvserver.command.DataCommands;
+import io.raftkv.kvserver.apply.CommandEncoder.Queued;
+import io.raftkv.kvserver.apply.CommandEncoder.Watched;
+import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.plain.DatabaseShards;
+import io.raftkv.kvserver.plain.PlainClient;
 import io.raftkv.kvserver.plain.ShardWork;
+import io.raftkv.kvserver.route.LocalLeader;
+import io.raftkv.kvserver.route.LocalShards;
+import io.raftkv.kvserver.route.PlainRoute;
+import io.raftkv.kvserver.route.Transaction;
 import io.raftkv.kvserver.shard.PipelineOrder;
 import io.raftkv.kvserver.shard.SessionToken;
 import io.raftkv.resp.RespClient;
@@ -29,7 +35,8 @@ class PlainClientTest {
     @Test
     void takesNoMemoryWhileItsKeysAreRemembered() throws Exception {
         try (FakeServer server = new FakeServer(1)) {
-            LocalLeader leader = new LocalLeader(server.table, new Limits(1024, 1024));
+            LocalLeader leader =
+                    new LocalLeader(new LocalShards(server.table, new Limits(1024, 1024)), new CommandStatistics());
             DatabaseShards shards = new DatabaseShards(server.table, server.loops.next(), leader);
             Remembered remembered = Remembered.of(new PlainClient(new PipelineOrder(), shards));
             await().until(() -> {
@@ -80,14 +87,14 @@ class PlainClientTest {
         assertThat(ShardWork.Exec.arguments(watched, small))
                 .isEqualTo(new ShardWork.Exec(new SessionToken(1, 1), 1, watched, small).toArgs(0).length);
 
-        ClientState.Transaction transaction = new ClientState.Transaction();
+        Transaction transaction = new Transaction(1);
         Queued half = new Queued(1, DataCommands.get("mget"), new byte[RespLimits.DEFAULT.maxArguments() / 2][]);
         transaction.commands.add(half);
-        PlainTransactions.checkArguments(transaction, List.of(), 3);
+        PlainRoute.checkArguments(transaction, List.of(), 3);
         transaction.commands.add(half);
-        assertThatThrownBy(() -> PlainTransactions.checkArguments(transaction, List.of(), 3))
+        assertThatThrownBy(() -> PlainRoute.checkArguments(transaction, List.of(), 3))
                 .hasMessageContaining("needs feature level 4");
-        PlainTransactions.checkArguments(transaction, List.of(), 4);
+        PlainRoute.checkArguments(transaction, List.of(), 4);
     }
 
     private record Remembered(WeakReference<PlainClient> client, IntPredicate usedShards) {

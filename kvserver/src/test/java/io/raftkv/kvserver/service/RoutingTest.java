@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.route.UpgradeGate;
 import io.raftkv.kvserver.shard.FakeGroup;
 import io.raftkv.kvserver.shard.ServerMemory;
 import io.raftkv.protocol.KeySlot;

@@ -3,14 +3,14 @@ package io.raftkv.kvserver.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.access.User;
+import io.raftkv.kvserver.apply.CommandEncoder;
+import io.raftkv.kvserver.apply.CommandEncoder.Queued;
+import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.command.Command;
-import io.raftkv.kvserver.command.CommandEncoder;
-import io.raftkv.kvserver.command.CommandEncoder.Queued;
 import io.raftkv.kvserver.command.CommandException;
-import io.raftkv.kvserver.command.DataCommands;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.PlainDatabases;
-import io.raftkv.kvserver.command.ScriptRights;
+import io.raftkv.kvserver.command.script.ScriptRights;
 import io.raftkv.kvserver.service.CommandGrammar.Form;
 import io.raftkv.kvserver.service.CommandGrammar.Generated;
 import io.raftkv.kvserver.shard.LoneReplica;

@@ -2,7 +2,7 @@ package io.raftkv.kvserver.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.kvserver.command.DataCommands;
+import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.engine.CrashingStore;
 import io.raftkv.kvserver.service.CommandGrammar.Form;
 import io.raftkv.kvserver.service.CommandGrammar.Generated;

@@ -1,15 +1,15 @@
 package io.raftkv.kvserver.shard;
 
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import java.util.Set;
 import io.raftkv.raft.sim.Client;
 import io.raftkv.raft.sim.Model;
 import io.raftkv.raft.sim.Operation;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Adds elements to a few lists, and takes them with commands that wait. All elements are different. The model is a plain list: a command

@@ -3,7 +3,7 @@ package io.raftkv.kvserver.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.kvserver.command.CommandLog;
+import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.rocksdb.ShardStores;
 import io.raftkv.testkit.Patience;

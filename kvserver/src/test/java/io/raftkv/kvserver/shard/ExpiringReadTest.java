@@ -2,7 +2,7 @@ package io.raftkv.kvserver.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.kvserver.command.AnswerCodec;
+import io.raftkv.kvserver.apply.AnswerCodec;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;

@@ -1,6 +1,6 @@
 package io.raftkv.kvserver.shard;
 
-import io.raftkv.kvserver.command.AnswerCodec;
+import io.raftkv.kvserver.apply.AnswerCodec;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.StateMachine.FrozenState;

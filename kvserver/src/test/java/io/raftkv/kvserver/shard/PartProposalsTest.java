@@ -2,13 +2,13 @@ package io.raftkv.kvserver.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.kvserver.command.Allowance;
-import io.raftkv.kvserver.command.AnswerCodec;
-import io.raftkv.kvserver.command.CommandEncoder;
+import io.raftkv.kvserver.apply.Allowance;
+import io.raftkv.kvserver.apply.AnswerCodec;
+import io.raftkv.kvserver.apply.CommandEncoder;
+import io.raftkv.kvserver.apply.DataCommands;
+import io.raftkv.kvserver.apply.WriteParts;
 import io.raftkv.kvserver.command.CommandException;
-import io.raftkv.kvserver.command.DataCommands;
 import io.raftkv.kvserver.command.Limits;
-import io.raftkv.kvserver.command.WriteParts;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;

@@ -16,7 +16,7 @@ class PipelineOrderTest {
     private final List<Step> started = new ArrayList<>();
     private final List<String> abandoned = new ArrayList<>();
 
-    private final class Step extends PipelineOrder.Item {
+    private final class Step implements PipelineOrder.Item {
         private final String name;
         private final boolean write;
         private final long[] positions;
@@ -28,22 +28,22 @@ class PipelineOrderTest {
         }
 
         @Override
-        long[] positions() {
+        public long[] positions() {
             return positions;
         }
 
         @Override
-        boolean isWrite() {
+        public boolean isWrite() {
             return write;
         }
 
         @Override
-        void start() {
+        public void start() {
             started.add(this);
         }
 
         @Override
-        void abandon() {
+        public void abandon() {
             abandoned.add(name);
         }
 

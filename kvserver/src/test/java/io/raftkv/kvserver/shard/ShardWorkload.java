@@ -1,11 +1,11 @@
 package io.raftkv.kvserver.shard;
 
-import io.raftkv.kvserver.command.AnswerCodec;
+import io.raftkv.kvserver.apply.AnswerCodec;
+import io.raftkv.kvserver.apply.CommandEncoder;
+import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.Command;
-import io.raftkv.kvserver.command.CommandEncoder;
 import io.raftkv.kvserver.command.CommandException;
-import io.raftkv.kvserver.command.DataCommands;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.protocol.FeatureLevel;

@@ -3,11 +3,11 @@ package io.raftkv.kvserver.shard;
 import io.netty.channel.EventLoop;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.raftkv.config.HostPort;
+import io.raftkv.kvserver.apply.CommandEncoder;
+import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.Command;
-import io.raftkv.kvserver.command.CommandEncoder;
 import io.raftkv.kvserver.command.CommandException;
-import io.raftkv.kvserver.command.DataCommands;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.View;
@@ -142,16 +142,27 @@ final class SimulatedShard implements Service<SimulatedShard.Sent> {
         Command command = COMMANDS.get(name);
         Command.Blocking blocking = command == null ? null : command.blocking();
         if (blocking != null) {
-            order.submit(Request.blocking(order, reply, directory, write, true, blockingCall(sent, blocking, args)));
+            BlockingCall call = blockingCall(sent, blocking, args);
+            new Delivery(
+                            order,
+                            directory,
+                            ShardTask.blocking(call.keys()[0].key().hashSlot(), write, true, call),
+                            reply)
+                    .submit();
             if (sent.leavesAfterMs() > 0) {
                 group.loop().schedule(TimeUnit.MILLISECONDS.toNanos(sent.leavesAfterMs()), order::close);
             }
         } else if (write != null) {
-            order.submit(Request.write(order, reply, directory, keys, write, true));
+            new Delivery(order, directory, ShardTask.write(keys, write, true), reply).submit();
         } else if (name.equals(WATCH)) {
-            order.submit(Request.read(order, reply, directory, keys, view -> watch(view, keys)));
+            new Delivery(order, directory, ShardTask.read(keys, view -> watch(view, keys)), reply).submit();
         } else {
-            order.submit(Request.read(order, reply, directory, keys, view -> command.run(view, new Args(args, LEVEL))));
+            new Delivery(
+                            order,
+                            directory,
+                            ShardTask.read(keys, view -> command.run(view, new Args(args, LEVEL))),
+                            reply)
+                    .submit();
         }
     }
 
@@ -245,7 +256,7 @@ final class SimulatedShard implements Service<SimulatedShard.Sent> {
     }
 
     /** Servers have their ids as ports. */
-    private final class Directory implements ShardDirectory {
+    private final class Directory implements ShardFinder {
         private final ServerMemory memory = new ServerMemory(MEMORY_BYTES, MEMORY_BYTES);
 
         Directory() {

@@ -1,6 +1,6 @@
 package io.raftkv.kvserver.shard;
 
-import io.raftkv.kvserver.command.AnswerCodec;
+import io.raftkv.kvserver.apply.AnswerCodec;
 import io.raftkv.kvserver.engine.CacheMemory;
 import io.raftkv.kvserver.engine.StoredEngine;
 import io.raftkv.raft.Bytes;

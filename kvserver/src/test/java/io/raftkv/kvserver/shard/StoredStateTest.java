@@ -2,7 +2,7 @@ package io.raftkv.kvserver.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.kvserver.command.CommandLog;
+import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.engine.CacheMemory;
 import io.raftkv.kvserver.engine.CrashingStore;
 import io.raftkv.kvserver.engine.Key;

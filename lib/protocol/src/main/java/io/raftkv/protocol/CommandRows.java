@@ -1,20 +1,25 @@
 package io.raftkv.protocol;
 
+import io.raftkv.resp.CommandDetails;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.CommandSpec.KeyFinder;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the descriptions of the commands on one type. */
+/** Collects the rows of a group of commands. {@link #uses} and the methods behind it complete the last row. */
 final class CommandRows {
     private final String group;
-    private final List<CommandSpec> rows = new ArrayList<>();
+    private final Map<String, KvRow> rows = new LinkedHashMap<>();
+    private String last = "";
 
     CommandRows(String group) {
         this.group = group;
@@ -125,13 +130,115 @@ final class CommandRows {
     private CommandRows add(String name, int arity, Keys keys, String summary, String kind, String... more) {
         Set<String> flags = new TreeSet<>(Set.of(more));
         flags.add(kind);
-        rows.add(new CommandSpec(
-                name, arity, flags, keys.first, keys.last, keys.step, summary, group, "1.0.0", keys.finder));
+        return onKeys(name, arity, keys, summary, flags.toArray(String[]::new));
+    }
+
+    /** Adds a command with exactly these flags. */
+    CommandRows onKeys(String name, int arity, Keys keys, String summary, String... flags) {
+        return add(new CommandSpec(
+                name, arity, Set.of(flags), keys.first, keys.last, keys.step, summary, group, "1.0.0", keys.finder));
+    }
+
+    CommandRows keyless(String name, int arity, String summary, String... flags) {
+        return add(CommandSpec.keyless(name, arity, group, summary, flags));
+    }
+
+    /** Adds a subcommand without keys, such as {@code config|get}. The usage is the text that HELP shows behind the name. */
+    CommandRows subcommand(String name, int arity, String usage, String summary, String... flags) {
+        return add(CommandSpec.subcommand(name, arity, group, usage, summary, flags));
+    }
+
+    /** Adds a subcommand that reads the key in its third word. */
+    CommandRows readingSubcommand(String name, int arity, String usage, String summary) {
+        return read(name, arity, Keys.SECOND, summary).withUsage(usage);
+    }
+
+    /** Adds a subcommand that changes the key in its third word. */
+    CommandRows writingSubcommand(String name, int arity, String usage, String summary, String... flags) {
+        return write(name, arity, Keys.SECOND, summary, flags).withUsage(usage);
+    }
+
+    private CommandRows withUsage(String usage) {
+        return add(last().spec().with(new CommandDetails(usage, Set.of(), List.of(), List.of(), List.of())));
+    }
+
+    CommandRows add(CommandSpec spec) {
+        return put(KvRow.of(spec));
+    }
+
+    /** Adds commands with their subcommands. */
+    CommandRows addAll(Collection<CommandSpec> specs) {
+        specs.forEach(spec -> add(spec).addAll(spec.details().subcommands()));
         return this;
     }
 
-    List<CommandSpec> all() {
-        return rows;
+    /** Makes an earlier row the last one. */
+    CommandRows amend(String name) {
+        last = name;
+        return this;
+    }
+
+    private KvRow last() {
+        return Objects.requireNonNull(rows.get(last), last);
+    }
+
+    private CommandRows put(KvRow row) {
+        last = row.spec().name();
+        rows.put(last, row);
+        return this;
+    }
+
+    /** Says what happens to the keys. Without this call they are only read, so each write needs it. */
+    CommandRows uses(KeyUse... uses) {
+        KvRow row = last();
+        return put(new KvRow(row.spec(), List.of(uses), row.event(), row.tips(), row.categories(), row.difference()));
+    }
+
+    /** Names the keyspace event for each changed key. */
+    CommandRows event(char type, String name) {
+        return event(new KeyEvent(type, name, false));
+    }
+
+    /** Names the keyspace event for each changed key that exists afterwards. */
+    CommandRows eventIfKept(char type, String name) {
+        return event(new KeyEvent(type, name, true));
+    }
+
+    private CommandRows event(KeyEvent event) {
+        KvRow row = last();
+        return put(new KvRow(row.spec(), row.uses(), event, row.tips(), row.categories(), row.difference()));
+    }
+
+    /** See {@link KvRow#tips}. */
+    CommandRows tips(String... tips) {
+        KvRow row = last();
+        return put(new KvRow(row.spec(), row.uses(), row.event(), List.of(tips), row.categories(), row.difference()));
+    }
+
+    /** See {@link KvRow#categories}. */
+    CommandRows categories(String... categories) {
+        KvRow row = last();
+        return put(new KvRow(row.spec(), row.uses(), row.event(), row.tips(), Set.of(categories), row.difference()));
+    }
+
+    /** Says how the command differs from that of Redis, and why. */
+    CommandRows differs(String difference) {
+        KvRow row = last();
+        return put(new KvRow(row.spec(), row.uses(), row.event(), row.tips(), row.categories(), difference));
+    }
+
+    /** @throws IllegalStateException if a row would let users write with the right to read */
+    List<KvRow> all() {
+        for (KvRow row : rows.values()) {
+            CommandSpec spec = row.spec();
+            boolean writes = spec.flags().contains("write") || spec.flags().contains("may_replicate");
+            if (writes
+                    && (spec.firstKey() > 0 || spec.finder() != null)
+                    && row.uses().isEmpty()) {
+                throw new IllegalStateException("the row of " + spec.name() + " must say how it uses its keys");
+            }
+        }
+        return List.copyOf(rows.values());
     }
 
     /** Returns whether an argument is an option, whose letter case does not matter. */

@@ -93,6 +93,8 @@ public final class CoordinatorCommands {
         row("users", 2, "users", "Returns the users, unless they still have this version.", Set.of(), INTERNAL, ADMIN);
         internal("user.set", -3, "users", "Changes the rules of a user.");
         internal("user.delete", -2, "users", "Deletes users.");
+        state("settings", 1, "servers", "Returns the settings that all KV servers share.");
+        internal("settings.set", -3, "servers", "Changes settings that all KV servers share.");
         state("level", 1, "upgrade", "Returns the feature level of the cluster.");
         state("upgrade", 1, "upgrade", "Returns the feature levels of the cluster and its servers.");
         cluster("upgrade.finish", 1, "upgrade", "Raises the feature level of the cluster.");

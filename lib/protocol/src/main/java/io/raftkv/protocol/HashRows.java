@@ -1,35 +1,65 @@
 package io.raftkv.protocol;
 
-import io.raftkv.resp.CommandSpec;
+import static io.raftkv.protocol.KeyUse.INSERT;
+import static io.raftkv.protocol.KeyUse.LOOK;
+import static io.raftkv.protocol.KeyUse.READ_AND_UPDATE;
+import static io.raftkv.protocol.KeyUse.REMOVE;
+import static io.raftkv.protocol.KeyUse.UPDATE;
+
 import java.util.List;
 
 /** The commands on hashes. */
 final class HashRows {
     private HashRows() {}
 
-    static List<CommandSpec> all() {
+    static List<KvRow> all() {
         return new CommandRows("hash")
                 .read("hget", 3, "Returns the value of a field.", "fast")
                 .read("hmget", -3, "Returns the values of fields.", "fast")
                 .read("hgetall", 2, "Returns all fields and values of a hash.")
+                .tips("nondeterministic_output_order")
+                .differs("The fields have no particular order. Redis keeps the order of insertion in small hashes.")
                 .read("hkeys", 2, "Returns all fields of a hash.")
+                .tips("nondeterministic_output_order")
+                .differs("The fields have no particular order. Redis keeps the order of insertion in small hashes.")
                 .read("hvals", 2, "Returns all values of a hash.")
+                .tips("nondeterministic_output_order")
+                .differs("The fields have no particular order. Redis keeps the order of insertion in small hashes.")
                 .read("hlen", 2, "Returns the number of fields in a hash.", "fast")
+                .uses(LOOK)
                 .read("hstrlen", 3, "Returns the length of the value of a field.", "fast")
+                .uses(LOOK)
                 .read("hexists", 3, "Returns whether a hash has a field.", "fast")
+                .uses(LOOK)
                 .read("hrandfield", -2, "Returns random fields of a hash.")
+                .tips("nondeterministic_output")
+                .differs("The fields have no particular order. Redis keeps the order of insertion in small hashes.")
                 .read("hscan", -3, "Returns a page of the fields and values of a hash.")
+                .tips("nondeterministic_output")
+                .differs("The fields have no particular order. Redis keeps the order of insertion in small hashes.")
                 .write("hset", -4, "Sets fields of a hash.", "denyoom", "fast")
+                .uses(UPDATE)
+                .event('h', "hset")
                 .write("hmset", -4, "Sets fields of a hash.", "denyoom", "fast")
+                .uses(UPDATE)
+                .event('h', "hset")
                 .write("hsetnx", 4, "Sets a field only if it does not exist.", "denyoom", "fast")
+                .uses(INSERT)
+                .event('h', "hset")
                 .write("hdel", -3, "Deletes fields of a hash.", "fast")
+                .uses(REMOVE)
+                .event('h', "hdel")
                 .write("hincrby", 4, "Increments the integer of a field.", "denyoom", "fast")
+                .uses(READ_AND_UPDATE)
+                .event('h', "hincrby")
                 .write(
                         "hincrbyfloat",
                         4,
                         "Increments the number of a field, which may have a fraction.",
                         "denyoom",
                         "fast")
+                .uses(READ_AND_UPDATE)
+                .event('h', "hincrbyfloat")
                 .all();
     }
 }

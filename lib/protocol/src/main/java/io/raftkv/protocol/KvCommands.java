@@ -1,15 +1,15 @@
 package io.raftkv.protocol;
 
 import io.raftkv.resp.CommandSpec;
-import io.raftkv.resp.CommandTable;
-import io.raftkv.resp.ConnectionCommands;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,180 +19,45 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: any.
  */
 public final class KvCommands {
-    private static final String[] ADMIN = {"admin", "noscript", "loading", "stale"};
-    private static final String[] EXEC = {"noscript", "loading", "stale", "skip_slowlog"};
-    /** Flags of commands that are executed at once, also within a transaction. */
-    private static final String[] FIRST = {"noscript", "loading", "stale", "fast", "allow_busy"};
 
     private static final Map<String, CommandSpec> ROWS = new LinkedHashMap<>();
 
+    /** Also those of subcommands. */
+    private static final Map<String, KvRow> WHOLE_ROWS = new HashMap<>();
+
     static {
-        new CommandTable().register(new ConnectionCommands(Map.of())).specs().forEach(KvCommands::add);
-
-        StringRows.all().forEach(KvCommands::add);
-        BitmapRows.all().forEach(KvCommands::add);
-        HashRows.all().forEach(KvCommands::add);
-        SetRows.all().forEach(KvCommands::add);
-        SortedSetRows.all().forEach(KvCommands::add);
-        GeoRows.all().forEach(KvCommands::add);
-        ListRows.all().forEach(KvCommands::add);
-        StreamRows.all().forEach(KvCommands::add);
-        HyperLogLogRows.all().forEach(KvCommands::add);
-        ScriptRows.all().forEach(KvCommands::add);
-        GenericRows.all().forEach(KvCommands::add);
-        PubSubRows.all().forEach(KvCommands::add);
-        keys("memory", -2, 2, 2, 1, "server", "Returns the memory of a key, or of the server.", "readonly");
-
-        keyless("scan", -2, "generic", "Returns a page of the keys that this server leads.", "readonly");
-        keyless("keys", 2, "generic", "Returns the keys that match a pattern and that this server leads.", "readonly");
-        keyless("randomkey", 1, "generic", "Returns a random key that this server leads.", "readonly");
-        keys("move", 3, 1, 1, 1, "generic", "Moves a key to another database.", "write", "fast");
-        keyless("swapdb", 3, "server", "Exchanges the keys of two databases.", "write", "fast");
-        keyless("script", -2, "scripting", "Stores and deletes scripts on all shards.");
-        keyless("function", -2, "scripting", "Stores, lists and deletes functions on all shards.");
-        keyless("multi", 1, "transactions", "Begins a transaction.", FIRST);
-        keyless("exec", 1, "transactions", "Executes the queued commands of a transaction.", EXEC);
-        keyless("discard", 1, "transactions", "Drops the queued commands.", FIRST);
-        keys("watch", -2, 1, -1, 1, "transactions", "Lets EXEC fail if a key changes before.", FIRST);
-        keyless("unwatch", 1, "transactions", "Forgets the watched keys.", FIRST);
-        keyless("wait", 3, "generic", "Returns how many other servers have stored the writes.", "noscript");
-        keyless("dbsize", 1, "server", "Returns the number of keys that this server leads.", "readonly", "fast");
-        keyless("info", -1, "server", "Returns the state of this server as text.", "loading", "stale");
-        keyless("acl", -2, "server", "Returns and changes users and their rights.");
-        keyless("config", -2, "server", "Returns and changes settings.");
-        keyless("slowlog", -2, "server", "Returns slow commands.");
-        keyless("latency", -2, "server", "Returns how long commands took.");
-        keyless("monitor", 1, "server", "Returns all commands that this server receives.", ADMIN);
-        keyless("module", -2, "server", "Returns an empty list of modules.");
-        keyless("role", 1, "server", "Returns that this server is a master.", "noscript", "loading", "stale", "fast");
-        keyless(
-                "sentinel",
-                -2,
-                "server",
-                "Names this server as the master, at the port without cluster support.",
-                ADMIN);
-        keyless("lolwut", -1, "server", "Draws a picture, and returns the release.", "readonly", "fast");
-        keyless("time", 1, "server", "Returns the time of this server.", "loading", "stale", "fast");
-        keyless("flushall", -1, "server", "Deletes all keys of the cluster.", "write");
-        keyless("flushdb", -1, "server", "Deletes all keys of the cluster.", "write");
-        keyless("cluster", -2, "cluster", "Returns the state of shards and servers.");
-        keyless("routing", 2, "cluster", "Returns the shard map and the leaders of the shards.", "stale");
-        keyless(
-                "readonly",
-                1,
-                "cluster",
-                "Does nothing, because the leader serves all reads.",
-                "loading",
-                "stale",
-                "fast");
-        keyless(
-                "readwrite",
-                1,
-                "cluster",
-                "Does nothing, because the leader serves all reads.",
-                "loading",
-                "stale",
-                "fast");
-        keyless("rkv.scan", -2, "raftkv", "Returns a page of the keys of the cluster.", "readonly");
-        keyless(
-                "rkv.forward",
-                -3,
-                "raftkv",
-                "Lets the leader of a shard do something for the clients of another server.",
-                "write",
-                "internal");
-        keyless("rkv.hotkeys", -1, "raftkv", "Returns the keys that this server's clients use most.", "admin");
-        keyless(
-                "rkv.bigkeys",
-                -1,
-                "raftkv",
-                "Returns the keys of this server that take the most bytes.",
-                "readonly",
-                "admin",
-                "noscript");
-        keyless("rkv.transfer", 3, "raftkv", "Lets another server lead a shard.", "admin");
-        keyless("rkv.metrics", 1, "raftkv", "Returns the metrics of this server in the text format of Prometheus.");
-        keyless(
-                "rkv.publish",
-                3,
-                "raftkv",
-                "Sends a message to the subscribers at this server only.",
-                "fast",
-                "internal");
-        keyless(
-                "rkv.spublish",
-                3,
-                "raftkv",
-                "Sends a message of SPUBLISH to clients without cluster support, at this server only.",
-                "fast",
-                "internal");
-        keyless(
-                "rkv.pubsub",
-                -2,
-                "raftkv",
-                "Returns channels and numbers of subscribers at this server to another one.",
-                "internal");
-        keyless("rkv.status", 1, "raftkv", "Returns the state of this server's replicas.");
-        keyless(
-                "rkv.backup",
-                -3,
-                "raftkv",
-                "Returns the data of a shard at one moment, part by part, in the format of RDB files.",
-                "admin",
-                "noscript");
-        keyless("rkv.version", 1, "raftkv", "Returns the release.");
-        keys(
-                "rkv.session",
-                -3,
-                2,
-                2,
-                1,
-                "raftkv",
-                "Opens, closes or acknowledges a session with the shard of a key.",
-                "write",
-                "fast");
-        keys("rkv.once", -6, 1, 1, 1, "raftkv", "Executes a write once, however often it is sent.", "write", "denyoom");
-
-        subcommands("acl", SubcommandRows.acl());
-        subcommands("client", SubcommandRows.client());
-        subcommands("cluster", SubcommandRows.cluster());
-        subcommands("config", SubcommandRows.config());
-        subcommands("latency", SubcommandRows.latency());
-        subcommands("memory", SubcommandRows.memory());
-        subcommands("module", SubcommandRows.module());
-        subcommands("object", SubcommandRows.object());
-        subcommands("pubsub", SubcommandRows.pubsub());
-        subcommands("script", SubcommandRows.script());
-        subcommands("function", SubcommandRows.function());
-        subcommands("slowlog", SubcommandRows.slowlog());
-        subcommands("xgroup", SubcommandRows.xgroup());
-        subcommands("xinfo", SubcommandRows.xinfo());
+        Stream.of(
+                        ServerRows.all(),
+                        StringRows.all(),
+                        BitmapRows.all(),
+                        HashRows.all(),
+                        SetRows.all(),
+                        SortedSetRows.all(),
+                        GeoRows.all(),
+                        ListRows.all(),
+                        StreamRows.all(),
+                        HyperLogLogRows.all(),
+                        ScriptRows.all(),
+                        GenericRows.all(),
+                        PubSubRows.all(),
+                        SubcommandRows.all())
+                .flatMap(List::stream)
+                .forEach(KvCommands::add);
     }
 
     private KvCommands() {}
 
-    private static void keys(
-            String name,
-            int arity,
-            int firstKey,
-            int lastKey,
-            int keyStep,
-            String group,
-            String summary,
-            String... flags) {
-        add(new CommandSpec(name, arity, Set.of(flags), firstKey, lastKey, keyStep, summary, group, "1.0.0"));
-    }
-
-    private static void keyless(String name, int arity, String group, String summary, String... flags) {
-        add(CommandSpec.keyless(name, arity, group, summary, flags));
-    }
-
-    private static void add(CommandSpec row) {
-        ROWS.put(row.name(), row);
-    }
-
-    private static void subcommands(String name, List<CommandSpec> rows) {
-        add(get(name).withSubcommands(rows));
+    private static void add(KvRow row) {
+        String name = row.spec().name();
+        WHOLE_ROWS.put(name, row);
+        if (!name.contains("|")) {
+            ROWS.put(name, row.spec());
+            return;
+        }
+        CommandSpec command = get(name.substring(0, name.indexOf('|')));
+        if (!command.details().subcommands().contains(row.spec())) {
+            ROWS.put(command.name(), command.withSubcommands(List.of(row.spec())));
+        }
     }
 
     /**
@@ -209,7 +74,20 @@ public final class KvCommands {
 
     /** Returns a description with what COMMAND tells client libraries besides. */
     public static CommandSpec withHints(CommandSpec row) {
-        return ClientHints.complete(row);
+        List<CommandSpec> subcommands =
+                row.details().subcommands().stream().map(KvCommands::withHints).toList();
+        return WHOLE_ROWS.getOrDefault(row.name(), KvRow.of(row)).describe(row, subcommands);
+    }
+
+    /** Returns the event of a command for each key that it changes; null if there is none, or if the arguments decide. */
+    public static @Nullable KeyEvent eventOf(String name) {
+        KvRow row = WHOLE_ROWS.get(name);
+        return row == null ? null : row.event();
+    }
+
+    /** Returns how a command differs from that of Redis, or an empty text. */
+    static String differenceOf(String name) {
+        return Objects.requireNonNull(WHOLE_ROWS.get(name), name).difference();
     }
 
     /** Returns all commands. */

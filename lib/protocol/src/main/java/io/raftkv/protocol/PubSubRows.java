@@ -1,5 +1,7 @@
 package io.raftkv.protocol;
 
+import static io.raftkv.protocol.KeyUse.NO_KEY;
+
 import io.raftkv.resp.CommandSpec;
 import java.util.List;
 import java.util.Set;
@@ -11,22 +13,27 @@ final class PubSubRows {
 
     private PubSubRows() {}
 
-    static List<CommandSpec> all() {
-        return List.of(
-                row("subscribe", -2, FLAGS, "Receives the messages of channels."),
-                row("unsubscribe", -1, FLAGS, "Ends subscriptions to channels, or to all."),
-                row("psubscribe", -2, FLAGS, "Receives the messages of all channels that match a pattern."),
-                row("punsubscribe", -1, FLAGS, "Ends subscriptions to patterns, or to all."),
-                row("publish", 3, PUBLISH_FLAGS, "Sends a message to the subscribers at all servers."),
-                row("pubsub", -2, Set.of(), "Returns channels and numbers of subscribers at this server."),
-                shardRow("ssubscribe", -2, -1, FLAGS, "Receives the messages of channels of one slot."),
-                shardRow("sunsubscribe", -1, -1, FLAGS, "Ends subscriptions to channels of a slot, or to all."),
-                shardRow(
+    static List<KvRow> all() {
+        return new CommandRows("pubsub")
+                .add(row("subscribe", -2, FLAGS, "Receives the messages of channels."))
+                .add(row("unsubscribe", -1, FLAGS, "Ends subscriptions to channels, or to all."))
+                .add(row("psubscribe", -2, FLAGS, "Receives the messages of all channels that match a pattern."))
+                .add(row("punsubscribe", -1, FLAGS, "Ends subscriptions to patterns, or to all."))
+                .add(row("publish", 3, PUBLISH_FLAGS, "Sends a message to the subscribers at all servers."))
+                .differs("In scripts, the reply is 0, because replicas do not know the subscribers.")
+                .add(row("pubsub", -2, Set.of(), "Returns channels and numbers of subscribers at this server."))
+                .add(shardRow("ssubscribe", -2, -1, FLAGS, "Receives the messages of channels of one slot."))
+                .uses(NO_KEY)
+                .add(shardRow("sunsubscribe", -1, -1, FLAGS, "Ends subscriptions to channels of a slot, or to all."))
+                .uses(NO_KEY)
+                .add(shardRow(
                         "spublish",
                         3,
                         1,
                         PUBLISH_FLAGS,
-                        "Sends a message to the subscribers at the leader of the slot."));
+                        "Sends a message to the subscribers at the leader of the slot."))
+                .uses(NO_KEY)
+                .all();
     }
 
     private static CommandSpec row(String name, int arity, Set<String> flags, String summary) {

@@ -1,7 +1,9 @@
 package io.raftkv.protocol;
 
+import static io.raftkv.protocol.KeyUse.READ;
+import static io.raftkv.protocol.KeyUse.READ_AND_UPDATE;
+
 import io.raftkv.protocol.CommandRows.Keys;
-import io.raftkv.resp.CommandSpec;
 import java.util.List;
 
 /** The commands that execute scripts and functions. */
@@ -10,19 +12,31 @@ final class ScriptRows {
 
     private static final String[] FLAGS = {"noscript", "stale", "movablekeys", "skip_monitor", "no_mandatory_keys"};
 
-    static List<CommandSpec> all() {
+    static List<KvRow> all() {
         return new CommandRows("scripting")
                 .script("eval", -3, Keys.counted(2), "Executes a script in Lua.", FLAGS)
+                .uses(READ_AND_UPDATE.counted(2))
+                .differs("Has limits of steps and memory, and must declare its keys: every replica runs the script.")
                 .script("evalsha", -3, Keys.counted(2), "Executes a script that the server knows.", FLAGS)
+                .uses(READ_AND_UPDATE.counted(2))
+                .differs("Has limits of steps and memory, and must declare its keys: every replica runs the script.")
                 .read("eval_ro", -3, Keys.counted(2), "Executes a script that only reads.", FLAGS)
+                .uses(READ.counted(2))
+                .differs("Has limits of steps and memory, and must declare its keys: every replica runs the script.")
                 .read(
                         "evalsha_ro",
                         -3,
                         Keys.counted(2),
                         "Executes a script that the server knows and that only reads.",
                         FLAGS)
+                .uses(READ.counted(2))
+                .differs("Has limits of steps and memory, and must declare its keys: every replica runs the script.")
                 .script("fcall", -3, Keys.counted(2), "Calls a function.", FLAGS)
+                .uses(READ_AND_UPDATE.counted(2))
+                .differs("Has limits of steps and memory, and must declare its keys: every replica runs the script.")
                 .read("fcall_ro", -3, Keys.counted(2), "Calls a function that only reads.", FLAGS)
+                .uses(READ.counted(2))
+                .differs("Has limits of steps and memory, and must declare its keys: every replica runs the script.")
                 .all();
     }
 }

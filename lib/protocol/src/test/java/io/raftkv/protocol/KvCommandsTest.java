@@ -1,9 +1,10 @@
 package io.raftkv.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftkv.testkit.Project;
 import io.raftkv.resp.CommandSpec;
+import io.raftkv.testkit.Project;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -41,8 +42,10 @@ class KvCommandsTest {
     }
 
     @Test
-    void differencesBelongToCommands() {
-        assertThat(Differences.all().keySet()).allMatch(name -> KvCommands.find(name) != null);
+    void aWriteMustSayWhatItDoesWithItsKeys() {
+        assertThatThrownBy(() ->
+                        new CommandRows("string").write("new", 2, "Writes.").all())
+                .hasMessageContaining("new");
     }
 
     /** With {@code -Draftkv.rewrite=true} this test writes the page. Review the difference like code. */
@@ -56,7 +59,7 @@ class KvCommandsTest {
                 .map(group -> "\n## " + group.getKey() + "\n\n| command | | difference from Redis |\n|---|---|---|\n"
                         + group.getValue().values().stream()
                                 .map(row -> "| `" + row.name().toUpperCase(Locale.ROOT) + "` | " + row.summary() + " | "
-                                        + Differences.all().getOrDefault(row.name(), "") + " |\n")
+                                        + KvCommands.differenceOf(row.name()) + " |\n")
                                 .collect(Collectors.joining()))
                 .collect(Collectors.joining("", """
                         # Commands

@@ -30,6 +30,7 @@ final class ClientCommands {
     private final SubcommandTable table = new SubcommandTable(
             CommandSpec.keyless("client", -2, "connection", "A container for commands on connections."));
     private BiConsumer<RespConnection, ClientFields> describer = (connection, fields) -> {};
+    private Predicate<RespConnection> isVisible = connection -> true;
     private Predicate<String> isUser = Credentials.DEFAULT_USER::equals;
 
     ClientCommands() {
@@ -77,6 +78,10 @@ final class ClientCommands {
     /** Sets what tells whether there is a user with a name. */
     void users(Predicate<String> newIsUser) {
         isUser = newIsUser;
+    }
+
+    void limitTo(Predicate<RespConnection> newIsVisible) {
+        isVisible = newIsVisible;
     }
 
     ClientFields fields(RespConnection connection) {
@@ -139,6 +144,7 @@ final class ClientCommands {
             String wanted = type;
             list(
                     connection.peers().stream()
+                            .filter(isVisible)
                             .filter(peer -> ids.isEmpty() || ids.contains(peer.id()))
                             .toList(),
                     fields -> wanted == null || wanted.equals(fields.type()),
@@ -179,7 +185,7 @@ final class ClientCommands {
                     ? ClientFilter.of(new byte[][] {ascii("ADDR"), args[2], ascii("SKIPME"), ascii("no")}, 0, isUser)
                     : ClientFilter.of(args, 2, isUser);
             ClientSurvey.ask(
-                    caller.peers(),
+                    caller.peers().stream().filter(isVisible).toList(),
                     connection -> filter.accepts(connection, fields(connection), caller) ? connection : null,
                     found -> killed(caller, found, isOld, reply));
         } catch (BadFilter e) {

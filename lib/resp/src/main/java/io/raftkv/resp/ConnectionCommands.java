@@ -9,6 +9,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Implements the commands about the connection itself: HELLO, AUTH, PING, ECHO, SELECT, QUIT, RESET and CLIENT. Only
@@ -73,6 +74,11 @@ public final class ConnectionCommands {
     /** Returns the descriptions of these commands. */
     public List<CommandSpec> specs() {
         return rows.all().stream().map(CommandRow::spec).toList();
+    }
+
+    /** Lets CLIENT LIST and CLIENT KILL see only some connections. The test is called on any thread. */
+    public void limitTo(Predicate<RespConnection> isVisible) {
+        client.limitTo(isVisible);
     }
 
     /** Sets what RESET does besides. */

@@ -43,12 +43,18 @@ final class ConnectionRegistry implements OpenConnections {
     private final @Nullable OtherProtocol other;
     private final @Nullable ServerTls tls;
     private final boolean onlyTls;
-    private final AtomicLong lastId = new AtomicLong();
+    private final AtomicLong lastId;
     private final UndecidedConnections<Channel> undecided = new UndecidedConnections<>();
     /** Clients that must authenticate. */
     private final UndecidedConnections<ServerConnection> strangers = new UndecidedConnections<>();
 
     private final OutputBudget output;
+    /**
+     * Requests at the second port may keep their memory while they wait for the first port of another server. With one budget for both, two
+     * servers could wait for each other.
+     */
+    private final OutputBudget outputOfSecond;
+
     private final Map<EventLoop, FlushList> flushes = new ConcurrentHashMap<>();
     private final Map<ServerConnection, CompletableFuture<Void>> open = new ConcurrentHashMap<>();
     private final Collection<RespConnection> openView = Collections.unmodifiableSet(open.keySet());
@@ -63,15 +69,18 @@ final class ConnectionRegistry implements OpenConnections {
             int maxConnections,
             @Nullable OtherProtocol other,
             @Nullable ServerTls tls,
-            boolean onlyTls) {
+            boolean onlyTls,
+            long firstId) {
         this.handler = handler;
+        this.lastId = new AtomicLong(firstId - 1);
         this.limits = limits;
         this.output = OutputBudget.ofHeap(limits);
+        this.outputOfSecond = OutputBudget.ofHeap(limits);
         this.backPressure = backPressure;
         this.maxConnections = Math.min(maxConnections, OpenFiles.maxConnections());
         if (this.maxConnections < maxConnections) {
             ServerConnection.LOG.info(
-                    "this port accepts {} clients instead of {}, because the process can open only a few files; raise the limit (ulimit -n)",
+                    "this server accepts {} clients instead of {}, because the process can open only a few files; raise the limit (ulimit -n)",
                     this.maxConnections,
                     maxConnections);
         }
@@ -85,7 +94,7 @@ final class ConnectionRegistry implements OpenConnections {
     }
 
     /** Accepts a new channel, on its loop. It is closed if it sends nothing for a minute. */
-    void accept(Channel channel) {
+    void accept(Channel channel, boolean isAtSecondPort) {
         SocketAddress from = channel.remoteAddress();
         undecided.add(from, channel);
         if (undecided.size() > Math.max(0, maxConnections - open.size()) + UNDECIDED_RESERVE) {
@@ -103,19 +112,31 @@ final class ConnectionRegistry implements OpenConnections {
             timeout.cancel(false);
         };
         channel.closeFuture().addListener(closed -> onDecided.run());
-        channel.pipeline().addLast(new ProtocolSniffer(other, this::install, onDecided, tls, onlyTls));
+        channel.pipeline()
+                .addLast(new ProtocolSniffer(
+                        isAtSecondPort ? null : other,
+                        decided -> install(decided, isAtSecondPort),
+                        onDecided,
+                        tls,
+                        onlyTls));
         closeIfClosing(channel);
     }
 
-    private void install(Channel channel) {
+    private void install(Channel channel, boolean isAtSecondPort) {
         if (open.size() >= maxConnections && !replaceStranger() && !ServerTls.isMember(channel)) {
             turnAway(channel);
             return;
         }
         SocketIo.keepAlive(channel, keepAliveSeconds);
         FlushList ofLoop = flushes.computeIfAbsent(channel.eventLoop(), FlushList::new);
-        ServerConnection connection =
-                new ServerConnection(lastId.incrementAndGet(), channel, backPressure, output, ofLoop, openView);
+        ServerConnection connection = new ServerConnection(
+                lastId.incrementAndGet(),
+                channel,
+                backPressure,
+                isAtSecondPort ? outputOfSecond : output,
+                ofLoop,
+                openView,
+                isAtSecondPort);
         CompletableFuture<Void> end = new CompletableFuture<>();
         open.put(connection, end);
         SocketAddress from = channel.remoteAddress();
@@ -210,17 +231,20 @@ final class ConnectionRegistry implements OpenConnections {
 
     /** Called every second. */
     void everySecond() {
-        relieve();
+        relieve(output, false);
+        relieve(outputOfSecond, true);
         handler.everySecond();
     }
 
     /**
      * Closes connections that hold memory and make no progress, if other connections wait for memory.
      */
-    private void relieve() {
-        if (output.isAwaited()) {
-            open.keySet().forEach(connection -> connection.runOnLoop(() -> connection.closeIfStalled(STALL_NANOS)));
-            output.wake();
+    private void relieve(OutputBudget budget, boolean ofSecondPort) {
+        if (budget.isAwaited()) {
+            open.keySet().stream()
+                    .filter(connection -> connection.isAtSecondPort() == ofSecondPort)
+                    .forEach(connection -> connection.runOnLoop(() -> connection.closeIfStalled(STALL_NANOS)));
+            budget.wake();
         }
     }
 

@@ -132,6 +132,11 @@ public interface RespConnection {
 
     SocketAddress remoteAddress();
 
+    /** Returns whether the client has connected to {@link RespServer.Builder#secondPort}. Threads: any. */
+    default boolean isAtSecondPort() {
+        return false;
+    }
+
     /** Returns the number of commands without a written reply. */
     int pendingReplies();
 

@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A RESP server on one port, which it can share with one other protocol.
+ * A RESP server. It can share its port with one other protocol, and listen on a second port.
  *
  * <pre>{@code
  * RespServer server = RespServer.builder().port(6379).handler(commandTable).start();
@@ -31,13 +31,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RespServer implements AutoCloseable {
     private final Channel listener;
+    private final @Nullable Channel second;
     private final ConnectionRegistry connections;
     private final @Nullable EventLoopGroup ownGroup;
     private final int closeGraceMs;
 
     private RespServer(
-            Channel listener, ConnectionRegistry connections, @Nullable EventLoopGroup ownGroup, int closeGraceMs) {
+            Channel listener,
+            @Nullable Channel second,
+            ConnectionRegistry connections,
+            @Nullable EventLoopGroup ownGroup,
+            int closeGraceMs) {
         this.listener = listener;
+        this.second = second;
         this.connections = connections;
         this.ownGroup = ownGroup;
         this.closeGraceMs = closeGraceMs;
@@ -50,6 +56,11 @@ public final class RespServer implements AutoCloseable {
     /** Returns the port on which the server listens. */
     public int port() {
         return ((InetSocketAddress) listener.localAddress()).getPort();
+    }
+
+    /** Returns the port of {@link Builder#secondPort}, or 0 if there is none. */
+    public int secondPort() {
+        return second == null ? 0 : ((InetSocketAddress) second.localAddress()).getPort();
     }
 
     /** Returns the number of connected clients. */
@@ -75,6 +86,9 @@ public final class RespServer implements AutoCloseable {
         if (listener.isOpen()) {
             listener.close().syncUninterruptibly();
         }
+        if (second != null && second.isOpen()) {
+            second.close().syncUninterruptibly();
+        }
         connections.close(closeGraceMs);
         if (ownGroup != null) {
             ownGroup.shutdownGracefully(0, closeGraceMs, TimeUnit.MILLISECONDS).syncUninterruptibly();
@@ -85,6 +99,8 @@ public final class RespServer implements AutoCloseable {
     public static final class Builder {
         private String host = "127.0.0.1";
         private int port;
+        private int secondPort = -1;
+        private long firstId = 1;
         private @Nullable EventLoopGroup group;
         private @Nullable RespHandler handler;
         private RespLimits limits = RespLimits.DEFAULT;
@@ -106,6 +122,21 @@ public final class RespServer implements AutoCloseable {
         /** Port on which the server listens; default 0, which selects a free port. */
         public Builder port(int number) {
             port = number;
+            return this;
+        }
+
+        /**
+         * A second port, without the other protocol; 0 selects a free one. Its clients have the same handler, and count towards the same
+         * {@link #maxConnections}. See {@link RespConnection#isAtSecondPort}.
+         */
+        public Builder secondPort(int number) {
+            secondPort = number;
+            return this;
+        }
+
+        /** The {@link RespConnection#id} of the first connection; default 1. */
+        public Builder firstConnectionId(long id) {
+            firstId = id;
             return this;
         }
 
@@ -181,11 +212,31 @@ public final class RespServer implements AutoCloseable {
          */
         public RespServer start() throws BindException {
             RespHandler commands = Objects.requireNonNull(handler, "a server needs a handler");
-            ConnectionRegistry connections =
-                    new ConnectionRegistry(commands, limits, backPressure, maxConnections, other, tls, onlyTls);
+            ConnectionRegistry connections = new ConnectionRegistry(
+                    commands, limits, backPressure, maxConnections, other, tls, onlyTls, firstId);
             commands.opened(connections);
             EventLoopGroup own = group == null ? newGroup() : null;
             EventLoopGroup loops = own != null ? own : Objects.requireNonNull(group);
+            Channel first = null;
+            try {
+                first = listen(loops, connections, false);
+                Channel second = secondPort < 0 ? null : listen(loops, connections, true);
+                ScheduledFuture<?> relief =
+                        first.eventLoop().scheduleWithFixedDelay(connections::everySecond, 1, 1, TimeUnit.SECONDS);
+                first.closeFuture().addListener(closed -> relief.cancel(false));
+                return new RespServer(first, second, connections, own, closeGraceMs);
+            } catch (BindException e) {
+                if (first != null) {
+                    new RespServer(first, null, connections, own, closeGraceMs).close();
+                } else if (own != null) {
+                    own.shutdownGracefully(0, closeGraceMs, TimeUnit.MILLISECONDS);
+                }
+                throw e;
+            }
+        }
+
+        private Channel listen(EventLoopGroup loops, ConnectionRegistry connections, boolean isSecond)
+                throws BindException {
             ServerBootstrap bootstrap = new ServerBootstrap()
                     .group(loops)
                     .channel(SocketIo.serverChannel(loops))
@@ -196,21 +247,15 @@ public final class RespServer implements AutoCloseable {
                     .childHandler(new ChannelInitializer<Channel>() {
                         @Override
                         protected void initChannel(Channel channel) {
-                            connections.accept(channel);
+                            connections.accept(channel, isSecond);
                         }
                     });
-            ChannelFuture bound = bootstrap.bind(host, port).awaitUninterruptibly();
+            int number = isSecond ? secondPort : port;
+            ChannelFuture bound = bootstrap.bind(host, number).awaitUninterruptibly();
             if (!bound.isSuccess()) {
-                if (own != null) {
-                    own.shutdownGracefully(0, closeGraceMs, TimeUnit.MILLISECONDS);
-                }
-                throw SocketIo.bindFailure(host, port, bound.cause());
+                throw SocketIo.bindFailure(host, number, bound.cause());
             }
-            ScheduledFuture<?> relief = bound.channel()
-                    .eventLoop()
-                    .scheduleWithFixedDelay(connections::everySecond, 1, 1, TimeUnit.SECONDS);
-            bound.channel().closeFuture().addListener(closed -> relief.cancel(false));
-            return new RespServer(bound.channel(), connections, own, closeGraceMs);
+            return bound.channel();
         }
 
         private static EventLoopGroup newGroup() {

@@ -48,6 +48,7 @@ final class ServerConnection implements RespConnection {
     private final Channel channel;
     private final BackPressure backPressure;
     private final Collection<RespConnection> peers;
+    private final boolean isAtSecondPort;
     private final boolean isMember;
     private final @Nullable String certificateUser;
     private final RespEncoder encoder;
@@ -87,12 +88,14 @@ final class ServerConnection implements RespConnection {
             BackPressure backPressure,
             OutputBudget output,
             FlushList flushes,
-            Collection<RespConnection> peers) {
+            Collection<RespConnection> peers,
+            boolean isAtSecondPort) {
         this.id = id;
         this.channel = channel;
         this.backPressure = backPressure;
         this.flushes = flushes;
         this.peers = peers;
+        this.isAtSecondPort = isAtSecondPort;
         this.isMember = ServerTls.isMember(channel);
         this.certificateUser = ServerTls.userOf(channel);
         this.pushLimit = new PushLimit(backPressure.maxPushBytes());
@@ -649,5 +652,10 @@ final class ServerConnection implements RespConnection {
     @Override
     public String toString() {
         return "connection " + id + " from " + remoteAddress();
+    }
+
+    @Override
+    public boolean isAtSecondPort() {
+        return isAtSecondPort;
     }
 }

@@ -1,11 +1,14 @@
 package io.raftkv.resp;
 
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,6 +65,12 @@ public final class SubcommandTable implements CommandHandler {
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException(command.name() + " has no subcommand " + name));
         return register(spec, handler);
+    }
+
+    /** Replaces the function of a subcommand by one that may call it. */
+    public SubcommandTable wrap(String name, UnaryOperator<CommandHandler> wrapper) {
+        CommandRow row = Objects.requireNonNull(find(name.getBytes(StandardCharsets.US_ASCII)), name);
+        return register(row.spec(), wrapper.apply(row.handler()));
     }
 
     /** Sets what returns the error text for an unknown subcommand. */

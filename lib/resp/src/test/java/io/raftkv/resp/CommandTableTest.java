@@ -31,7 +31,8 @@ class CommandTableTest {
             BackPressure.DEFAULT,
             OutputBudget.ofHeap(RespLimits.DEFAULT),
             new FlushList(channel.eventLoop()),
-            List.of());
+            List.of(),
+            false);
 
     CommandTableTest() {
         channel.pipeline().addLast(new RequestHandler(connection, table, RespLimits.DEFAULT, channel, () -> {}));

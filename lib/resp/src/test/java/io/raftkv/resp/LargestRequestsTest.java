@@ -34,7 +34,7 @@ class LargestRequestsTest {
         EmbeddedChannel channel = new EmbeddedChannel();
         channels.add(channel);
         ServerConnection connection = new ServerConnection(
-                1, channel, BackPressure.DEFAULT, budget, new FlushList(channel.eventLoop()), List.of());
+                1, channel, BackPressure.DEFAULT, budget, new FlushList(channel.eventLoop()), List.of(), false);
         RespHandler handler = (c, args, reply) -> replies.add(reply);
         channel.pipeline().addLast(new RequestHandler(connection, handler, LIMITS, channel, () -> {}));
         return channel;

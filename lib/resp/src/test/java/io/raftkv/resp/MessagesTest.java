@@ -21,7 +21,7 @@ class MessagesTest {
     private final EmbeddedChannel channel = new EmbeddedChannel();
     private final OutputBudget output = new OutputBudget(10_000_000);
     private final ServerConnection connection = new ServerConnection(
-            1, channel, BackPressure.DEFAULT, output, new FlushList(channel.eventLoop()), List.of());
+            1, channel, BackPressure.DEFAULT, output, new FlushList(channel.eventLoop()), List.of(), false);
 
     /** Each command is kept, except {@code turn}, which sends a message in place of its reply when it is next. */
     private void send(String commands) {

@@ -34,7 +34,8 @@ class RequestHandlerTest {
                 ctx.flush();
             }
         });
-        connection = new ServerConnection(1, channel, pressure, output, new FlushList(channel.eventLoop()), List.of());
+        connection = new ServerConnection(
+                1, channel, pressure, output, new FlushList(channel.eventLoop()), List.of(), false);
         channel.pipeline()
                 .addLast(new RequestHandler(
                         connection, handler, RespLimits.DEFAULT, channel, () -> events.add("closed")));

@@ -3,8 +3,8 @@ package io.raftkv.cli.it.released;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.command.Command;
-import io.raftkv.kvserver.command.DataCommands;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -36,7 +36,8 @@ public final class ScriptRun {
     /** Live values count as so many fifths of their size. They can grow by half until they are counted again. */
     private static final int LIVE_FIFTHS = 8;
 
-    private static final String NO_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
+    /** Redis's text; clients match it. */
+    public static final String NO_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
 
     private final @Nullable ScriptHost host;
     private final @Nullable Meter meter;

@@ -1,0 +1,34 @@
+package io.raftkv.kvserver.apply;
+
+import io.raftkv.raft.Bytes;
+import io.raftkv.raft.ResultCodec;
+import io.raftkv.resp.RespValue;
+
+/**
+ * Encodes the replies that sessions keep, see {@link RespValue#toBytes}.
+ *
+ * <p>Threads: any.
+ */
+public final class AnswerCodec implements ResultCodec {
+    /** It has no state. */
+    public static final ResultCodec INSTANCE = new AnswerCodec();
+
+    private static final Bytes OK = Bytes.wrap(RespValue.ok().toBytes());
+
+    private AnswerCodec() {}
+
+    @Override
+    public Bytes encode(Object answer) {
+        return answer == RespValue.ok() ? OK : Bytes.wrap(((RespValue) answer).toBytes());
+    }
+
+    @Override
+    public boolean isKept(Object answer) {
+        return answer != WriteParts.INCOMPLETE;
+    }
+
+    @Override
+    public Object decode(Bytes encoded) {
+        return encoded.equals(OK) ? RespValue.ok() : RespValue.ofBytes(encoded.toArray());
+    }
+}

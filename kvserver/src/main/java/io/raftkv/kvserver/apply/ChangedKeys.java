@@ -1,0 +1,66 @@
+package io.raftkv.kvserver.apply;
+
+import io.raftkv.kvserver.apply.CommandLog.Observer;
+import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.engine.Engine;
+import io.raftkv.kvserver.engine.Key;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+
+/**
+ * Collects what the present command has changed, and reports it.
+ *
+ * <p>Threads: the loop of the shard.
+ */
+final class ChangedKeys implements Engine.Listener {
+    private final SortedMap<Integer, Set<Key>> keys = new TreeMap<>();
+    private final SortedSet<Integer> replaced = new TreeSet<>();
+
+    @Override
+    public void changed(int database, Key key) {
+        keys.computeIfAbsent(database, number -> new LinkedHashSet<>()).add(key);
+    }
+
+    @Override
+    public void replaced(int database) {
+        replaced.add(database);
+    }
+
+    void report(Observer receiver, int ofCommand, Command command, byte[][] args) {
+        Set<Key> own = keys.get(ofCommand);
+        if (own == null || own.isEmpty()) {
+            receiver.executed(ofCommand, command, args, Set.of());
+        }
+        report((database, changed) -> receiver.executed(database, command, args, changed));
+        reportReplaced(receiver);
+    }
+
+    void reportExpired(Observer receiver) {
+        report(receiver::expired);
+    }
+
+    private void report(BiConsumer<Integer, Set<Key>> receiver) {
+        keys.forEach((database, changed) -> {
+            if (!changed.isEmpty()) {
+                receiver.accept(database, changed);
+                changed.clear();
+            }
+        });
+    }
+
+    void reportReplaced(Observer receiver) {
+        replaced.forEach(receiver::replaced);
+        replaced.clear();
+    }
+
+    /** Forgets the changes of a command that was stopped. */
+    void clear() {
+        keys.clear();
+        replaced.clear();
+    }
+}

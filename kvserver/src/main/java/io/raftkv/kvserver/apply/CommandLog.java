@@ -1,0 +1,417 @@
+package io.raftkv.kvserver.apply;
+
+import io.raftkv.access.MissingRight;
+import io.raftkv.access.User;
+import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.Decimal;
+import io.raftkv.kvserver.command.EarlyLimits;
+import io.raftkv.kvserver.command.script.ScriptCommands;
+import io.raftkv.kvserver.command.script.ScriptRun;
+import io.raftkv.kvserver.command.script.Scripts;
+import io.raftkv.kvserver.engine.Engine;
+import io.raftkv.kvserver.engine.Key;
+import io.raftkv.protocol.FeatureLevel;
+import io.raftkv.raft.Bytes;
+import io.raftkv.raft.EntryInfo;
+import io.raftkv.raft.session.SessionCommand;
+import io.raftkv.resp.RespValue;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Executes the commands that were committed. {@link CommandEncoder} has written them.
+ *
+ * <p>Threads: the loop of the shard, except where said otherwise.
+ */
+public final class CommandLog {
+
+    public static final RespValue NO_MEMORY_REPLY = RespValue.error(ScriptRun.NO_MEMORY);
+
+    /** The feature level that added marks. */
+    public static final int MARK_LEVEL = 2;
+    /** The most keys that one entry removes because they have expired. */
+    public static final int MAX_EXPIRED = 1_000;
+
+    /** The short writes of one entry after which the shard leaves its event loop, in steps. */
+    private static final long QUICK_ENTRY_STEPS = 5 * WholeWrites.QUICK_STEPS;
+
+    /** Stands before {@link #lastMicros} and {@link #addedBytes} in the state. The first version has the number of scripts there. */
+    private static final int SECOND_VERSION = -2;
+
+    /** Users whose rights are kept, because the next script often has the same user. */
+    private static final int MAX_USERS = 100;
+
+    private static final byte[] NAME = {};
+
+    /**
+     * Receives what commands have changed, for clients that wait for changes. A command of a transaction or a script may be undone later. So
+     * clients may learn of it only by {@link #whenKept}.
+     */
+    public interface Observer {
+        /** Returns whether the changes of the next entry are needed. Otherwise commands do not collect them. */
+        default boolean isNeeded() {
+            return true;
+        }
+
+        /** A command that may change its keys is executed next, at this cluster time. */
+        default void executing(int database, Command command, byte[][] args, long timeMs) {}
+
+        /**
+         * A command was executed, perhaps as a part of a transaction. Called for the database of the command, and for each other one in
+         * which the command has changed keys.
+         *
+         * @param changed the keys that the command has changed, created or removed; reused after the call
+         */
+        void executed(int database, Command command, byte[][] args, Set<Key> changed);
+
+        /** Keys were removed because they have expired. */
+        void expired(int database, Set<Key> keys);
+
+        /** All keys were removed, or exchanged with those of another database. */
+        void replaced(int database);
+    }
+
+    /** Receives what scripts do besides changing keys. */
+    public interface ScriptListener {
+        /**
+         * A script has published a message.
+         *
+         * @param database in which the script runs
+         * @param isInShard whether the script has called SPUBLISH
+         */
+        void published(int database, boolean isInShard, byte[] channel, byte[] message);
+
+        /** A script has called a command without the right to it. */
+        void refused(String user, MissingRight missing);
+
+        /** Returns whether {@link #called} is needed. */
+        default boolean isMonitored() {
+            return false;
+        }
+
+        /** A script has called a command. */
+        default void called(int database, byte[][] args) {}
+
+        /** A write has ended. The counts have the commands of its scripts, and the keys of its reads. They are reused after the call. */
+        default void counted(CallCounts counts) {}
+    }
+
+    private @Nullable ScriptListener scriptListener;
+    private final Map<Bytes, User> users = new LinkedHashMap<>();
+    private @Nullable Observer observer;
+    private final LongWork longWork;
+
+    // The state outside the engine.
+    private Scripts scripts = new Scripts();
+    private ReplicaChecksum checksum = new ReplicaChecksum();
+
+    /** The last result of TIME, or 0. */
+    private long lastMicros;
+
+    /** The bytes that writes with an {@link Allowance} have added until now. Deletions and the gaps of strings do not count. */
+    private long addedBytes;
+
+    private volatile @Nullable String difference;
+    private int highestLevel = FeatureLevel.FIRST;
+    private long lastIndex;
+
+    /** Whether the last call of {@link #apply} has thrown, so that the next one has the same command. */
+    private boolean isUnfinished;
+
+    /** {@link #steps} before the last write, and before its entry. */
+    private long stepsBefore;
+
+    private long stepsBeforeEntry;
+
+    // Each Execution continues with these fields.
+    final ChangedKeys changes = new ChangedKeys();
+    final EntryGrowth growth = new EntryGrowth();
+    final CallCounts counts = new CallCounts();
+    final WholeWrites writes;
+
+    /** The steps of all commands until now. */
+    long steps;
+
+    /** The number of commands of the entry that were executed before. */
+    int place;
+
+    /** Creates a log that executes long writes on the thread of {@link #apply}. */
+    public CommandLog() {
+        this(LongWork.IN_PLACE);
+    }
+
+    public CommandLog(LongWork longWork) {
+        this.longWork = longWork;
+        this.writes = new WholeWrites(longWork, this::save);
+    }
+
+    /** Returns a task that takes back what a transaction or a script changes outside the engine. */
+    private Runnable save() {
+        int savedPlace = place;
+        long savedMicros = lastMicros;
+        Runnable restoreChecksum = checksum.save();
+        scripts.save();
+        return () -> {
+            counts.clear();
+            place = savedPlace;
+            lastMicros = savedMicros;
+            restoreChecksum.run();
+            scripts.undo();
+        };
+    }
+
+    /**
+     * Runs an effect that clients can see, such as an event. Within a transaction or a script, it runs only when that was kept.
+     *
+     * @param bytes the memory that the effect refers to
+     */
+    public void whenKept(long bytes, Runnable effect) {
+        writes.whenKept(bytes, effect);
+    }
+
+    /** Sets the receiver of the changes of later entries. Without one, commands do not collect their changes. */
+    public void observe(@Nullable Observer newObserver) {
+        observer = newObserver;
+    }
+
+    /** Sets the receiver of messages and refusals of scripts. */
+    public void listenToScripts(@Nullable ScriptListener listener) {
+        scriptListener = listener;
+    }
+
+    /** Returns the steps of the last write. */
+    public long lastSteps() {
+        return steps - stepsBefore;
+    }
+
+    /** Returns a sum of the bytes that writes have added. It never falls, and is equal on all replicas. */
+    public long addedBytes() {
+        return addedBytes;
+    }
+
+    /** Notes that a write has changed the size of the data. */
+    void grew(long bytes) {
+        growth.add(bytes);
+        addedBytes += Math.max(0, bytes);
+    }
+
+    /** Returns the index of the last entry, also while it is executed. */
+    public long lastIndex() {
+        return lastIndex;
+    }
+
+    /**
+     * Executes a committed command.
+     *
+     * @throws IllegalStateException if a newer release has written the command, or if the log is damaged
+     */
+    public RespValue apply(EntryInfo entry, Bytes bytes, Engine engine) {
+        if (!isUnfinished) {
+            place = entry.index() == lastIndex ? place + 1 : 0;
+            lastIndex = entry.index();
+            growth.begin(place == 0, bytes.length());
+            stepsBefore = steps;
+            stepsBeforeEntry = place == 0 ? steps : stepsBeforeEntry;
+        }
+        isUnfinished = true;
+        if (steps - stepsBeforeEntry > QUICK_ENTRY_STEPS) {
+            longWork.leaveHome();
+        }
+        RespValue reply = apply(entry, bytes, Allowance.DEFAULT, engine);
+        isUnfinished = false;
+        reportCounts();
+        return reply;
+    }
+
+    private RespValue apply(EntryInfo entry, Bytes bytes, Allowance allowance, Engine engine) {
+        LoggedCommand.Reader in = new LoggedCommand.Reader(bytes);
+        int level = in.u8();
+        highestLevel = Math.max(highestLevel, level);
+        int number = in.varint();
+        int database = in.varint();
+        if (level > FeatureLevel.own()) {
+            throw unknown(level, number);
+        } else if (number == LoggedCommand.ALLOWANCE && level >= Allowance.LEVEL) {
+            Allowance own = Allowance.read(database, in);
+            return apply(entry, in.rest(), own, engine);
+        }
+        growth.allow(level >= Allowance.LEVEL ? allowance.bytes() : EarlyLimits.ENTRY_BYTES);
+        Observer active = observer != null && observer.isNeeded() ? observer : null;
+        engine.listen(active == null ? null : changes);
+        Execution execution = new Execution(this, entry, level, allowance, engine, active);
+        if (number < LoggedCommand.FIRST_INTERNAL || number > LoggedCommand.LAST_INTERNAL) {
+            return execution.command(number, database, in.args(), bytes.length());
+        }
+        return switch (number) {
+            case LoggedCommand.TIME -> {
+                engine.begin(database, entry.index(), entry.clusterTimeMs());
+                yield RespValue.ok();
+            }
+            case LoggedCommand.NO_MEMORY -> NO_MEMORY_REPLY;
+            case LoggedCommand.EXPIRE -> {
+                int removed = engine.removeExpired(entry.clusterTimeMs(), MAX_EXPIRED);
+                if (active != null) {
+                    changes.reportExpired(active);
+                }
+                yield RespValue.integer(removed);
+            }
+            case LoggedCommand.FLUSH -> {
+                engine.begin(database, entry.index(), entry.clusterTimeMs()).clear();
+                engine.end();
+                if (active != null) {
+                    changes.reportReplaced(active);
+                }
+                yield RespValue.ok();
+            }
+            case LoggedCommand.MARK -> {
+                byte[][] args = in.args();
+                checksum.mark(entry.index(), Decimal.valueOf(args[1]), Decimal.valueOf(args[2]));
+                difference = checksum.difference();
+                yield RespValue.ok();
+            }
+            case LoggedCommand.SCRIPTS -> ScriptCommands.store(scripts, in.args(), level);
+            case LoggedCommand.TRANSACTION -> execution.transaction(database == 1, in.args(), bytes.length());
+            case LoggedCommand.PIPELINE -> execution.pipeline(database == 1, in.args());
+            case LoggedCommand.PARTS -> parts(entry, in.args(), allowance, engine);
+            default -> throw unknown(level, number);
+        };
+    }
+
+    private RespValue parts(EntryInfo entry, byte[][] args, Allowance allowance, Engine engine) {
+        if (!WriteParts.isLast(args)) {
+            return WriteParts.apply(entry, args, engine);
+        }
+        longWork.begin(
+                "a large write"); // Before the first change, because this method may be repeated on another thread.
+        try {
+            longWork.reserveMemory();
+            Bytes whole = WriteParts.assemble(entry, args, engine);
+            WriteParts.drop(entry, engine);
+            return whole == null ? WriteParts.INCOMPLETE : apply(entry, whole, allowance, engine);
+        } finally {
+            longWork.end(0, 0);
+        }
+    }
+
+    /** Returns the highest feature level of the executed commands. A snapshot of their effects needs a reader with this level. */
+    public int highestLevel() {
+        return highestLevel;
+    }
+
+    static IllegalStateException unknown(int level, int number) {
+        return new IllegalStateException("a newer release has written command " + number + " of feature level " + level
+                + "; this server supports level " + FeatureLevel.own() + ", upgrade it");
+    }
+
+    @Nullable
+    ScriptListener scriptListener() {
+        return scriptListener;
+    }
+
+    /** Reports the counts of a unit that can no longer be undone. */
+    void reportCounts() {
+        if (scriptListener != null && !counts.isEmpty()) {
+            scriptListener.counted(counts);
+        }
+        counts.clear();
+    }
+
+    ReplicaChecksum checksum() {
+        return checksum;
+    }
+
+    /** Returns a time in µs that is later than all earlier results, and at least {@code timeMs}. */
+    long nextMicros(long timeMs) {
+        lastMicros = Math.max(lastMicros + 1, TimeUnit.MILLISECONDS.toMicros(timeMs));
+        return lastMicros;
+    }
+
+    /** Returns the user with the rights that {@link ScriptRights} has written to the log. */
+    User user(byte[] rights) {
+        if (users.size() > MAX_USERS) {
+            users.clear();
+        }
+        return users.computeIfAbsent(Bytes.wrap(rights), key -> User.parse(new String(rights, StandardCharsets.UTF_8)));
+    }
+
+    /** Returns the scripts and functions of the shard. */
+    public Scripts scripts() {
+        return scripts;
+    }
+
+    /** Returns a command that lets all replicas compare their data with that of the leader, which creates it. */
+    public Bytes mark() {
+        byte[][] args = {NAME, Decimal.bytesOf(checksum.markIndex()), Decimal.bytesOf(checksum.markSum())};
+        return SessionCommand.plainAround(
+                LoggedCommand.encode(MARK_LEVEL, LoggedCommand.MARK, 0, args, SessionCommand.ROOM_BYTES));
+    }
+
+    /** Returns how the data of this replica differs from that of the leader, or null. Threads: any. */
+    public @Nullable String difference() {
+        return difference;
+    }
+
+    /** Writes a state. Threads: any. */
+    @FunctionalInterface
+    public interface State {
+        void writeTo(OutputStream out) throws IOException;
+    }
+
+    /** Returns the part of the state that is not in the engine. */
+    public State freeze() {
+        ReplicaChecksum sum = checksum.copy();
+        Scripts.Output stored = scripts.freeze();
+        long micros = lastMicros;
+        long added = addedBytes;
+        return target -> {
+            DataOutputStream out = new DataOutputStream(target);
+            sum.writeTo(out);
+            if (micros != 0 || added != 0) {
+                out.writeInt(SECOND_VERSION);
+                out.writeLong(micros);
+                out.writeLong(added);
+            }
+            stored.writeTo(out);
+            out.flush();
+        };
+    }
+
+    /** Begins with an empty state. */
+    public void clear() {
+        scripts = new Scripts();
+        checksum = new ReplicaChecksum();
+        lastMicros = 0;
+        addedBytes = 0;
+        difference = null;
+    }
+
+    /**
+     * Reads the state of {@link #freeze}. Threads: any.
+     *
+     * @return a task that replaces the present state
+     */
+    public Runnable read(InputStream source) throws IOException {
+        DataInputStream in = new DataInputStream(source);
+        ReplicaChecksum sum = ReplicaChecksum.read(in);
+        int first = in.readInt();
+        long micros = first == SECOND_VERSION ? in.readLong() : 0;
+        long added = first == SECOND_VERSION ? in.readLong() : 0;
+        Scripts stored = Scripts.read(first == SECOND_VERSION ? in.readInt() : first, in);
+        return () -> {
+            checksum = sum;
+            scripts = stored;
+            lastMicros = micros;
+            addedBytes = added;
+            difference = null;
+        };
+    }
+}

@@ -1,0 +1,377 @@
+package io.raftkv.kvserver.apply;
+
+import io.raftkv.access.MissingRight;
+import io.raftkv.access.User;
+import io.raftkv.kvserver.apply.CommandLog.Observer;
+import io.raftkv.kvserver.apply.CommandLog.ScriptListener;
+import io.raftkv.kvserver.command.Args;
+import io.raftkv.kvserver.command.Calls;
+import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Decimal;
+import io.raftkv.kvserver.command.EarlyLimits;
+import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.kvserver.command.RequestSize;
+import io.raftkv.kvserver.command.key.KeylessCommands;
+import io.raftkv.kvserver.command.key.MessageCommands;
+import io.raftkv.kvserver.command.script.ScriptRights;
+import io.raftkv.kvserver.command.script.Scripts;
+import io.raftkv.kvserver.engine.Engine;
+import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.engine.LimitException;
+import io.raftkv.kvserver.engine.Meter;
+import io.raftkv.kvserver.engine.TooManyStepsException;
+import io.raftkv.kvserver.engine.Tx;
+import io.raftkv.raft.Bytes;
+import io.raftkv.raft.EntryInfo;
+import io.raftkv.raft.MemoryState;
+import io.raftkv.resp.RespValue;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Executes the commands of one write in the log: a single one, those of a transaction or a pipeline, and those that scripts call.
+ *
+ * <p>Threads: the loop of the shard.
+ */
+final class Execution {
+    /** Replies of a pipeline after which it ends early. All replicas keep the replies in the session of the client. */
+    private static final long PIPELINE_REPLY_BYTES = 256 << 10;
+
+    /** A write with more bytes is too long for the loop, whatever its keys contain. */
+    private static final int QUICK_WRITE_BYTES = 1 << 20;
+
+    /** A reply exists as objects, and encoded. */
+    private static final int REPLY_COPIES = 2;
+
+    private final CommandLog log;
+    private final EntryInfo entry;
+    private final int level;
+    private final Allowance allowance;
+    private final Engine engine;
+
+    /** Null if no observer needs the changes. */
+    private final @Nullable Observer observer;
+
+    /** Whether commands that use several databases are refused. */
+    private boolean isInOneDatabase;
+
+    /** The memory of the servers, for the present command, transaction or script. */
+    private MemoryState memory = MemoryState.FREE;
+
+    Execution(
+            CommandLog log,
+            EntryInfo entry,
+            int level,
+            Allowance allowance,
+            Engine engine,
+            @Nullable Observer observer) {
+        this.log = log;
+        this.entry = entry;
+        this.level = level;
+        this.allowance = allowance;
+        this.engine = engine;
+        this.observer = observer;
+    }
+
+    /** A command with its arguments. */
+    @SuppressWarnings("ArrayRecordComponent") // Never compared.
+    private record Call(Command command, int database, byte[][] args) {}
+
+    private Call call(int number, int database, byte[][] args) {
+        Command command = DataCommands.find(number);
+        if (command == null) {
+            throw CommandLog.unknown(level, number);
+        }
+        return new Call(command, database, args);
+    }
+
+    private Call decode(byte[] encoded) {
+        LoggedCommand.Reader in = new LoggedCommand.Reader(Bytes.wrap(encoded));
+        in.u8();
+        return call(in.varint(), in.varint(), in.args());
+    }
+
+    private boolean isWhole() {
+        return level >= Allowance.LEVEL;
+    }
+
+    /** @param length the bytes of the command in the log */
+    RespValue command(int number, int database, byte[][] args, int length) {
+        return Objects.requireNonNull(alone(call(number, database, args), length, true));
+    }
+
+    /** Executes a command that is no part of a unit. Returns null if it takes long and may not. */
+    private @Nullable RespValue alone(Call call, int length, boolean mayBeLong) {
+        if (!isWhole()) {
+            return execute(call, Engine.MAX_STEPS);
+        }
+        Command command = call.command;
+        if (command.needsMemory() && log.growth.isTooFast()) {
+            return CommandLog.NO_MEMORY_REPLY;
+        }
+        return whole(command.spec().name(), command.isScript(), length, mayBeLong, () -> execute(call));
+    }
+
+    private @Nullable RespValue whole(
+            String name, boolean isUnit, int length, boolean mayBeLong, Supplier<RespValue> body) {
+        Allowance allowed = log.growth.isTooFast() ? allowance.with(MemoryState.EXHAUSTED) : allowance;
+        memory = allowed.memory();
+        WholeWrites.Write write = new WholeWrites.Write(name, isUnit, length > QUICK_WRITE_BYTES, body);
+        RespValue reply = mayBeLong
+                ? log.writes.execute(write, allowed, log.addedBytes(), engine)
+                : log.writes.executeQuickly(write, allowed, engine);
+        if (reply != null) {
+            Meter meter = log.writes.meter();
+            log.steps += meter.steps();
+            log.grew(meter.grown());
+            log.reportCounts();
+        }
+        return reply;
+    }
+
+    /** Executes a command under the meter. */
+    private RespValue execute(Call call) {
+        try {
+            return execute(call, Long.MAX_VALUE);
+        } catch (LimitException e) {
+            engine.listen(null); // The engine may still remove an empty value.
+            log.changes.clear();
+            throw e;
+        }
+    }
+
+    private RespValue execute(Call call, long maxSteps) {
+        Command command = call.command;
+        byte[][] args = call.args;
+        if (!isWhole() && log.growth.isTooFast() && command.needsMemory()) {
+            return CommandLog.NO_MEMORY_REPLY;
+        }
+        CommandException refusal = isInOneDatabase ? PlainDatabases.refusal(command, args) : null;
+        if (refusal != null) {
+            return refusal.reply();
+        }
+        long bytesBefore = engine.bytes();
+        engine.listen(observer == null ? null : log.changes);
+        if (observer != null && command.isWrite()) {
+            observer.executing(call.database, command, args, entry.clusterTimeMs());
+        }
+        Tx tx = engine.begin(call.database, entry.index(), entry.clusterTimeMs(), maxSteps);
+        long lookups = tx.lookups();
+        long hits = tx.hits();
+        RespValue reply = command.run(tx, argsOf(call));
+        if (command.isCountedRead()) {
+            log.counts.looked(command.hits(tx.hits() - hits), command.misses(tx.lookups() - lookups, tx.hits() - hits));
+        } else if (command.isScript()) {
+            log.counts.scriptEnded(reply);
+        }
+        engine.end();
+        if (!isWhole()) {
+            log.steps += engine.lastSteps();
+            log.growth.add(EarlyLimits.growth(command, engine.bytes() - bytesBefore));
+        }
+        publish(call);
+        log.checksum().add(reply, engine.size(), engine.bytes());
+        if (observer != null) {
+            log.changes.report(observer, call.database, command, args);
+        }
+        return reply;
+    }
+
+    private Args argsOf(Call call) {
+        long seed = entry.index() * 0x9E3779B97F4A7C15L + log.place;
+        boolean hasCalls = call.command.isScript() || call.command.number() == KeylessCommands.TIME;
+        return new Args(
+                call.args,
+                level,
+                seed,
+                hasCalls ? new ScriptCalls(call.database) : null,
+                isWhole() ? allowance.bytes() : 0);
+    }
+
+    private void publish(Call call) {
+        int number = call.command.number();
+        ScriptListener listener = log.scriptListener();
+        if (listener != null && (number == MessageCommands.PUBLISH || number == MessageCommands.SHARD_PUBLISH)) {
+            byte[] channel = call.args[1];
+            byte[] message = call.args[2];
+            log.whenKept(
+                    (long) channel.length + message.length,
+                    () -> listener.published(call.database, number == MessageCommands.SHARD_PUBLISH, channel, message));
+        }
+    }
+
+    /** @param length the bytes of the transaction in the log */
+    RespValue transaction(boolean inOneDatabase, byte[][] args, int length) {
+        isInOneDatabase = inOneDatabase;
+        // The length of the entry limits the number of watched keys.
+        Tx tx = engine.begin(0, entry.index(), entry.clusterTimeMs(), Long.MAX_VALUE);
+        int at = 2;
+        for (long watched = Decimal.valueOf(args[1]); watched > 0; watched--, at += 3) {
+            tx.select((int) Decimal.valueOf(args[at]));
+            if (tx.version(Key.of(args[at + 1])) != Decimal.valueOf(args[at + 2])) {
+                return RespValue.nullArray();
+            }
+        }
+        List<byte[]> commands = Arrays.asList(args).subList(at, args.length);
+        return isWhole()
+                ? Objects.requireNonNull(whole("exec", true, length, true, () -> executeAll(commands)))
+                : executeEarly(commands);
+    }
+
+    private RespValue executeAll(List<byte[]> commands) {
+        List<RespValue> replies = new ArrayList<>(commands.size());
+        Meter meter = log.writes.meter();
+        for (byte[] command : commands) {
+            RespValue reply = execute(decode(command));
+            replies.add(reply);
+            meter.step(1);
+            meter.hold(reply == RespValue.ok() ? Long.BYTES : REPLY_COPIES * reply.heapBytes());
+            log.place++;
+        }
+        return RespValue.array(replies);
+    }
+
+    /** Executes a transaction within the {@link EarlyLimits}. */
+    private RespValue executeEarly(List<byte[]> commands) {
+        List<RespValue> replies = new ArrayList<>(commands.size());
+        long left = EarlyLimits.TRANSACTION_STEPS;
+        for (byte[] command : commands) {
+            if (left <= 0) {
+                replies.add(EarlyLimits.TOO_MANY_STEPS_REPLY);
+                continue;
+            }
+            long before = log.steps;
+            RespValue reply = execute(decode(command), Math.min(left, Engine.MAX_STEPS));
+            replies.add(reply);
+            left -= log.steps - before + reply.heapBytes() / EarlyLimits.REPLY_BYTES_PER_STEP;
+            log.place++;
+        }
+        return RespValue.array(replies);
+    }
+
+    /** Only the first command of a pipeline may take long. The pipeline ends before any other, and the client's server sends it again. */
+    RespValue pipeline(boolean inOneDatabase, byte[][] args) {
+        isInOneDatabase = inOneDatabase;
+        List<RespValue> replies = new ArrayList<>(args.length - 1);
+        long before = log.steps;
+        long replyBytes = 0;
+        for (int at = 1; at < args.length; at++) {
+            Call call = decode(args[at]);
+            boolean isFull = at > 1
+                    && (log.steps - before >= Engine.MAX_STEPS
+                            || replyBytes + knownReplyBytes(call) > PIPELINE_REPLY_BYTES);
+            RespValue reply = isFull ? null : alone(call, args[at].length, at == 1);
+            if (reply == null) {
+                break;
+            }
+            replies.add(reply);
+            replyBytes += reply.heapBytes();
+            log.place++;
+        }
+        return RespValue.array(replies);
+    }
+
+    /** Returns an upper limit for the reply to a read, before it is executed. The reply to a write is not known. */
+    private long knownReplyBytes(Call call) {
+        if (call.command.isWrite()) {
+            return 0;
+        }
+        try {
+            return call.command.replyBytes(
+                    engine.begin(call.database, entry.index(), entry.clusterTimeMs()), new Args(call.args, level, 0));
+        } catch (TooManyStepsException e) {
+            return Long.MAX_VALUE / 2;
+        }
+    }
+
+    /** Executes the commands that a script calls. */
+    private final class ScriptCalls implements Calls {
+        private int database;
+
+        ScriptCalls(int database) {
+            this.database = database;
+        }
+
+        @Override
+        public RespValue call(Command command, byte[][] args) {
+            log.place++;
+            Call call = new Call(command, database, args);
+            ScriptListener listener = log.scriptListener();
+            if (listener != null && listener.isMonitored()) {
+                log.whenKept(RequestSize.of(args).heapBytes(), () -> listener.called(call.database, args));
+            }
+            RespValue reply = isWhole() ? execute(call) : execute(call, Engine.MAX_STEPS);
+            if (listener != null) {
+                log.counts.called(ScriptRights.nameOf(command, args), reply);
+            }
+            return reply;
+        }
+
+        @Override
+        public int database() {
+            return database;
+        }
+
+        @Override
+        public void select(int number) {
+            database = number;
+        }
+
+        @Override
+        public long steps() {
+            return isWhole() ? log.writes.meter().steps() : log.steps;
+        }
+
+        @Override
+        public void step(long count) {
+            if (isWhole()) {
+                log.writes.meter().step(count);
+            } else {
+                log.steps += count;
+            }
+        }
+
+        @Override
+        public @Nullable Meter meter() {
+            return isWhole() ? log.writes.meter() : null;
+        }
+
+        @Override
+        public boolean isMemoryFull() {
+            return memory != MemoryState.FREE;
+        }
+
+        @Override
+        public long timeMs() {
+            return entry.clusterTimeMs();
+        }
+
+        @Override
+        public long nextMicros() {
+            return log.nextMicros(entry.clusterTimeMs());
+        }
+
+        @Override
+        public User user(byte[] rights) {
+            return log.user(rights);
+        }
+
+        @Override
+        public void refused(User user, MissingRight missing) {
+            ScriptListener listener = log.scriptListener();
+            if (listener != null) {
+                log.whenKept(0, () -> listener.refused(user.name(), missing));
+            }
+        }
+
+        @Override
+        public Scripts scripts() {
+            return log.scripts();
+        }
+    }
+}

@@ -1,0 +1,202 @@
+package io.raftkv.kvserver.apply;
+
+import io.raftkv.raft.Bytes;
+import io.raftkv.raft.session.SessionCommand;
+import java.nio.ByteBuffer;
+
+/**
+ * The bytes of a command in the log, after the header of a {@link SessionCommand}:
+ *
+ * <pre>
+ * u8 level | varint number of the command | varint database | varint count of arguments | count × (varint length | bytes)
+ * varint = 7 bits per byte, lowest first; the high bit is set if more bytes follow
+ * </pre>
+ *
+ * <p>The arguments do not include the name.
+ *
+ * <p>Threads: any; this class has no state.
+ */
+final class LoggedCommand {
+    /** The first number of the commands that only servers create. */
+    static final int FIRST_INTERNAL = 240;
+
+    static final int LAST_INTERNAL = 255;
+    static final int TIME = 240;
+    static final int NO_MEMORY = 241;
+    static final int EXPIRE = 242;
+    static final int FLUSH = 243;
+    static final int TRANSACTION = 244;
+    static final int SCRIPTS = 245;
+    static final int MARK = 246;
+    static final int PIPELINE = 247;
+    static final int ALLOWANCE = 248;
+    static final int PARTS = 249;
+
+    private static final byte[] NO_NAME = {};
+
+    private static final int HASHED_BYTES = 32;
+
+    private LoggedCommand() {}
+
+    /** Encodes a command with free bytes before it, see {@link SessionCommand#plainAround}. */
+    static byte[] encode(int level, int number, int database, byte[][] args, int roomBytes) {
+        int count = args.length - 1;
+        long size = roomBytes + 1L + sizeOf(number) + sizeOf(database) + sizeOf(count);
+        for (int i = 1; i < args.length; i++) {
+            size += sizeOf(args[i].length) + args[i].length;
+        }
+        Writer out = new Writer(new byte[Math.toIntExact(size)], roomBytes);
+        out.u8(level);
+        out.varint(number);
+        out.varint(database);
+        out.varint(count);
+        for (int i = 1; i < args.length; i++) {
+            out.field(args[i]);
+        }
+        return out.bytes;
+    }
+
+    /** Returns a copy of {@code command} with a level and some varints at an index. */
+    static Bytes insert(Bytes command, int at, int level, int... varints) {
+        int size = 1;
+        for (int varint : varints) {
+            size += sizeOf(varint);
+        }
+        Writer out = new Writer(new byte[command.length() + size], at);
+        out.u8(level);
+        for (int varint : varints) {
+            out.varint(varint);
+        }
+        ByteBuffer parts = command.asByteBuffer();
+        parts.get(out.bytes, 0, at).get(out.bytes, out.at, parts.remaining());
+        return Bytes.wrap(out.bytes);
+    }
+
+    static int sizeOf(int varint) {
+        return (Integer.SIZE - Integer.numberOfLeadingZeros(varint | 1) + 6) / 7;
+    }
+
+    private static final class Writer {
+        private final byte[] bytes;
+        private int at;
+
+        Writer(byte[] bytes, int at) {
+            this.bytes = bytes;
+            this.at = at;
+        }
+
+        void u8(int value) {
+            bytes[at++] = (byte) value;
+        }
+
+        void varint(int value) {
+            int rest = value;
+            while ((rest & ~0x7f) != 0) {
+                u8(rest & 0x7f | 0x80);
+                rest >>>= 7;
+            }
+            u8(rest);
+        }
+
+        void field(byte[] field) {
+            varint(field.length);
+            System.arraycopy(field, 0, bytes, at, field.length);
+            at += field.length;
+        }
+    }
+
+    /**
+     * Reads the fields in order. Bytes that are no command cause an {@link IllegalStateException}, which stops the replica: the log is
+     * damaged.
+     */
+    static final class Reader {
+        private final Bytes bytes;
+        private int at;
+
+        Reader(Bytes bytes) {
+            this(bytes, 0);
+        }
+
+        Reader(Bytes bytes, int from) {
+            this.bytes = bytes;
+            this.at = from;
+        }
+
+        int u8() {
+            if (at == bytes.length()) {
+                throw new IllegalStateException("a command of " + at + " bytes in the log ends too early");
+            }
+            return bytes.byteAt(at++) & 0xff;
+        }
+
+        int varint() {
+            int value = 0;
+            for (int shift = 0; shift < Integer.SIZE; shift += 7) {
+                int part = u8();
+                value |= (part & 0x7f) << shift;
+                if (part < 0x80) {
+                    return value;
+                }
+            }
+            throw new IllegalStateException("a number of more than 32 bits in a command of the log");
+        }
+
+        /** Returns the bytes that were not read yet. */
+        Bytes rest() {
+            return bytes.slice(at, bytes.length());
+        }
+
+        /** Reads the arguments, and puts an empty name before them. */
+        byte[][] args() {
+            return args(NO_NAME);
+        }
+
+        /** Reads the arguments, and puts {@code name} before them. */
+        byte[][] args(byte[] name) {
+            byte[][] args = new byte[length() + 1][];
+            args[0] = name;
+            for (int i = 1; i < args.length; i++) {
+                int end = length() + at;
+                args[i] = bytes.slice(at, end).toArray(); // A slice would keep the whole entry in memory.
+                at = end;
+            }
+            if (at != bytes.length()) {
+                throw new IllegalStateException((bytes.length() - at) + " bytes follow a command in the log");
+            }
+            return args;
+        }
+
+        /**
+         * Returns a hash of the length of an argument, and of the bytes at both ends. The number of the command was read before.
+         *
+         * @param index 0 for the argument behind the name
+         */
+        int hashOf(int index) {
+            varint(); // The database.
+            if (varint() <= index) {
+                return 0;
+            }
+            for (int i = 0; i < index; i++) {
+                int skipped = length();
+                at += skipped;
+            }
+            int length = length();
+            int hash = length;
+            for (int i = 0; i < Math.min(length, HASHED_BYTES); i++) {
+                hash = 31 * hash + bytes.byteAt(at + i);
+                hash = 31 * hash + bytes.byteAt(at + length - 1 - i);
+            }
+            hash *= 0x9E3779B9;
+            return hash ^ hash >>> 16;
+        }
+
+        private int length() {
+            int length = varint();
+            if (length < 0 || length > bytes.length() - at) {
+                throw new IllegalStateException(
+                        "a length of " + length + " in a command of " + bytes.length() + " bytes in the log");
+            }
+            return length;
+        }
+    }
+}

@@ -1,0 +1,32 @@
+package io.raftkv.kvserver.apply;
+
+/**
+ * Gives a long write a thread that may wait, and memory. No result depends on it.
+ *
+ * <p>Threads: the loop of the shard.
+ */
+public interface LongWork {
+    /** Executes all writes on the present thread. */
+    LongWork IN_PLACE = new LongWork() {};
+
+    /**
+     * A write that has changed nothing yet takes long. {@link #end} follows, unless this method throws.
+     *
+     * @param name of the command
+     * @throws io.raftkv.raft.ApplyElsewhere if the write has to be applied again on another thread
+     */
+    default void begin(String name) {}
+
+    /**
+     * Many short writes follow one another.
+     *
+     * @throws io.raftkv.raft.ApplyElsewhere as {@link #begin}
+     */
+    default void leaveHome() {}
+
+    /** The long write needs much memory. May wait until other shards have ended such writes. */
+    default void reserveMemory() {}
+
+    /** The long write has ended, after so many steps, and with at most so much memory. */
+    default void end(long steps, long peakBytes) {}
+}

@@ -1,0 +1,91 @@
+package io.raftkv.kvserver.cluster;
+
+import io.raftkv.callback.CoordinatorClient;
+import io.raftkv.protocol.SettingValues;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+
+/**
+ * Brings the settings of the cluster to this server, and their changes to the coordinator. The data folder contains the last values, so they
+ * are in use after a restart while the coordinator is down.
+ *
+ * <p>Threads: any.
+ */
+public final class ClusterSettings implements SharedSettings {
+    /** Applications change settings when they start, and many wait only 2 s for a reply. */
+    private static final int TIMEOUT_MS = 1_000;
+
+    private final ShardTable table;
+    private final ClusterFile file;
+    private final CoordinatorClient coordinator;
+    private final Consumer<Exception> onFatal;
+    private Consumer<Map<String, String>> listener = values -> {};
+
+    /** @param onFatal called if the data folder cannot be written */
+    public ClusterSettings(
+            ShardTable table, ClusterFile file, CoordinatorClient coordinator, Consumer<Exception> onFatal) {
+        this.table = table;
+        this.file = file;
+        this.coordinator = coordinator.withRequestTimeoutMs(TIMEOUT_MS);
+        this.onFatal = onFatal;
+    }
+
+    @Override
+    public synchronized void follow(Consumer<Map<String, String>> newListener) {
+        listener = newListener;
+        listener.accept(table.state().settings().values());
+    }
+
+    @Override
+    public CompletableFuture<?> store(Map<String, String> values) {
+        if (!hasLevel()) {
+            return CompletableFuture.failedFuture(
+                    new IllegalStateException("that needs feature level " + SettingValues.LEVEL));
+        }
+        List<String> command = new ArrayList<>(List.of("SETTINGS.SET"));
+        values.forEach((name, value) -> command.addAll(List.of(name, value)));
+        return coordinator.call(command.toArray(String[]::new)).thenCompose(stored -> read());
+    }
+
+    @Override
+    public CompletableFuture<?> refresh() {
+        return hasLevel() ? read() : CompletableFuture.completedFuture(null);
+    }
+
+    private boolean hasLevel() {
+        return table.state().level() >= SettingValues.LEVEL;
+    }
+
+    private CompletableFuture<Void> read() {
+        // Not on the loop of the connection, because the values are written to the disk.
+        return coordinator.call("SETTINGS").thenAcceptAsync(reply -> {
+            try {
+                received(SettingValues.of(reply));
+            } catch (IOException e) {
+                onFatal.accept(e);
+                throw new CompletionException(e);
+            }
+        });
+    }
+
+    /** Reads the settings, in case this server has missed a change. Blocks. */
+    void learn(CoordinatorClient session) throws IOException {
+        if (hasLevel()) {
+            received(session.settings());
+        }
+    }
+
+    /** Stores settings durably, and uses them from now on. Older ones have no effect. */
+    private synchronized void received(SettingValues read) throws IOException {
+        if (read.version() > table.state().settings().version()) {
+            table.update(state -> state.withSettings(read));
+            file.save(table);
+            listener.accept(read.values());
+        }
+    }
+}

@@ -1,0 +1,24 @@
+package io.raftkv.kvserver.cluster;
+
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * Stores the settings that belong to the whole cluster.
+ *
+ * <p>Threads: any. No method blocks.
+ */
+public interface SharedSettings {
+    /** Sets the receiver of values by name: first of all that are stored, then of each change. */
+    void follow(Consumer<Map<String, String>> listener);
+
+    /**
+     * Stores new values. The listener has them when the result completes. It fails if the cluster cannot store them now; they may still be
+     * stored then.
+     */
+    CompletableFuture<?> store(Map<String, String> values);
+
+    /** Reads the values again, because another server has changed them. */
+    CompletableFuture<?> refresh();
+}

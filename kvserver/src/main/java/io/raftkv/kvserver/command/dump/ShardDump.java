@@ -1,0 +1,156 @@
+package io.raftkv.kvserver.command.dump;
+
+import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.kvserver.command.script.Library;
+import io.raftkv.kvserver.command.script.Scripts;
+import io.raftkv.kvserver.engine.Engine;
+import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.engine.Position;
+import io.raftkv.kvserver.engine.Type;
+import io.raftkv.kvserver.engine.View;
+import io.raftkv.rdb.DumpOutput;
+import io.raftkv.rdb.RdbCode;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.IntStream;
+
+/**
+ * The data of a shard at one moment, which can be written as the records of an RDB file.
+ *
+ * <p>Threads: one background thread; the constructor and {@link #close} the loop of the shard.
+ */
+public final class ShardDump implements AutoCloseable {
+    /** The name under which RDB files contain scripts. Redis before 7.0 wrote such records, and newer releases ignore them. */
+    private static final byte[] SCRIPT = "lua".getBytes(StandardCharsets.US_ASCII);
+
+    private static final int PAGE_KEYS = 1_000;
+
+    private final Engine.Frozen data;
+    private final List<byte[]> scripts;
+    private final List<byte[]> libraries;
+    private final long index;
+    private final long timeMs;
+    /** The number of written keys. Only one thread writes. */
+    private volatile long written;
+
+    /**
+     * Some databases of the shard, which become one file.
+     *
+     * @param first the number of the first one in the engine
+     * @param fileNumber its number in the file
+     */
+    public record Databases(int first, int count, int fileNumber) {
+        /** The keys of cluster clients. */
+        public static final Databases OF_CLUSTER = new Databases(0, 1, 0);
+        /** All databases of clients without cluster support. */
+        public static final Databases PLAIN = new Databases(PlainDatabases.inEngine(0), PlainDatabases.COUNT, 0);
+
+        /** Reads {@code KEYS}, {@code DATABASES}, or the number of a database. */
+        public static Databases parse(byte[] text) throws CommandException {
+            return switch (new String(text, StandardCharsets.ISO_8859_1).toUpperCase(Locale.ROOT)) {
+                case "KEYS" -> OF_CLUSTER;
+                case "DATABASES" -> PLAIN;
+                default -> {
+                    int database = PlainDatabases.parse(text);
+                    yield new Databases(database, 1, database - PLAIN.first);
+                }
+            };
+        }
+    }
+
+    /** Freezes the present state. {@link #close} has to follow. */
+    public ShardDump(Engine engine, Scripts scripts, long index) {
+        this.data = engine.freeze();
+        this.scripts = scripts.loadedTexts();
+        this.libraries = scripts.libraries().stream().map(Library::text).toList();
+        this.index = index;
+        this.timeMs = Math.max(0, engine.lastTimeMs()); // No entry has a time yet.
+    }
+
+    /** Returns the index of the last entry whose effects are contained. Threads: any. */
+    public long index() {
+        return index;
+    }
+
+    /** Returns the cluster time of the last entry. Threads: any. */
+    public long timeMs() {
+        return timeMs;
+    }
+
+    /** Returns the number of keys, with expired ones that were not removed yet. */
+    public long keys(Databases databases) {
+        return numbers(databases).mapToLong(number -> data.read(number).size()).sum();
+    }
+
+    private static IntStream numbers(Databases databases) {
+        return IntStream.range(databases.first, databases.first + databases.count);
+    }
+
+    /** Returns the number of keys that were written until now. Threads: any. */
+    public long written() {
+        return written;
+    }
+
+    /** Writes all records. The receiver may end this by an exception. */
+    public void write(Databases databases, boolean withScripts, DumpOutput out) {
+        if (withScripts) {
+            for (byte[] script : scripts) {
+                out.type(RdbCode.SETTING);
+                out.string(SCRIPT);
+                out.string(script);
+            }
+            for (byte[] library : libraries) {
+                out.type(RdbCode.LIBRARY);
+                out.string(library);
+            }
+        }
+        numbers(databases).forEach(number -> {
+            View view = data.read(number);
+            if (view.size() > 0) {
+                out.type(RdbCode.DATABASE);
+                out.length(number - databases.first + databases.fileNumber);
+                out.type(RdbCode.SIZES);
+                out.length(view.size());
+                out.length(0); // The keys with a deadline, which is a hint only.
+                write(view, out);
+            }
+        });
+        out.flush();
+    }
+
+    private void write(View view, DumpOutput out) {
+        List<Key> page = new ArrayList<>();
+        long count = written;
+        for (long at = 0; at != Position.END; ) {
+            at = view.scan(at, Position.END, PAGE_KEYS, page::add);
+            for (Key key : page) {
+                write(view, key, out);
+                written = ++count;
+            }
+            page.clear();
+        }
+    }
+
+    private static void write(View view, Key key, DumpOutput out) {
+        Type type = view.type(key);
+        if (type == null) {
+            return; // The key has expired.
+        }
+        long deadlineMs = view.deadlineMs(key);
+        if (deadlineMs != View.NO_DEADLINE) {
+            out.type(RdbCode.DEADLINE);
+            out.time(deadlineMs);
+        }
+        out.type(ValueDumper.codeOf(type));
+        out.string(key.bytes());
+        ValueDumper.write(out, view, key, type);
+    }
+
+    @Override
+    public void close() {
+        data.close();
+    }
+}

@@ -1,0 +1,215 @@
+package io.raftkv.kvserver.command.key;
+
+import io.raftkv.kvserver.command.Args;
+import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Doubles;
+import io.raftkv.kvserver.command.Errors;
+import io.raftkv.kvserver.command.Members;
+import io.raftkv.kvserver.command.string.StringCommands;
+import io.raftkv.kvserver.command.zset.SortedSet;
+import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.engine.Rows;
+import io.raftkv.kvserver.engine.Tx;
+import io.raftkv.kvserver.engine.Type;
+import io.raftkv.kvserver.engine.View;
+import io.raftkv.kvserver.engine.WrongTypeException;
+import io.raftkv.resp.RespValue;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * SORT and SORT_RO. As Redis in cluster mode, they refuse the patterns of cluster clients, which could name keys of other shards.
+ *
+ * <p>Threads: one.
+ */
+public final class SortCommand {
+    private static final Comparator<byte[]> BY_BYTES = Arrays::compareUnsigned;
+    private static final byte[] NOTHING = {};
+
+    private boolean descends;
+    private boolean byText;
+    /** False if {@code BY} names a constant. Then the elements keep their order. */
+    private boolean sorts = true;
+
+    /** Names what is compared in place of the elements, or null. */
+    private @Nullable SortPattern by;
+    /** Name what is returned in place of the elements. */
+    private final List<SortPattern> gets = new ArrayList<>();
+
+    private long start;
+    /** Negative for all elements. */
+    private long count = -1;
+
+    private @Nullable Key destination;
+
+    private SortCommand() {}
+
+    @SuppressWarnings("ArrayRecordComponent") // Never compared by equals.
+    private record Scored(double score, byte[] element) {}
+
+    @SuppressWarnings("ArrayRecordComponent") // Never compared by equals.
+    private record Named(byte @Nullable [] by, byte[] element) {}
+
+    public static List<Command> rows() {
+        return List.of(
+                Command.write(52, "sort", SortCommand::sort).since(2),
+                Command.readValues(53, "sort_ro", SortCommand::sortReadOnly).since(2));
+    }
+
+    private static RespValue sortReadOnly(View view, Args args) throws CommandException {
+        return parse(view, args, false).reply(view, args);
+    }
+
+    private RespValue reply(View view, Args args) throws CommandException {
+        List<RespValue> reply = new ArrayList<>();
+        for (byte[] element : run(view, args.key(1))) {
+            view.allocate((long) gets.size() * Long.BYTES);
+            if (gets.isEmpty()) {
+                reply.add(RespValue.bulk(element));
+            }
+            for (SortPattern get : gets) {
+                reply.add(StringCommands.bulkOrNil(get.valueOf(view, element)));
+            }
+        }
+        return RespValue.array(reply);
+    }
+
+    private static RespValue sort(Tx tx, Args args) throws CommandException {
+        SortCommand command = parse(tx, args, true);
+        Key destination = command.destination;
+        if (destination == null) {
+            return command.reply(tx, args);
+        }
+        List<byte[]> sorted = command.named(tx, command.run(tx, args.key(1)));
+        tx.step(sorted.size());
+        tx.remove(destination);
+        if (!sorted.isEmpty()) {
+            Rows list = tx.create(destination, Type.LIST);
+            sorted.forEach(element -> list.insert(list.size(), element));
+        }
+        return RespValue.integer(sorted.size());
+    }
+
+    /** Returns what is stored for the elements. */
+    private List<byte[]> named(View view, List<byte[]> elements) {
+        if (gets.isEmpty()) {
+            return elements;
+        }
+        List<byte[]> named = new ArrayList<>();
+        for (byte[] element : elements) {
+            view.allocate((long) gets.size() * Long.BYTES);
+            for (SortPattern get : gets) {
+                byte[] value = get.valueOf(view, element);
+                named.add(value == null ? NOTHING : value);
+            }
+        }
+        return named;
+    }
+
+    private static SortCommand parse(View view, Args args, boolean canStore) throws CommandException {
+        boolean isInCluster = view.database() == 0;
+        SortCommand command = new SortCommand();
+        for (int i = 2; i < args.count(); i++) {
+            int left = args.count() - i - 1;
+            String option = args.option(i);
+            if (option.equals("ASC") || option.equals("DESC")) {
+                command.descends = option.equals("DESC");
+            } else if (option.equals("ALPHA")) {
+                command.byText = true;
+            } else if (option.equals("LIMIT") && left >= 2) {
+                command.start = args.integer(++i);
+                command.count = args.integer(++i);
+            } else if (option.equals("STORE") && left >= 1 && canStore) {
+                command.destination = args.key(++i);
+            } else if (option.equals("BY") && left >= 1) {
+                command.by = new SortPattern(args.get(++i));
+                if (SortPattern.isConstant(args.get(i))) {
+                    command.sorts = false;
+                } else if (isInCluster) {
+                    throw new CommandException("ERR BY option of SORT denied in Cluster mode.");
+                }
+            } else if (option.equals("GET") && left >= 1) {
+                if (isInCluster) {
+                    throw new CommandException("ERR GET option of SORT denied in Cluster mode.");
+                }
+                command.gets.add(new SortPattern(args.get(++i)));
+            } else {
+                throw new CommandException(Errors.SYNTAX);
+            }
+        }
+        return command;
+    }
+
+    private List<byte[]> run(View view, Key key) throws CommandException {
+        Type type = view.type(key);
+        if (type == null) {
+            return List.of();
+        }
+        List<byte[]> elements = elements(view, key, type);
+        if (sorts && !byText) {
+            elements = byScore(view, elements);
+        } else if (sorts && by != null) {
+            elements = byText(view, by, elements);
+        } else if (sorts || type == Type.SET && destination != null) {
+            elements.sort(descends ? BY_BYTES.reversed() : BY_BYTES); // A set has no order that a list could keep.
+        } else if (descends && type != Type.SET) {
+            Collections.reverse(elements);
+        }
+        int size = elements.size();
+        int from = (int) Math.min(Math.max(start, 0), size);
+        int most = count < 0 ? size : (int) Math.min(count, size);
+        return elements.subList(from, Math.min(from + most, size));
+    }
+
+    /** Elements without a text come first. */
+    private List<byte[]> byText(View view, SortPattern pattern, List<byte[]> elements) {
+        List<Named> named = new ArrayList<>(elements.size());
+        for (byte[] element : elements) {
+            named.add(new Named(pattern.valueOf(view, element), element));
+        }
+        Comparator<Named> order = Comparator.comparing(Named::by, Comparator.nullsFirst(BY_BYTES));
+        named.sort(descends ? order.reversed() : order);
+        return named.stream().map(Named::element).toList();
+    }
+
+    private List<byte[]> byScore(View view, List<byte[]> elements) throws CommandException {
+        List<Scored> scored = new ArrayList<>(elements.size());
+        for (byte[] element : elements) {
+            byte[] text = by == null ? element : by.valueOf(view, element);
+            double score = text == null || text.length == 0 ? 0 : Doubles.parse(text);
+            if (Double.isNaN(score)) {
+                throw new CommandException("ERR One or more scores can't be converted into double");
+            }
+            scored.add(new Scored(score + 0.0, element)); // Makes -0 equal to 0.
+        }
+        Comparator<Scored> order = Comparator.comparingDouble(Scored::score).thenComparing(Scored::element, BY_BYTES);
+        scored.sort(descends ? order.reversed() : order);
+        return scored.stream().map(Scored::element).toList();
+    }
+
+    private static List<byte[]> elements(View view, Key key, Type type) {
+        List<byte[]> elements = new ArrayList<>();
+        Rows rows = type == Type.LIST ? view.rows(key, type) : null;
+        if (rows != null) {
+            for (Rows.Cursor at = rows.at(0); at.next(); ) {
+                elements.add(at.value());
+            }
+        } else if (type == Type.SET) {
+            for (Members.Cursor at = Members.of(view, key, type).at(0); at.next(); ) {
+                elements.add(at.member());
+            }
+        } else if (type == Type.ZSET) {
+            for (SortedSet.Cursor at = SortedSet.of(view, key).members(); at.next(); ) {
+                elements.add(at.member());
+            }
+        } else {
+            throw WrongTypeException.INSTANCE;
+        }
+        return elements;
+    }
+}

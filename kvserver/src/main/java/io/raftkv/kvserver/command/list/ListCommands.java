@@ -1,0 +1,519 @@
+package io.raftkv.kvserver.command.list;
+
+import io.raftkv.kvserver.command.Args;
+import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Decimal;
+import io.raftkv.kvserver.command.Errors;
+import io.raftkv.kvserver.command.KeyEvents;
+import io.raftkv.kvserver.command.PopRequest;
+import io.raftkv.kvserver.command.Range;
+import io.raftkv.kvserver.command.WaitingTime;
+import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.engine.Rows;
+import io.raftkv.kvserver.engine.Tx;
+import io.raftkv.kvserver.engine.Type;
+import io.raftkv.kvserver.engine.View;
+import io.raftkv.resp.CommandSpec;
+import io.raftkv.resp.RespValue;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The commands on lists. The rows of a list are its elements, in their order. */
+public final class ListCommands {
+    private static final RespValue EMPTY_ARRAY = RespValue.array();
+    /** A reply of this size needs no exact limit. */
+    private static final int SMALL_BYTES = 64 * 1024;
+
+    private ListCommands() {}
+
+    public static List<Command> rows() {
+        return List.of(
+                Command.readValues(135, "lindex", ListCommands::lindex)
+                        .replyBytes(ListCommands::elementBytes)
+                        .since(2),
+                Command.read(136, "llen", ListCommands::llen).since(2),
+                Command.read(137, "lrange", ListCommands::lrange)
+                        .replyBytes(ListCommands::rangeBytes)
+                        .since(2),
+                Command.read(138, "lpos", ListCommands::lpos).since(2),
+                Command.write(139, "lpush", (tx, args) -> push(tx, args, true)).since(2),
+                Command.write(140, "lpushx", (tx, args) -> pushIfPresent(tx, args, true))
+                        .since(2),
+                Command.write(141, "rpush", (tx, args) -> push(tx, args, false)).since(2),
+                Command.write(142, "rpushx", (tx, args) -> pushIfPresent(tx, args, false))
+                        .since(2),
+                Command.write(143, "lpop", (tx, args) -> pop(tx, args, true))
+                        .returnsValue(args -> true)
+                        .since(2),
+                Command.write(144, "rpop", (tx, args) -> pop(tx, args, false))
+                        .returnsValue(args -> true)
+                        .since(2),
+                Command.write(145, "linsert", ListCommands::linsert).since(2),
+                Command.write(146, "lset", ListCommands::lset).since(2),
+                Command.write(147, "lrem", ListCommands::lrem).since(2),
+                Command.write(148, "ltrim", ListCommands::ltrim).since(2),
+                Command.write(149, "rpoplpush", (tx, args) -> move(tx, args, false, true))
+                        .events((events, args) -> moved(events, args, "rpop", "lpush"))
+                        .returnsValue(args -> true)
+                        .since(2),
+                Command.write(150, "lmove", (tx, args) -> move(tx, args, isLeft(args, 3), isLeft(args, 4)))
+                        .events(ListCommands::lmoveEvents)
+                        .returnsValue(args -> true)
+                        .since(2),
+                Command.write(151, "lmpop", (tx, args) -> popFirst(tx, args, 1))
+                        .events(popped(1))
+                        .returnsValue(args -> true)
+                        .since(2),
+                Command.write(152, "blpop", (tx, args) -> blockingPop(tx, args, true))
+                        .returnsValue(args -> true)
+                        .waits(ListCommands::hasElement, ListCommands::lastArgument)
+                        .since(2),
+                Command.write(153, "brpop", (tx, args) -> blockingPop(tx, args, false))
+                        .returnsValue(args -> true)
+                        .waits(ListCommands::hasElement, ListCommands::lastArgument)
+                        .since(2),
+                Command.write(154, "brpoplpush", ListCommands::brpoplpush)
+                        .events((events, args) -> moved(events, args, "rpop", "lpush"))
+                        .returnsValue(args -> true)
+                        .waits(new Command.Blocking(ListCommands::hasSource, ListCommands::lastArgument, true))
+                        .since(2),
+                Command.write(155, "blmove", ListCommands::blmove)
+                        .events(ListCommands::lmoveEvents)
+                        .returnsValue(args -> true)
+                        .waits(new Command.Blocking(ListCommands::hasSource, ListCommands::timeOfMove, true))
+                        .since(2),
+                Command.write(156, "blmpop", ListCommands::blmpop)
+                        .events(popped(2))
+                        .returnsValue(args -> true)
+                        .waits(
+                                (view, args) -> findList(view, args, popRequest(args, 2)) != null,
+                                ListCommands::timeOfPop)
+                        .since(2));
+    }
+
+    private static @Nullable Rows list(View view, Args args) {
+        return view.rows(args.key(1), Type.LIST);
+    }
+
+    private static byte[] elementAt(Rows list, long index) {
+        Rows.Cursor at = list.at(index);
+        at.next();
+        return at.value();
+    }
+
+    private static RespValue llen(View view, Args args) {
+        Rows list = list(view, args);
+        return RespValue.integer(list == null ? 0 : list.size());
+    }
+
+    /** Returns the rank for an index that may count from the end, or -1 if the list has no such element. */
+    private static long rankOf(Rows list, long index) {
+        long rank = index < 0 ? list.size() + index : index;
+        return rank >= list.size() ? -1 : Math.max(rank, -1);
+    }
+
+    private static RespValue lindex(View view, Args args) throws CommandException {
+        Rows list = list(view, args);
+        if (list == null) {
+            return RespValue.nil();
+        }
+        long rank = rankOf(list, args.integer(2));
+        return rank < 0 ? RespValue.nil() : RespValue.bulk(elementAt(list, rank));
+    }
+
+    private static long elementBytes(View view, Args args) throws CommandException {
+        long bytes = view.bytes(args.key(1));
+        Rows list = bytes > SMALL_BYTES ? list(view, args) : null;
+        long rank = list == null ? -1 : rankOf(list, args.integer(2));
+        return list == null || rank < 0 ? bytes : list.bytes(rank, rank + 1);
+    }
+
+    /** Unlike a range of bytes, a range that ends before the first element is empty. */
+    private static Range range(Rows list, long first, long last) {
+        return last < -list.size() ? Range.EMPTY : Range.of(list.size(), first, last);
+    }
+
+    private static RespValue lrange(View view, Args args) throws CommandException {
+        long first = args.integer(2);
+        long last = args.integer(3);
+        Rows list = list(view, args);
+        return list == null ? EMPTY_ARRAY : RespValue.array(elements(list, range(list, first, last), false));
+    }
+
+    private static long rangeBytes(View view, Args args) throws CommandException {
+        long bytes = view.bytes(args.key(1));
+        Rows list = bytes > SMALL_BYTES ? list(view, args) : null;
+        if (list == null) {
+            return bytes;
+        }
+        Range range = range(list, args.integer(2), args.integer(3));
+        return list.bytes(range.from(), range.to());
+    }
+
+    /** Returns the elements of a range, in their order or in the reverse one. */
+    private static List<RespValue> elements(Rows list, Range range, boolean fromEnd) {
+        List<RespValue> elements = new ArrayList<>();
+        Rows.Cursor at = list.at(fromEnd ? range.to() : range.from());
+        for (long i = range.length(); i > 0; i--) {
+            if (fromEnd) {
+                at.previous();
+            } else {
+                at.next();
+            }
+            elements.add(RespValue.bulk(at.value()));
+        }
+        return elements;
+    }
+
+    private static RespValue lpos(View view, Args args) throws CommandException {
+        long rank = 1;
+        long count = -1;
+        long most = 0;
+        for (int i = 3; i < args.count(); i += 2) {
+            boolean hasValue = i + 1 < args.count();
+            if (hasValue && args.is(i, "RANK")) {
+                rank = args.integer(i + 1);
+                if (rank == 0) {
+                    throw new CommandException("ERR RANK can't be zero: use 1 to start from the first match, 2 from the"
+                            + " second ... or use negative to start from the end of the list");
+                }
+            } else if (hasValue && args.is(i, "COUNT")) {
+                count = Decimal.atLeast(0, args.get(i + 1), "ERR COUNT can't be negative");
+            } else if (hasValue && args.is(i, "MAXLEN")) {
+                most = Decimal.atLeast(0, args.get(i + 1), "ERR MAXLEN can't be negative");
+            } else {
+                throw new CommandException(Errors.SYNTAX);
+            }
+        }
+        Rows list = list(view, args);
+        List<RespValue> found =
+                list == null ? List.of() : positions(view, list, args.get(2), rank, Math.abs(count), most);
+        if (count >= 0) {
+            return RespValue.array(found);
+        }
+        return found.isEmpty() ? RespValue.nil() : found.get(0);
+    }
+
+    /**
+     * Returns the indexes of the elements that are equal to {@code wanted}.
+     *
+     * @param rank the number of the first match that counts; negative to search from the end
+     * @param count the most matches; 0 for all
+     * @param most the most elements to compare; 0 for all
+     */
+    private static List<RespValue> positions(View view, Rows list, byte[] wanted, long rank, long count, long most) {
+        List<RespValue> found = new ArrayList<>();
+        long skipped = 0;
+        long looked = 0;
+        Matches matches = new Matches(list, wanted, rank < 0);
+        while ((most == 0 || looked < most) && matches.next()) {
+            looked++;
+            if (matches.isEqual() && ++skipped >= Math.abs(rank)) {
+                view.allocate(0);
+                found.add(RespValue.integer(matches.rank));
+                if (found.size() == count) {
+                    break;
+                }
+            }
+        }
+        return found;
+    }
+
+    /** Moves over a list from one of its ends, and compares the elements. */
+    private static final class Matches {
+        private final Rows.Cursor at;
+        private final byte[] wanted;
+        private final boolean fromEnd;
+        private long rank;
+
+        Matches(Rows list, byte[] wanted, boolean fromEnd) {
+            this.at = list.at(fromEnd ? list.size() : 0);
+            this.wanted = wanted;
+            this.fromEnd = fromEnd;
+            this.rank = fromEnd ? list.size() : -1;
+        }
+
+        boolean next() {
+            rank += fromEnd ? -1 : 1;
+            return fromEnd ? at.previous() : at.next();
+        }
+
+        boolean isEqual() {
+            return at.hasValue(wanted);
+        }
+    }
+
+    private static RespValue push(Tx tx, Args args, boolean left) {
+        Rows list = tx.create(args.key(1), Type.LIST);
+        for (int i = 2; i < args.count(); i++) {
+            list.insert(left ? 0 : list.size(), args.get(i));
+        }
+        return RespValue.integer(list.size());
+    }
+
+    private static RespValue pushIfPresent(Tx tx, Args args, boolean left) {
+        return list(tx, args) == null ? RespValue.integer(0) : push(tx, args, left);
+    }
+
+    private static RespValue pop(Tx tx, Args args, boolean left) throws CommandException {
+        boolean hasCount = args.count() == 3;
+        if (args.count() > 3) {
+            throw new CommandException(Errors.wrongArguments(left ? "lpop" : "rpop"));
+        }
+        long count = 1;
+        if (hasCount) {
+            count = Decimal.atLeast(0, args.get(2), "ERR value is out of range, must be positive");
+        }
+        Rows list = list(tx, args);
+        if (list == null) {
+            return hasCount ? RespValue.nullArray() : RespValue.nil();
+        }
+        List<RespValue> popped = pop(tx, args.key(1), list, left, count);
+        return hasCount ? RespValue.array(popped) : popped.get(0);
+    }
+
+    /** Removes and returns up to {@code count} elements from one end of a list. */
+    private static List<RespValue> pop(Tx tx, Key key, Rows list, boolean left, long count) {
+        long size = list.size();
+        long most = Math.min(count, size);
+        List<RespValue> popped = elements(list, left ? new Range(0, most) : new Range(size - most, size), !left);
+        if (most == size) {
+            tx.remove(key);
+        } else if (most > 0) {
+            tx.step(most);
+            removeRange(tx.create(key, Type.LIST), left ? 0 : size - most, most);
+        }
+        return popped;
+    }
+
+    private static void removeRange(Rows list, long from, long count) {
+        for (long rank = from + count - 1; rank >= from; rank--) {
+            list.removeAt(rank);
+        }
+    }
+
+    private static RespValue linsert(Tx tx, Args args) throws CommandException {
+        boolean after = args.is(2, "AFTER");
+        if (!after && !args.is(2, "BEFORE")) {
+            throw new CommandException(Errors.SYNTAX);
+        }
+        Rows list = list(tx, args);
+        if (list == null) {
+            return RespValue.integer(0);
+        }
+        Matches matches = new Matches(list, args.get(3), false);
+        while (matches.next()) {
+            if (matches.isEqual()) {
+                Rows changed = tx.create(args.key(1), Type.LIST);
+                changed.insert(matches.rank + (after ? 1 : 0), args.get(4));
+                return RespValue.integer(changed.size());
+            }
+        }
+        return RespValue.integer(-1);
+    }
+
+    private static RespValue lset(Tx tx, Args args) throws CommandException {
+        Rows list = list(tx, args);
+        if (list == null) {
+            throw new CommandException("ERR no such key");
+        }
+        long rank = rankOf(list, args.integer(2));
+        if (rank < 0) {
+            throw new CommandException("ERR index out of range");
+        }
+        tx.create(args.key(1), Type.LIST).replaceAt(rank, args.get(3));
+        return RespValue.ok();
+    }
+
+    private static RespValue lrem(Tx tx, Args args) throws CommandException {
+        long count = args.integer(2);
+        Rows list = list(tx, args);
+        if (list == null) {
+            return RespValue.integer(0);
+        }
+        List<Long> ranks = new ArrayList<>();
+        Matches matches = new Matches(list, args.get(3), count < 0);
+        while ((count == 0 || ranks.size() != Math.abs(count)) && matches.next()) {
+            if (matches.isEqual()) {
+                tx.allocate(0);
+                ranks.add(matches.rank);
+            }
+        }
+        if (!ranks.isEmpty()) {
+            tx.step(ranks.size());
+            Rows changed = tx.create(args.key(1), Type.LIST);
+            for (int i = 0; i < ranks.size(); i++) {
+                // The last one first, because a removal changes the ranks behind it.
+                changed.removeAt(ranks.get(count < 0 ? i : ranks.size() - 1 - i));
+            }
+        }
+        return RespValue.integer(ranks.size());
+    }
+
+    private static RespValue ltrim(Tx tx, Args args) throws CommandException {
+        long first = args.integer(2);
+        long last = args.integer(3);
+        Key key = args.key(1);
+        Rows list = list(tx, args);
+        if (list == null) {
+            return RespValue.ok();
+        }
+        long size = list.size();
+        Range kept = range(list, first, last);
+        long removed = size - kept.length();
+        if (kept.isEmpty()) {
+            tx.remove(key);
+        } else if (kept.length() < removed) {
+            keepOnly(tx, key, list, kept);
+        } else if (removed > 0) {
+            tx.step(removed);
+            Rows changed = tx.create(key, Type.LIST);
+            removeRange(changed, kept.to(), size - kept.to());
+            removeRange(changed, 0, kept.from());
+        }
+        return RespValue.ok();
+    }
+
+    /** Replaces a list by a part of it. The number of steps does not depend on the number of elements that go. */
+    private static void keepOnly(Tx tx, Key key, Rows list, Range kept) {
+        List<byte[]> elements = new ArrayList<>();
+        Rows.Cursor at = list.at(kept.from());
+        for (long i = kept.length(); i > 0; i--) {
+            at.next();
+            elements.add(at.value());
+        }
+        tx.step(elements.size());
+        long deadlineMs = tx.deadlineMs(key);
+        tx.remove(key);
+        Rows replacement = tx.create(key, Type.LIST);
+        elements.forEach(element -> replacement.insert(replacement.size(), element));
+        tx.expireAt(key, deadlineMs);
+    }
+
+    private static boolean isLeft(Args args, int index) throws CommandException {
+        boolean left = args.is(index, "LEFT");
+        if (!left && !args.is(index, "RIGHT")) {
+            throw new CommandException(Errors.SYNTAX);
+        }
+        return left;
+    }
+
+    private static RespValue move(Tx tx, Args args, boolean fromLeft, boolean toLeft) {
+        Rows source = list(tx, args);
+        if (source == null) {
+            return RespValue.nil();
+        }
+        tx.rows(args.key(2), Type.LIST); // Checks the type before the first change.
+        byte[] element = elementAt(source, fromLeft ? 0 : source.size() - 1);
+        // The order of the changes matters if both keys are equal.
+        Rows from = tx.create(args.key(1), Type.LIST);
+        from.removeAt(fromLeft ? 0 : from.size() - 1);
+        Rows to = tx.create(args.key(2), Type.LIST);
+        to.insert(toLeft ? 0 : to.size(), element);
+        return RespValue.bulk(element);
+    }
+
+    // ---- Blocking commands. These functions are executed when there is something to return, or when the command must
+    // not wait.
+
+    private static boolean hasElement(View view, Args args) {
+        for (int i = 1; i < args.count() - 1; i++) {
+            if (view.rows(args.key(i), Type.LIST) != null) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean hasSource(View view, Args args) {
+        return list(view, args) != null;
+    }
+
+    private static long lastArgument(Args args) throws CommandException {
+        return WaitingTime.ofSeconds(args.get(args.count() - 1));
+    }
+
+    private static RespValue blockingPop(Tx tx, Args args, boolean left) throws CommandException {
+        lastArgument(args);
+        for (int i = 1; i < args.count() - 1; i++) {
+            Key key = args.key(i);
+            Rows list = tx.rows(key, Type.LIST);
+            if (list != null) {
+                RespValue element = pop(tx, key, list, left, 1).get(0);
+                return RespValue.array(RespValue.bulk(args.get(i)), element);
+            }
+        }
+        return RespValue.nullArray();
+    }
+
+    private static RespValue brpoplpush(Tx tx, Args args) throws CommandException {
+        lastArgument(args);
+        return move(tx, args, false, true);
+    }
+
+    private static long timeOfMove(Args args) throws CommandException {
+        isLeft(args, 3);
+        isLeft(args, 4);
+        return lastArgument(args);
+    }
+
+    private static RespValue blmove(Tx tx, Args args) throws CommandException {
+        timeOfMove(args);
+        return move(tx, args, isLeft(args, 3), isLeft(args, 4));
+    }
+
+    private static long timeOfPop(Args args) throws CommandException {
+        popRequest(args, 2);
+        return WaitingTime.ofSeconds(args.get(1));
+    }
+
+    private static RespValue blmpop(Tx tx, Args args) throws CommandException {
+        timeOfPop(args);
+        return popFirst(tx, args, 2);
+    }
+
+    private static PopRequest popRequest(Args args, int numberAt) throws CommandException {
+        return PopRequest.parse(args, numberAt, "LEFT", "RIGHT");
+    }
+
+    /** Returns the first list that exists, or null. */
+    private static @Nullable Key findList(View view, Args args, PopRequest request) {
+        for (int i = request.firstKey(); i < request.endOfKeys(); i++) {
+            if (view.rows(args.key(i), Type.LIST) != null) {
+                return args.key(i);
+            }
+        }
+        return null;
+    }
+
+    private static RespValue popFirst(Tx tx, Args args, int numberAt) throws CommandException {
+        PopRequest request = popRequest(args, numberAt);
+        Key key = findList(tx, args, request);
+        Rows list = key == null ? null : tx.rows(key, Type.LIST);
+        if (key == null || list == null) {
+            return RespValue.nullArray();
+        }
+        return RespValue.array(
+                RespValue.bulk(key.bytes()), RespValue.array(pop(tx, key, list, request.fromStart(), request.count())));
+    }
+
+    private static void lmoveEvents(KeyEvents events, byte[][] args) {
+        moved(
+                events,
+                args,
+                CommandSpec.lowerCase(args[3]).charAt(0) + "pop",
+                CommandSpec.lowerCase(args[4]).charAt(0) + "push");
+    }
+
+    private static void moved(KeyEvents events, byte[][] args, String pop, String push) {
+        events.as(push, args[2]);
+        events.as(pop, args[1]);
+    }
+
+    /** @param count the place of the number of keys */
+    private static KeyEvents.Reporter popped(int count) {
+        return (events, args) -> events.as(KeyEvents.behindKeys(args, count).equals("left") ? "lpop" : "rpop");
+    }
+}

@@ -1,0 +1,335 @@
+package io.raftkv.kvserver.command.script;
+
+import io.raftkv.access.MissingRight;
+import io.raftkv.access.User;
+import io.raftkv.kvserver.apply.CommandLog;
+import io.raftkv.kvserver.apply.DataCommands;
+import io.raftkv.kvserver.command.Args;
+import io.raftkv.kvserver.command.Calls;
+import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Decimal;
+import io.raftkv.kvserver.command.Errors;
+import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.engine.Meter;
+import io.raftkv.protocol.KvCommands;
+import io.raftkv.protocol.UserLines;
+import io.raftkv.resp.CommandSpec;
+import io.raftkv.resp.RespValue;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The commands that execute scripts and functions. Every replica runs the script when it applies the entry. */
+public final class ScriptCommands {
+    private static final Logger LOG = LoggerFactory.getLogger(ScriptCommands.class);
+    private static final String NO_SCRIPT = "NOSCRIPT No matching script. Please use EVAL.";
+    private static final RespValue UNKNOWN = RespValue.error("ERR Unknown Redis command called from script");
+    private static final int DIGEST_CHARS = 40;
+    private static final int FIRST_KEY = 3;
+    private static final int START_STEPS = 10;
+    private static final int COMPILED_BYTES_PER_STEP = 2;
+    private static final int KEY_BYTES_PER_STEP = 8;
+    /** Each server could have its own limit, but all replicas must refuse the same keys. */
+    private static final int MAX_KEY_BYTES = 1 << 16;
+
+    private ScriptCommands() {}
+
+    public static List<Command> rows() {
+        return List.of(
+                script(229, "eval", false, false),
+                script(230, "evalsha", true, false),
+                script(231, "eval_ro", false, true),
+                script(232, "evalsha_ro", true, true),
+                function(233, "fcall", false),
+                function(234, "fcall_ro", true));
+    }
+
+    /** Returns a command whose reply may be of any size. It is a write also if the script only reads, because the log orders all scripts. */
+    private static Command script(int number, String name, boolean byDigest, boolean isReadOnly) {
+        return Command.write(number, name, (tx, args) -> eval(args, byDigest, isReadOnly, null))
+                .returnsValue(args -> true)
+                .since(2);
+    }
+
+    private static Command function(int number, String name, boolean isReadOnly) {
+        return Command.write(number, name, (tx, args) -> call(args, isReadOnly, null))
+                .returnsValue(args -> true)
+                .since(2);
+    }
+
+    /** Returns the command that executes a script with the rights of a user, see {@link ScriptRights}. */
+    public static Command restricted(int number) {
+        return Command.internal(number, ScriptRights.spec(), (tx, args) -> runWithRights(args))
+                .returnsValue(args -> true)
+                .since(UserLines.LEVEL);
+    }
+
+    private static RespValue runWithRights(Args args) throws CommandException {
+        User user = args.calls().user(args.get(1));
+        Args script = args.without(ScriptRights.ADDED);
+        String name = CommandSpec.lowerCase(script.get(0));
+        boolean isReadOnly = name.endsWith("_ro");
+        return name.startsWith("fcall")
+                ? call(script, isReadOnly, user)
+                : eval(script, name.startsWith("evalsha"), isReadOnly, user);
+    }
+
+    /** @param user null if the script may do everything */
+    private static RespValue eval(Args args, boolean byDigest, boolean isReadOnly, @Nullable User user)
+            throws CommandException {
+        if (byDigest && args.get(1).length != DIGEST_CHARS) {
+            throw new CommandException(NO_SCRIPT);
+        }
+        int keys = keys(args, Errors.NOT_AN_INTEGER);
+        Scripts scripts = args.calls().scripts();
+        long compiled = scripts.compiledBytes();
+        Host host = new Host(args, keys, user);
+        ScriptRun run = new ScriptRun(host);
+        try {
+            Script script = byDigest ? scripts.find(CommandSpec.lowerCase(args.get(1))) : scripts.execute(args.get(1));
+            if (script == null) {
+                throw new CommandException(NO_SCRIPT);
+            }
+            List<byte[]> all = List.of(args.all());
+            return host.ended(run.eval(
+                    script,
+                    all.subList(FIRST_KEY, FIRST_KEY + keys),
+                    all.subList(FIRST_KEY + keys, all.size()),
+                    isReadOnly));
+        } catch (ScriptException e) {
+            throw new CommandException(String.valueOf(e.getMessage()));
+        } finally {
+            count(run, args.calls(), scripts.compiledBytes() - compiled);
+        }
+    }
+
+    private static RespValue call(Args args, boolean isReadOnly, @Nullable User user) throws CommandException {
+        int keys = keys(args, "ERR Bad number of keys provided");
+        String name = new String(args.get(1), StandardCharsets.ISO_8859_1);
+        List<byte[]> all = List.of(args.all());
+        Host host = new Host(args, keys, user);
+        ScriptRun run = new ScriptRun(host);
+        try {
+            return host.ended(run.call(
+                    args.calls().scripts(),
+                    name,
+                    all.subList(FIRST_KEY, FIRST_KEY + keys),
+                    all.subList(FIRST_KEY + keys, all.size()),
+                    isReadOnly));
+        } catch (ScriptException e) {
+            throw new CommandException(String.valueOf(e.getMessage()));
+        } finally {
+            count(run, args.calls(), 0);
+        }
+    }
+
+    /** Counts the work of a script as steps of its transaction, which may contain any number of scripts. */
+    private static void count(ScriptRun run, Calls calls, long compiledBytes) {
+        if (run.wasStopped()) {
+            return;
+        }
+        calls.step(
+                START_STEPS + run.steps() / ScriptRun.STEPS_PER_COMMAND_STEP + compiledBytes / COMPILED_BYTES_PER_STEP);
+    }
+
+    private static int keys(Args args, String notANumber) throws CommandException {
+        if (!Decimal.isInteger(args.get(2))) {
+            throw new CommandException(notANumber);
+        }
+        long keys = args.integer(2);
+        if (keys > args.count() - FIRST_KEY) {
+            throw new CommandException("ERR Number of keys can't be greater than number of args");
+        } else if (keys < 0) {
+            throw new CommandException("ERR Number of keys can't be negative");
+        }
+        return (int) keys;
+    }
+
+    /** Changes the stored scripts of a shard. {@code args} begin with an unused name, then follow the arguments of SCRIPT or FUNCTION. */
+    public static RespValue store(Scripts scripts, byte[][] args, int level) {
+        try {
+            return change(scripts, args, level);
+        } catch (ScriptException e) {
+            return RespValue.error(String.valueOf(e.getMessage()));
+        } catch (RuntimeException e) {
+            // A defect. It has the same effect on all replicas, and would stop the shard for good.
+            LOG.error("the scripts could not be changed; the client receives an error", e);
+            return RespValue.error("ERR the scripts could not be changed, see the log of the server");
+        }
+    }
+
+    private static RespValue change(Scripts scripts, byte[][] args, int level) throws ScriptException {
+        String command = args.length < 3 ? "" : Args.option(args[1]) + " " + Args.option(args[2]);
+        byte[] last = args[args.length - 1];
+        switch (args.length == 3 && !command.endsWith(" FLUSH") ? "" : command) {
+            case "SCRIPT LOAD" -> {
+                return RespValue.bulk(scripts.load(last));
+            }
+            case "SCRIPT FLUSH" -> scripts.flush();
+            case "FUNCTION LOAD" -> {
+                return RespValue.bulk(scripts.loadLibrary(last, args.length > 4, level));
+            }
+            case "FUNCTION RESTORE" ->
+                scripts.restoreLibraries(args[3], args.length > 4 ? Args.option(last) : "APPEND", level);
+            case "FUNCTION DELETE" -> scripts.deleteLibrary(new String(last, StandardCharsets.ISO_8859_1));
+            case "FUNCTION FLUSH" -> scripts.flushLibraries();
+            default -> {
+                // Without a peer key, any client can send RKV.FORWARD.
+                return RespValue.error("ERR this command does not change scripts");
+            }
+        }
+        return RespValue.ok();
+    }
+
+    /**
+     * Executes the commands of one script. Their keys must have the hash slot of the script's keys, unless all keys of the client are in one
+     * shard.
+     */
+    private static final class Host implements ScriptHost {
+        private final Args script;
+        private final Calls calls;
+        /** Null if the script may do everything. */
+        private final @Nullable User user;
+        /** Null if the script has no keys. */
+        private final @Nullable Key first;
+
+        private boolean hasWritten;
+        private @Nullable String ownError;
+
+        Host(Args script, int keys, @Nullable User user) {
+            this.user = user;
+            this.script = script;
+            this.calls = script.calls();
+            this.first = keys == 0 ? null : script.key(FIRST_KEY);
+        }
+
+        @Override
+        public boolean knows(byte[] name) {
+            return KvCommands.find(nameOf(name)) != null;
+        }
+
+        @Override
+        public boolean mayCall(byte[][] args) {
+            CommandSpec spec = KvCommands.find(nameOf(args[0]));
+            return user == null || spec == null || user.check(spec, args) == null;
+        }
+
+        private static String nameOf(byte[] name) {
+            return new String(name, 0, Math.min(name.length, 32), StandardCharsets.ISO_8859_1).toLowerCase(Locale.ROOT);
+        }
+
+        @Override
+        public RespValue call(byte[][] args, boolean mayWrite, boolean mayGrow) {
+            String name = nameOf(args[0]);
+            CommandSpec spec = KvCommands.find(name);
+            boolean isInCluster = calls.database() == 0;
+            Command command = isInCluster ? DataCommands.find(name) : DataCommands.findOnDatabase(name);
+            CommandSpec subcommand = spec == null ? null : spec.find(args);
+            if (spec == null || subcommand == null) {
+                return UNKNOWN;
+            } else if (!spec.accepts(args.length) || !subcommand.accepts(args.length)) {
+                return RespValue.error("ERR Wrong number of args calling Redis command from script");
+            } else if (command == null
+                    || command.level() > script.level()
+                    || spec.flags().contains("noscript")) {
+                RespValue error = RespValue.error("ERR This Redis command is not allowed from script");
+                return spec.flags().contains("noscript") ? error : own(error);
+            }
+            int[] places = spec.keys(args);
+            MissingRight refused = user == null ? null : check(user, subcommand, args, places);
+            if (user != null && refused != null) {
+                calls.refused(user, refused);
+                return RespValue.error(refused.scriptError());
+            } else if (!mayWrite && command.isWrite()) {
+                return RespValue.error("ERR Write commands are not allowed from read-only scripts.");
+            } else if (!mayGrow && !hasWritten && command.needsMemory()) {
+                return CommandLog.NO_MEMORY_REPLY;
+            }
+            if (places.length == 0 && spec.firstKey() > 0) {
+                return UNKNOWN; // Such as OBJECT HELP.
+            }
+            for (int place : places) {
+                if (args[place].length > MAX_KEY_BYTES) {
+                    return Command.ownError(
+                            RespValue.error("ERR key of " + args[place].length + " bytes is longer than the limit of "
+                                    + MAX_KEY_BYTES + " bytes in scripts"),
+                            script);
+                }
+                RespValue refusal = isInCluster ? otherShard(args[place]) : null;
+                if (refusal != null) {
+                    return refusal;
+                }
+            }
+            hasWritten |= command.isWrite() && command.spec().flags().contains("write");
+            RespValue reply = calls.call(command, args);
+            CommandException spread = reply.isError() ? PlainDatabases.refusal(command, args) : null;
+            if (spread != null && reply.equals(spread.reply())) {
+                own(reply);
+            }
+            if (name.equals("select") && !reply.isError()) {
+                calls.select(PlainDatabases.inEngine((int) Decimal.valueOf(args[1])));
+            }
+            return reply;
+        }
+
+        /** Notes an error that Redis does not have. The script may catch it. */
+        private RespValue own(RespValue error) {
+            ownError = error.errorMessage();
+            return error;
+        }
+
+        /** Returns the reply of the script. If an error that Redis does not have has ended it halfway, the whole write is undone. */
+        RespValue ended(RespValue reply) {
+            boolean isCut = hasWritten
+                    && ownError != null
+                    && reply.isError()
+                    && reply.errorMessage().startsWith(ownError);
+            return isCut ? Command.ownError(reply, script) : reply;
+        }
+
+        private @Nullable MissingRight check(User checked, CommandSpec command, byte[][] args, int[] keys) {
+            long bytes = 0;
+            for (int key : keys) {
+                bytes += args[key].length;
+            }
+            calls.step(bytes / KEY_BYTES_PER_STEP); // The patterns of the user can be expensive for long keys.
+            return checked.check(command, args);
+        }
+
+        /** Returns the error for a key that may be in another shard than the keys of the script, or null. */
+        private @Nullable RespValue otherShard(byte[] key) {
+            if (first == null) {
+                return own(RespValue.error(
+                        "ERR Script attempted to access a key, but has declared none; pass its keys as KEYS"));
+            }
+            return Key.of(key).hashSlot() == first.hashSlot()
+                    ? null
+                    : RespValue.error("ERR Script attempted to access keys that do not hash to the same slot");
+        }
+
+        @Override
+        public long steps() {
+            return calls.steps();
+        }
+
+        @Override
+        public @Nullable Meter meter() {
+            return calls.meter();
+        }
+
+        @Override
+        public long seed() {
+            return script.random().nextLong() ^ calls.timeMs(); // Other shards have the same indexes.
+        }
+
+        @Override
+        public boolean isMemoryFull() {
+            return calls.isMemoryFull();
+        }
+    }
+}

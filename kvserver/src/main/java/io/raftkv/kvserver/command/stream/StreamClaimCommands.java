@@ -1,0 +1,218 @@
+package io.raftkv.kvserver.command.stream;
+
+import io.raftkv.kvserver.command.Args;
+import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Decimal;
+import io.raftkv.kvserver.command.Errors;
+import io.raftkv.kvserver.command.stream.PendingEntries.Pending;
+import io.raftkv.kvserver.command.stream.StreamGroup.Consumer;
+import io.raftkv.kvserver.engine.Tx;
+import io.raftkv.resp.RespValue;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** XCLAIM and XAUTOCLAIM, which make a consumer the owner of entries that another one has not acknowledged. */
+final class StreamClaimCommands {
+    /** The steps that change the owner of an entry, at most. */
+    private static final int STEPS_PER_ENTRY = 8;
+    /** XAUTOCLAIM looks at so many pending entries for each one that it may return. */
+    private static final int LOOKED_AT = 10;
+
+    private static final long MAX_LOOKED_AT = 10_000;
+
+    private StreamClaimCommands() {}
+
+    static List<Command> rows() {
+        return List.of(
+                Command.write(221, "xclaim", StreamClaimCommands::xclaim)
+                        .returnsValue(args -> true)
+                        .since(2),
+                Command.write(222, "xautoclaim", StreamClaimCommands::xautoclaim)
+                        .returnsValue(args -> true)
+                        .since(2));
+    }
+
+    /** The options of XCLAIM behind the ids. */
+    private static final class ClaimOptions {
+        final List<StreamId> ids = new ArrayList<>();
+        long deliveredMs;
+        /** -1 to count one more. */
+        long deliveries = -1;
+
+        boolean isForced;
+        boolean returnsIds;
+        StreamId lastId = StreamId.MIN;
+
+        ClaimOptions(Args args, long nowMs) throws CommandException {
+            deliveredMs = nowMs;
+            int at = 5;
+            for (; at < args.count() && isId(args.get(at)); at++) {
+                ids.add(StreamId.parse(args.get(at), 0));
+            }
+            for (; at < args.count(); at++) {
+                boolean hasValue = at + 1 < args.count();
+                if (args.is(at, "FORCE")) {
+                    isForced = true;
+                } else if (args.is(at, "JUSTID")) {
+                    returnsIds = true;
+                } else if (args.is(at, "IDLE") && hasValue) {
+                    deliveredMs = nowMs - Decimal.parse(args.get(++at), "ERR Invalid IDLE option argument for XCLAIM");
+                } else if (args.is(at, "TIME") && hasValue) {
+                    deliveredMs = Decimal.parse(args.get(++at), "ERR Invalid TIME option argument for XCLAIM");
+                } else if (args.is(at, "RETRYCOUNT") && hasValue) {
+                    deliveries = Decimal.parse(args.get(++at), "ERR Invalid RETRYCOUNT option argument for XCLAIM");
+                } else if (args.is(at, "LASTID") && hasValue) {
+                    lastId = StreamId.parse(args.get(++at), 0);
+                } else {
+                    throw new CommandException("ERR Unrecognized XCLAIM option '"
+                            + new String(args.get(at), StandardCharsets.UTF_8) + "'");
+                }
+            }
+            if (deliveredMs < 0 || deliveredMs > nowMs) {
+                deliveredMs = nowMs;
+            }
+        }
+
+        private static boolean isId(byte[] text) {
+            try {
+                StreamId.parse(text, 0);
+                return true;
+            } catch (CommandException e) {
+                return false;
+            }
+        }
+    }
+
+    private static RespValue xclaim(Tx tx, Args args) throws CommandException {
+        StreamEntries stream = StreamEntries.edit(tx, args.key(1));
+        StreamGroup group = stream == null ? null : StreamGroup.of(stream, args.get(2));
+        if (stream == null || group == null) {
+            throw new CommandException(StreamGroup.missing(args.get(1), args.get(2)));
+        }
+        long minIdleMs = Decimal.parse(args.get(4), "ERR Invalid min-idle-time argument for XCLAIM");
+        ClaimOptions options = new ClaimOptions(args, tx.timeMs());
+        byte[] name = StreamGroup.checkName(args.get(3));
+        long bytes = 0;
+        for (StreamId id : options.ids) {
+            bytes += options.returnsIds ? 0 : stream.length(id);
+        }
+        tx.step(options.ids.size() * (long) STEPS_PER_ENTRY + bytes / 1024);
+        tx.allocate(bytes + (long) options.ids.size() * DeliveryLimit.ENTRY_BYTES);
+
+        if (options.lastId.isAfter(group.lastId())) {
+            group.moveTo(options.lastId, group.read());
+            group.save();
+        }
+        Claim claim = new Claim(tx, stream, group, name, options.returnsIds);
+        for (StreamId id : options.ids) {
+            Pending pending = group.pending().get(id);
+            if (!stream.contains(id)) {
+                if (pending != null) {
+                    group.pending().remove(pending);
+                }
+            } else if (pending == null ? options.isForced : pending.isIdle(tx.timeMs(), minIdleMs)) {
+                long deliveries = pending == null ? 1 : pending.deliveries();
+                claim.take(
+                        id,
+                        options.deliveredMs,
+                        options.deliveries >= 0 ? options.deliveries : deliveries + (options.returnsIds ? 0 : 1));
+            }
+        }
+        return RespValue.array(claim.taken);
+    }
+
+    /** Makes a consumer the owner of entries, and collects the reply. */
+    private static final class Claim {
+        final List<RespValue> taken = new ArrayList<>();
+        private final Tx tx;
+        private final StreamEntries stream;
+        private final StreamGroup group;
+        private final byte[] name;
+        private final boolean returnsIds;
+        /** Null before the first entry, so that a claim in vain creates no consumer. */
+        private @Nullable Consumer consumer;
+
+        Claim(Tx tx, StreamEntries stream, StreamGroup group, byte[] name, boolean returnsIds) {
+            this.tx = tx;
+            this.stream = stream;
+            this.group = group;
+            this.name = name;
+            this.returnsIds = returnsIds;
+        }
+
+        void take(StreamId id, long deliveredMs, long deliveries) {
+            if (consumer == null) {
+                consumer = group.use(name, tx.timeMs());
+                group.save();
+            }
+            group.pending().put(new Pending(id, consumer.number(), deliveredMs, deliveries));
+            RespValue entry = returnsIds ? null : stream.get(id);
+            taken.add(entry == null ? RespValue.bulk(id.bytes()) : entry);
+        }
+    }
+
+    private static RespValue xautoclaim(Tx tx, Args args) throws CommandException {
+        long minIdleMs = Decimal.parse(args.get(4), "ERR Invalid min-idle-time argument for XAUTOCLAIM");
+        StreamId first = StreamId.parseFirst(args.get(5));
+        long count = 100;
+        boolean returnsIds = false;
+        for (int i = 6; i < args.count(); i++) {
+            if (args.is(i, "COUNT") && i + 1 < args.count()) {
+                String error = "ERR COUNT must be > 0";
+                count = Decimal.parse(args.get(++i), error);
+                if (count < 1 || count > Long.MAX_VALUE / 16) {
+                    throw new CommandException(error);
+                }
+            } else if (args.is(i, "JUSTID")) {
+                returnsIds = true;
+            } else {
+                throw new CommandException(Errors.SYNTAX);
+            }
+        }
+        StreamEntries stream = StreamEntries.edit(tx, args.key(1));
+        StreamGroup group = stream == null ? null : StreamGroup.of(stream, args.get(2));
+        if (stream == null || group == null) {
+            throw new CommandException(StreamGroup.missing(args.get(1), args.get(2)));
+        }
+        byte[] name = StreamGroup.checkName(args.get(3));
+
+        // The cursor is valid until the first change.
+        List<Pending> idle = new ArrayList<>();
+        List<Pending> deleted = new ArrayList<>();
+        DeliveryLimit limit = new DeliveryLimit(tx, args);
+        tx.keepNoRows();
+        PendingEntries.Range at = group.pending().range(first, StreamId.MAX);
+        boolean hasNext = at.next();
+        for (long left = Math.min(count * LOOKED_AT, args.isWhole() ? Long.MAX_VALUE : MAX_LOOKED_AT);
+                hasNext && left > 0 && idle.size() + deleted.size() < count;
+                left--) {
+            Pending pending = at.pending();
+            if (!stream.contains(pending.id())) {
+                tx.allocate(DeliveryLimit.ENTRY_BYTES);
+                deleted.add(pending);
+            } else if (pending.isIdle(tx.timeMs(), minIdleMs)) {
+                if (!limit.allows(returnsIds ? 0 : stream.length(pending.id()))) {
+                    break;
+                }
+                idle.add(pending);
+            }
+            hasNext = at.next();
+        }
+        StreamId next = hasNext ? at.id() : StreamId.MIN;
+
+        deleted.forEach(group.pending()::remove);
+        Claim claim = new Claim(tx, stream, group, name, returnsIds);
+        for (Pending pending : idle) {
+            claim.take(pending.id(), tx.timeMs(), pending.deliveries() + (returnsIds ? 0 : 1));
+        }
+        return RespValue.array(
+                RespValue.bulk(next.bytes()),
+                RespValue.array(claim.taken),
+                RespValue.array(deleted.stream()
+                        .map(pending -> RespValue.bulk(pending.id().bytes()))
+                        .toList()));
+    }
+}

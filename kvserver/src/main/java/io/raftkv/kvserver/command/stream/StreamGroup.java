@@ -1,0 +1,272 @@
+package io.raftkv.kvserver.command.stream;
+
+import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.engine.Rows;
+import io.raftkv.resp.RespValue;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A consumer group of a stream, and its consumers. Its rows follow those of {@link StreamEntries}:
+ *
+ * <pre>
+ * 2 | name                              → number of the group | last delivered id | read entries | number of the next consumer
+ * 3 | number | 0 | name of a consumer   → number of the consumer | last use in ms
+ * 3 | number | 1 | number of a consumer → name of the consumer
+ * 3 | number | 2, 3                     → the pending entries, see {@link PendingEntries}
+ * </pre>
+ *
+ * <p>Groups and consumers have numbers, so that the rows of pending entries are short. The numbers are never used again.
+ *
+ * <p>Threads: as {@link Rows}.
+ */
+final class StreamGroup {
+    /** In place of the number of read entries. */
+    static final long UNKNOWN = -1;
+
+    /** The longest name of a group or consumer. A reply may repeat it for each pending entry. */
+    static final int MAX_NAME_BYTES = 1024;
+
+    /** A destroyed group with more rows is removed in steps. */
+    private static final int REMOVED_AT_ONCE = 1_000;
+
+    private static final int CONSUMER = 0;
+    private static final int NAME = 1;
+    /** Followed by the rows of {@link PendingEntries}. */
+    private static final int PENDING = 2;
+
+    private static final byte[] NOTHING = {};
+
+    private final Rows rows;
+    private final byte[] name;
+    private final long number;
+    private final PendingEntries pending;
+    private StreamId lastId;
+    private long read;
+    private long nextConsumer;
+
+    private StreamGroup(Rows rows, byte[] name, long number, StreamId lastId, long read, long nextConsumer) {
+        this.rows = rows;
+        this.name = name;
+        this.number = number;
+        this.pending = new PendingEntries(rows, number, PENDING);
+        this.lastId = lastId;
+        this.read = read;
+        this.nextConsumer = nextConsumer;
+    }
+
+    /** A user of a group. */
+    @SuppressWarnings("ArrayRecordComponent") // Never compared.
+    record Consumer(byte[] name, long number, long usedMs) {}
+
+    /** @throws CommandException if the name of a group or consumer is too long */
+    static byte[] checkName(byte[] name) throws CommandException {
+        if (name.length > MAX_NAME_BYTES) {
+            throw CommandException.ofLimit("ERR the name of a consumer group or a consumer has " + name.length
+                    + " bytes, allowed are " + MAX_NAME_BYTES);
+        }
+        return name;
+    }
+
+    private static byte[] rowOf(byte[] name) {
+        return new RowWriter().number(StreamEntries.GROUP).rest(name).toBytes();
+    }
+
+    private RowWriter row(int part) {
+        return new RowWriter().number(StreamEntries.OF_GROUP).number(number).number(part);
+    }
+
+    /** Returns a group, or null if the stream has none with this name. */
+    static @Nullable StreamGroup of(StreamEntries stream, byte[] name) {
+        byte[] row = stream.rows().get(rowOf(name));
+        return row == null ? null : read(stream.rows(), name, row);
+    }
+
+    /** Returns a group that exists. */
+    static StreamGroup get(StreamEntries stream, byte[] name) {
+        StreamGroup group = of(stream, name);
+        if (group == null) {
+            throw new IllegalArgumentException("the stream has no such group");
+        }
+        return group;
+    }
+
+    /** Returns the error text if there is no such key or group. */
+    static String missing(byte[] key, byte[] group) {
+        return "NOGROUP No such key '" + new String(key, StandardCharsets.UTF_8) + "' or consumer group '"
+                + new String(group, StandardCharsets.UTF_8) + "'";
+    }
+
+    private static StreamGroup read(Rows rows, byte[] name, byte[] row) {
+        RowReader in = new RowReader(row);
+        return new StreamGroup(rows, name, in.number(), in.id(), in.number(), in.number());
+    }
+
+    /** Returns all groups of a stream, in the order of their names. */
+    static List<StreamGroup> all(StreamEntries stream) {
+        List<StreamGroup> groups = new ArrayList<>();
+        Rows rows = stream.rows();
+        Rows.Cursor at = rows.at(rows.rank(new byte[] {StreamEntries.GROUP}));
+        while (at.next() && at.row()[0] == StreamEntries.GROUP) {
+            groups.add(read(rows, new RowReader(at.row(), 1).rest(), at.value()));
+        }
+        return groups;
+    }
+
+    /** Returns the number of groups. */
+    static long count(StreamEntries stream) {
+        return stream.rows().rank(new byte[] {StreamEntries.OF_GROUP})
+                - stream.rows().rank(new byte[] {StreamEntries.GROUP});
+    }
+
+    /** Creates a group. The stream must have none with this name. */
+    static StreamGroup create(StreamEntries stream, byte[] name, StreamId lastId, long read) {
+        StreamGroup group = new StreamGroup(stream.rows(), name, stream.takeGroupNumber(), lastId, read, 0);
+        stream.save();
+        group.save();
+        return group;
+    }
+
+    /** Writes the last delivered id, the number of read entries, and the number of the next consumer. */
+    void save() {
+        rows.put(
+                rowOf(name),
+                new RowWriter()
+                        .number(number)
+                        .id(lastId)
+                        .number(read)
+                        .number(nextConsumer)
+                        .toBytes());
+    }
+
+    /** Returns the entries that were delivered and are not acknowledged. */
+    PendingEntries pending() {
+        return pending;
+    }
+
+    byte[] name() {
+        return name;
+    }
+
+    StreamId lastId() {
+        return lastId;
+    }
+
+    /** Returns how many entries up to the last delivered id were ever added to the stream, or {@link #UNKNOWN}. */
+    long read() {
+        return read;
+    }
+
+    /** Sets the last delivered id. The caller saves the group. */
+    void moveTo(StreamId newLastId, long newRead) {
+        lastId = newLastId;
+        read = newRead;
+    }
+
+    /** Notes the delivery of an entry behind the last one. The caller saves the group. */
+    void moveOver(StreamEntries stream, StreamId id) {
+        if (read != UNKNOWN && !stream.hasGapFrom(id)) {
+            read++;
+        } else if (stream.added() != 0) {
+            read = stream.addedUpTo(id);
+        }
+        lastId = id;
+    }
+
+    /** Returns how many entries were not delivered yet, or null if this is not known. */
+    RespValue lag(StreamEntries stream) {
+        boolean isExact = stream.added() != 0 && read != UNKNOWN && !stream.hasGapFrom(lastId);
+        long known = isExact ? read : stream.addedUpTo(lastId);
+        return known == UNKNOWN ? RespValue.nil() : RespValue.integer(stream.added() - known);
+    }
+
+    /** Removes the group. If it has many rows, {@link #removeDestroyed} removes them later. */
+    void destroy(StreamEntries stream) {
+        rows.remove(rowOf(name));
+        rows.put(new RowWriter().number(StreamEntries.DESTROYED).number(number).toBytes(), NOTHING);
+        stream.countDestroyed(1);
+        removeDestroyed(stream, REMOVED_AT_ONCE);
+        stream.save();
+    }
+
+    /** Removes some rows of a group that was destroyed. The caller saves the stream. */
+    static void removeDestroyed(StreamEntries stream, int most) {
+        if (!stream.hasDestroyedGroups()) {
+            return;
+        }
+        Rows rows = stream.rows();
+        Rows.Cursor at = rows.at(rows.rank(new byte[] {StreamEntries.DESTROYED}));
+        at.next();
+        byte[] destroyed = at.row();
+        long group = new RowReader(destroyed, 1).number();
+        RowWriter start = new RowWriter().number(StreamEntries.OF_GROUP).number(group);
+        RowWriter end = new RowWriter().number(StreamEntries.OF_GROUP).number(group + 1);
+        long from = rows.rank(start.toBytes());
+        long left = rows.rank(end.toBytes()) - from;
+        for (long i = Math.min(left, most); i > 0; i--) {
+            rows.removeAt(from);
+        }
+        if (left <= most) {
+            rows.remove(destroyed);
+            stream.countDestroyed(-1);
+        }
+    }
+
+    long consumerCount() {
+        return rows.rank(row(NAME).toBytes()) - rows.rank(row(CONSUMER).toBytes());
+    }
+
+    /** Returns all consumers, in the order of their names. */
+    List<Consumer> consumers() {
+        List<Consumer> consumers = new ArrayList<>();
+        byte[] start = row(CONSUMER).toBytes();
+        Rows.Cursor at = rows.at(rows.rank(start));
+        for (long left = consumerCount(); left > 0 && at.next(); left--) {
+            consumers.add(consumer(new RowReader(at.row(), start.length).rest(), at.value()));
+        }
+        return consumers;
+    }
+
+    private static Consumer consumer(byte[] name, byte[] row) {
+        RowReader in = new RowReader(row);
+        return new Consumer(name, in.number(), in.number());
+    }
+
+    /** Returns a consumer, or null if the group has none with this name. */
+    @Nullable
+    Consumer consumer(byte[] consumer) {
+        byte[] row = rows.get(row(CONSUMER).rest(consumer).toBytes());
+        return row == null ? null : consumer(consumer, row);
+    }
+
+    /** Returns the name of a consumer that exists. */
+    byte[] nameOf(long consumer) {
+        byte[] found = rows.get(row(NAME).number(consumer).toBytes());
+        if (found == null) {
+            throw new IllegalStateException("an entry is pending for a consumer that does not exist");
+        }
+        return found;
+    }
+
+    /** Notes that a consumer is used now. A consumer that does not exist is created; then the caller saves the group. */
+    Consumer use(byte[] consumer, long nowMs) {
+        Consumer found = consumer(consumer);
+        Consumer used = new Consumer(consumer, found == null ? nextConsumer++ : found.number, nowMs);
+        if (found == null) {
+            rows.put(row(NAME).number(used.number).toBytes(), consumer);
+        }
+        rows.put(
+                row(CONSUMER).rest(consumer).toBytes(),
+                new RowWriter().number(used.number).number(nowMs).toBytes());
+        return used;
+    }
+
+    /** Removes a consumer and its pending entries. */
+    void remove(Consumer consumer) {
+        pending.removeAll(consumer);
+        rows.remove(row(NAME).number(consumer.number).toBytes());
+        rows.remove(row(CONSUMER).rest(consumer.name).toBytes());
+    }
+}

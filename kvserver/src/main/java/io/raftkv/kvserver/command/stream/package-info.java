@@ -1,0 +1,5 @@
+/** The commands on streams and their groups. */
+@NullMarked
+package io.raftkv.kvserver.command.stream;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,84 @@
+package io.raftkv.kvserver.plain;
+
+import io.raftkv.kvserver.shard.SessionToken;
+import io.raftkv.raft.transport.netty.NettyLoop;
+import io.raftkv.resp.Reply;
+import io.raftkv.resp.RespValue;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * The sessions with one shard. Each write in progress has a session of its own, which the next write takes over. So there are as many sessions
+ * as there were writes at the same time, and no write waits for the acknowledgement of another one.
+ *
+ * <p>Threads: one event loop.
+ */
+final class Sessions {
+    /** Sessions that were idle for longer are left to expire. Half of the default time to live, as a command may first wait for its keys. */
+    private static final long MAX_IDLE_NANOS = TimeUnit.MINUTES.toNanos(5);
+
+    private final NettyLoop loop;
+    /** Sessions without a write in progress. The one that was used last is first. */
+    private final Deque<Session> idle = new ArrayDeque<>();
+
+    /** A session. {@code sequence} is the number of its last write. */
+    static final class Session {
+        /** For work that only reads. */
+        static final Session NONE = new Session(new SessionToken(0, 1), 0);
+
+        final SessionToken token;
+        long sequence;
+        /** When the shard executed its last write. */
+        private long usedNanos;
+
+        private Session(SessionToken token, long nowNanos) {
+            this.token = token;
+            this.usedNanos = nowNanos;
+        }
+    }
+
+    Sessions(NettyLoop loop) {
+        this.loop = loop;
+    }
+
+    /** Returns a session that {@link #release} takes back. */
+    void take(LeaderLink link, Reply reply, Consumer<Session> taken, Consumer<RespValue> refused) {
+        Session session = idle.poll();
+        if (session != null && loop.nowNanos() - session.usedNanos < MAX_IDLE_NANOS) {
+            taken.accept(session);
+            return;
+        }
+        idle.clear(); // The others have been idle for longer.
+        LeaderCall.repeat(link, loop, new ShardWork.Open(), reply, value -> {
+            SessionToken token = value instanceof RespValue.Bulk bulk ? SessionToken.parse(bulk.bytes()) : null;
+            if (token == null) {
+                refused.accept(value);
+            } else {
+                taken.accept(new Session(token, loop.nowNanos()));
+            }
+        });
+    }
+
+    /**
+     * Takes back a session whose last work has ended.
+     *
+     * @param isUsed whether the shard has executed the work
+     */
+    void release(Session session, boolean isUsed) {
+        if (session == Session.NONE) {
+            return;
+        } else if (isUsed) {
+            session.usedNanos = loop.nowNanos();
+            idle.addFirst(session);
+        } else {
+            idle.addLast(session);
+        }
+    }
+
+    /** Notes that a session has expired. The idle ones have been idle for longer. */
+    void expired() {
+        idle.clear();
+    }
+}

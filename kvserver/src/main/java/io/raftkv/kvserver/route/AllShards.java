@@ -1,0 +1,136 @@
+package io.raftkv.kvserver.route;
+
+import io.netty.channel.EventLoop;
+import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.plain.ShardClient;
+import io.raftkv.kvserver.plain.ShardWork;
+import io.raftkv.resp.CommandSpec;
+import io.raftkv.resp.Reply;
+import io.raftkv.resp.RespConnection;
+import io.raftkv.resp.RespValue;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Executes a command on all shards of the cluster, by one log entry for each: FLUSHALL, SCRIPT LOAD and others. The reply comes when all shards
+ * have their entry.
+ *
+ * <p>A command may be executed twice on a shard, so it must not matter how often.
+ *
+ * <p>Threads: the loop of the connection.
+ */
+public final class AllShards {
+    private static final Logger LOG = LoggerFactory.getLogger(AllShards.class);
+
+    /** Longer than an election, and shorter than the patience of clients. */
+    private static final int TIMEOUT_MS = 10_000;
+    /** The same for shards without databases, if the client has no cluster support. */
+    private static final int UNUSED_TIMEOUT_MS = 1_000;
+
+    /** The first words of errors after which the shard may have executed the command, or not. */
+    private static final Set<String> FAILURES = Set.of("TRYAGAIN", "UNKNOWN");
+
+    private final ShardTable table;
+    private final UpgradeGate gate;
+    private final LocalLeader leader;
+    private final boolean isForPlainClients;
+
+    /** @param isForPlainClients whether a shard may fail that has none of the databases */
+    public AllShards(LocalShards shards, LocalLeader leader, boolean isForPlainClients) {
+        this.table = shards.table;
+        this.isForPlainClients = isForPlainClients;
+        this.gate = shards.levels;
+        this.leader = leader;
+    }
+
+    /** Executes a command as a barrier: after the earlier commands of the connection, and before the later ones. */
+    public void execute(RespConnection connection, byte[][] command, Reply reply) {
+        if (table.shards() == 0) {
+            reply.error("CLUSTERDOWN this server has not received the shard map yet");
+            return;
+        }
+        try {
+            gate.check(CommandSpec.lowerCase(command[0]), ShardWork.LEVEL);
+        } catch (CommandException e) {
+            reply.send(e.reply());
+            return;
+        }
+        ClientState.orderOf(connection).barrier(reply::nil, done -> new Execution(reply, done).start(command));
+    }
+
+    private boolean mayFail(int shard) {
+        return isForPlainClients && shard >= table.state().databases().shardsUsed(table.shards());
+    }
+
+    private int timeoutMs(int shard) {
+        if (mayFail(shard)) {
+            return UNUSED_TIMEOUT_MS;
+        }
+        return isForPlainClients ? ShardClient.TIMEOUT_MS : TIMEOUT_MS;
+    }
+
+    private final class Execution {
+        private final Reply reply;
+        private final Runnable done;
+        /** The number of shards without a result. */
+        private int open = table.shards();
+        /** By shard. */
+        private final Map<Integer, String> failures = new TreeMap<>();
+        /** The result of a shard that has executed the command. An error counts only if there is no other. */
+        private @Nullable RespValue result;
+
+        private boolean hasReplied;
+
+        Execution(Reply reply, Runnable done) {
+            this.reply = reply;
+            this.done = done;
+        }
+
+        void start(byte[][] command) {
+            EventLoop loop = reply.connection().eventLoop();
+            for (int i = 0, shards = open; i < shards; i++) {
+                int shard = i;
+                new ShardClient(table, shard, loop, leader)
+                        .executeForAll(
+                                command,
+                                timeoutMs(shard),
+                                reply,
+                                (value, wasRepeated) -> ended(shard, value, wasRepeated));
+            }
+        }
+
+        private void ended(int shard, RespValue value, boolean wasRepeated) {
+            open--;
+            if (value.isError() && mayFail(shard)) { // The client never uses this shard.
+                LOG.debug("shard {} has not executed a command for all shards: {}", shard, value.errorMessage());
+            } else if (value instanceof RespValue.Error error && FAILURES.contains(error.code())) {
+                failures.put(shard, error.message());
+            } else if (value.isError() && !wasRepeated) {
+                finish(value); // All shards have the same scripts, so they reply with the same error.
+            } else if (!value.isError() || result == null) {
+                // An error after a repetition can be the effect of the first attempt: the library exists already.
+                result = value;
+            }
+            if (open == 0 && !failures.isEmpty()) {
+                finish(RespValue.error(
+                        "TRYAGAIN these shards have not executed the command, or may still do so; the others have: "
+                                + failures));
+            } else if (open == 0 && result != null) {
+                finish(result);
+            }
+        }
+
+        private void finish(RespValue value) {
+            if (!hasReplied) {
+                hasReplied = true;
+                reply.send(value);
+                done.run();
+            }
+        }
+    }
+}

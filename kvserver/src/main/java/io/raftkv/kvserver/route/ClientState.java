@@ -1,0 +1,213 @@
+package io.raftkv.kvserver.route;
+
+import io.raftkv.access.User;
+import io.raftkv.kvserver.apply.CommandEncoder;
+import io.raftkv.kvserver.apply.CommandEncoder.Queued;
+import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.script.ScriptRights;
+import io.raftkv.kvserver.metrics.LoopStatistics;
+import io.raftkv.kvserver.metrics.MeasuredClient;
+import io.raftkv.kvserver.plain.PlainClient;
+import io.raftkv.kvserver.pubsub.PlainCache;
+import io.raftkv.kvserver.pubsub.Subscriptions;
+import io.raftkv.kvserver.pubsub.Subscriptions.Kind;
+import io.raftkv.kvserver.pubsub.TrackedClient;
+import io.raftkv.kvserver.shard.PipelineOrder;
+import io.raftkv.protocol.KvCommands;
+import io.raftkv.raft.Bytes;
+import io.raftkv.resp.CommandSpec;
+import io.raftkv.resp.ForwardedReply;
+import io.raftkv.resp.Reply;
+import io.raftkv.resp.RespConnection;
+import io.raftkv.resp.RespValue;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a server keeps for one connection.
+ *
+ * <p>Threads: the loop of the connection.
+ */
+public final class ClientState implements MeasuredClient {
+    /** Memory of a queued command, besides its arguments. */
+    private static final long COMMAND_BYTES = 64;
+    /** Memory of an argument, besides its bytes. */
+    private static final long ARGUMENT_BYTES = 24;
+
+    private static final CommandSpec MONITOR = KvCommands.get("monitor");
+    private static final CommandSpec TRACKING = KvCommands.subcommand("client|tracking");
+
+    public final PipelineOrder order = new PipelineOrder();
+    private final LoopStatistics statistics;
+    /** Whether the client has sent MONITOR. */
+    public boolean isMonitor;
+
+    public boolean isClosed;
+    /** The selected database, as the engine numbers it: 0 for a cluster client. */
+    public int database;
+
+    /** Null until the client uses a database of the plain port. */
+    @Nullable
+    public PlainClient plain;
+
+    /** Ends the commands that wait for their keys for the clients of another server, by their ids. */
+    public final Map<Long, Runnable> waiting = new HashMap<>();
+
+    public final Subscriptions subscriptions;
+    /** The keys of WATCH. */
+    public final List<CommandEncoder.Watched> watched = new ArrayList<>();
+    /** Approximate memory of {@link #watched}. */
+    public long watchedBytes;
+    /** The commands since MULTI; null outside of a transaction. */
+    @Nullable
+    public Transaction transaction;
+
+    /** The command that may wait for its keys, or null. */
+    private @Nullable Queued blocking;
+
+    /** Null until the first CLIENT TRACKING. */
+    @Nullable
+    public TrackedClient tracked;
+
+    /** The cache of a client of another server, to which alone this connection belongs; or null. */
+    @Nullable
+    public PlainCache forwardedCache;
+
+    /** Memory of the transactions and watched keys of all connections. */
+    private final LongAdder allBytes;
+
+    public ClientState(Subscriptions subscriptions, LoopStatistics statistics, LongAdder allBytes) {
+        this.subscriptions = subscriptions;
+        this.statistics = statistics;
+        this.allBytes = allBytes;
+    }
+
+    @Override
+    public LoopStatistics statistics() {
+        return statistics;
+    }
+
+    @Override
+    public boolean isListening() {
+        return isMonitor;
+    }
+
+    public static ClientState of(RespConnection connection) {
+        return connection.<ClientState>attachment();
+    }
+
+    /** Returns the user of a connection, or null for a member of the cluster. */
+    public static @Nullable User userOf(RespConnection connection) {
+        return (User) connection.user();
+    }
+
+    public static PipelineOrder orderOf(RespConnection connection) {
+        return of(connection).order;
+    }
+
+    @Override
+    public int database() {
+        return database;
+    }
+
+    /**
+     * Notes a command that may wait for its keys. No other command is executed before it ends.
+     *
+     * @return the reply for this command
+     */
+    Reply waits(Command command, byte[][] args, Reply reply) {
+        blocking = new Queued(0, command, args);
+        return new ForwardedReply(reply) {
+            @Override
+            public void send(RespValue value) {
+                blocking = null;
+                reply.send(value);
+            }
+        };
+    }
+
+    /** Returns whether a user has the right to what the client still receives because of its earlier commands. */
+    public boolean mayContinue(User user) {
+        return mayReceiveAll(user)
+                && (!isMonitor || user.maySend(MONITOR))
+                && (tracked == null || tracked.options() == null || user.maySend(TRACKING))
+                && (blocking == null || ScriptRights.isAllowed(blocking.command(), blocking.args(), user));
+    }
+
+    /** Returns whether a user may receive all messages to which the client has subscribed. */
+    private boolean mayReceiveAll(User user) {
+        for (Kind kind : Kind.values()) {
+            for (Bytes name : subscriptions.names(kind)) {
+                if (!user.mayReceive(name.toArray(), kind == Kind.PATTERN)) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
+    /** Drops the transaction and the watched keys. */
+    public void reset() {
+        release();
+        watched.clear();
+    }
+
+    public void unwatch() {
+        allBytes.add(-watchedBytes);
+        watchedBytes = 0;
+        watched.clear();
+    }
+
+    /** Drops the transaction, and no longer counts the watched keys. The loop of a shard may still add to their list, see WATCH. */
+    public void release() {
+        allBytes.add(-watchedBytes);
+        watchedBytes = 0;
+        if (transaction != null) {
+            allBytes.add(-transaction.heapBytes);
+            transaction = null;
+        }
+    }
+
+    /** Counts the memory of a transaction until the returned reply is sent. */
+    public Reply countUntil(Reply reply, long bytes) {
+        allBytes.add(bytes);
+        return new ForwardedReply(reply) {
+            @Override
+            public void send(RespValue value) {
+                allBytes.add(-bytes);
+                reply.send(value);
+            }
+        };
+    }
+
+    /** Counts the memory of keys that are about to be watched. */
+    public void countWatched(long bytes) {
+        watchedBytes += bytes;
+        allBytes.add(bytes);
+    }
+
+    /** Adds a command to the transaction. */
+    public void queue(Transaction current, Queued queued) {
+        current.commands.add(queued);
+        count(current, queued.args());
+    }
+
+    /** Adds a message to the transaction. */
+    public void queue(Transaction current, boolean isInShard, byte[][] args) {
+        current.messages.add(new Transaction.Message(current.size(), isInShard, args));
+        count(current, args);
+    }
+
+    private void count(Transaction current, byte[][] args) {
+        long bytes = COMMAND_BYTES + ARGUMENT_BYTES * args.length;
+        for (byte[] arg : args) {
+            bytes += arg.length;
+        }
+        current.heapBytes += bytes;
+        allBytes.add(bytes);
+    }
+}

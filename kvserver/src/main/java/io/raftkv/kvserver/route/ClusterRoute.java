@@ -1,0 +1,219 @@
+package io.raftkv.kvserver.route;
+
+import io.raftkv.config.HostPort;
+import io.raftkv.kvserver.apply.CommandEncoder;
+import io.raftkv.kvserver.apply.CommandEncoder.Queued;
+import io.raftkv.kvserver.apply.CommandEncoder.Watched;
+import io.raftkv.kvserver.apply.DataCommands;
+import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.command.Args;
+import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.command.RequestSize;
+import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.engine.PageEngine;
+import io.raftkv.kvserver.engine.View;
+import io.raftkv.kvserver.metrics.CommandStatistics;
+import io.raftkv.kvserver.pubsub.ChangeNotifier;
+import io.raftkv.kvserver.pubsub.TrackedClient;
+import io.raftkv.kvserver.shard.BlockingCall;
+import io.raftkv.kvserver.shard.ShardDirectory;
+import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.kvserver.shard.ShardRead;
+import io.raftkv.kvserver.shard.ShardTask;
+import io.raftkv.kvserver.shard.ShardWrite;
+import io.raftkv.raft.Bytes;
+import io.raftkv.raft.ReplicaId;
+import io.raftkv.resp.ForwardedReply;
+import io.raftkv.resp.Reply;
+import io.raftkv.resp.RespValue;
+import java.time.Clock;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The route of cluster clients. All keys of a command or a transaction have one hash slot. If another server leads its shard, the client is
+ * redirected.
+ *
+ * <p>Threads: the loops of the connections.
+ */
+public final class ClusterRoute implements Route {
+    private static final String CROSSSLOT = "CROSSSLOT Keys in request don't hash to the same slot";
+
+    private static final int FEATURE_LEVEL = 2;
+
+    private final LocalShards shards;
+    private final ShardTable table;
+    private final Limits limits;
+    private final CommandStatistics statistics;
+    private final ChangeNotifier notifier;
+    private final PubSubCommands messages;
+
+    public ClusterRoute(LocalShards shards, CommandStatistics statistics, ClientMessages messages) {
+        this.shards = shards;
+        this.table = shards.table;
+        this.limits = shards.limits;
+        this.statistics = statistics;
+        this.notifier = messages.notifier();
+        this.messages = messages.commands();
+    }
+
+    @Override
+    public @Nullable Command find(String name) {
+        return DataCommands.find(name);
+    }
+
+    @Override
+    public void execute(ClientState client, Command command, byte[][] args, Reply reply) throws CommandException {
+        Key[] keys = command.keys(args, limits);
+        int level = shards.levels.check(command);
+        Command.Blocking blocking = command.blocking();
+        long timeoutMs = command.timeoutMs(args, level);
+        if (blocking != null && timeoutMs != Command.Timeout.NO_WAIT) {
+            Bytes write = command.isWrite() ? CommandEncoder.encode(command, level, args, limits) : null;
+            LocalShards.expectValue(command, args, reply);
+            BlockingCall call = new BlockingCall(command, blocking, 0, keys, args, level, timeoutMs);
+            ShardTask task = ShardTask.blocking(keys[0].hashSlot(), write, command.needsMemory(), call);
+            shards.inOrder(task, client.waits(command, args, reply)).submit();
+        } else if (command.isWrite()) {
+            LocalShards.expectValue(command, args, reply);
+            int slot = keys.length == 0 ? table.ledSlot() : keys[0].hashSlot();
+            boolean needsMemory = keys.length > 0 && command.needsMemory();
+            ShardWrite.Encoder encoder = () -> CommandEncoder.encode(command, level, args, limits);
+            shards.writeInOrder(new ShardWrite(slot, keys, RequestSize.of(args), needsMemory, encoder), reply);
+        } else {
+            ShardRead read = new DataRead(command, new Args(args, level), statistics);
+            shards.inOrder(ShardTask.read(keys, notifier.observed(client.tracked, keys, read)), reply)
+                    .submit();
+        }
+    }
+
+    @Override
+    public Queued queue(Transaction transaction, Command command, byte[][] args) throws CommandException {
+        Key[] keys = command.keys(args, limits);
+        if (keys.length > 0) {
+            checkServed(keys[0].hashSlot());
+            if (!transaction.isBroken) {
+                transaction.use(keys[0].hashSlot());
+            }
+        }
+        return new Queued(0, command, args);
+    }
+
+    @Override
+    public void checkChannel(byte[] channel) throws CommandException {
+        checkServed(limits.key(channel).hashSlot());
+    }
+
+    /** Refuses a hash slot with the reply that names the leader, if another server leads its shard. */
+    private void checkServed(int hashSlot) throws CommandException {
+        ShardGroup group = table.groupOf(hashSlot);
+        if (group == null) {
+            throw new CommandException(table.redirect(hashSlot).errorMessage());
+        }
+        ReplicaId leader = group.view().leader();
+        HostPort address =
+                leader == null || leader.equals(group.group().self()) ? null : table.addressOf(leader.server());
+        if (address != null) {
+            throw new CommandException(ShardDirectory.moved(hashSlot, address).errorMessage());
+        }
+    }
+
+    @Override
+    public void checkWatched(ClientState client, List<Key> keys) throws CommandException {
+        if (keys.stream().mapToInt(Key::hashSlot).distinct().count() > 1) {
+            if (client.transaction != null) {
+                client.transaction.isBroken = true;
+            }
+            throw new CommandException(CROSSSLOT);
+        }
+    }
+
+    @Override
+    public void watch(ClientState client, byte[][] args, List<Key> keys, Reply reply) {
+        int before = client.watched.size();
+        ShardRead versions = view -> {
+            // The list belongs to the loop of the connection, which runs no command until the reply is sent.
+            client.watched.subList(before, client.watched.size()).clear(); // The read may be repeated.
+            keys.forEach(key -> client.watched.add(new Watched(0, key, view.version(key))));
+            return RespValue.ok();
+        };
+        shards.inOrder(ShardTask.read(keys.toArray(Key[]::new), versions), reply)
+                .submitAlone();
+    }
+
+    @Override
+    public void exec(ClientState client, Transaction transaction, List<Watched> watched, Reply reply)
+            throws CommandException {
+        watched.forEach(key -> transaction.use(key.key().hashSlot()));
+        boolean hasKeys = transaction.hashSlot != Transaction.NO_SLOT;
+        transaction.messages.stream()
+                .filter(Transaction.Message::isInShard)
+                .forEach(message -> transaction.use(Key.of(message.args()[1]).hashSlot()));
+        List<Queued> commands = transaction.commands;
+        if (transaction.hasSeveralSlots) {
+            throw new CommandException(CROSSSLOT);
+        } else if (transaction.isBroken) {
+            throw new CommandException(Transaction.BROKEN);
+        } else if (!hasKeys
+                && commands.stream().noneMatch(queued -> queued.command().isWrite())) {
+            reply.inOrder(() -> messages.reply(transaction.messages, reply, runWithoutKeys(commands)));
+            return;
+        }
+        int level = shards.levels.check("exec", FEATURE_LEVEL);
+        reply.expect(LocalShards.UNKNOWN_REPLY_BYTES);
+        Reply result = results(client, transaction, reply);
+        int slot = hasKeys ? transaction.hashSlot : table.ledSlot();
+        boolean needsMemory =
+                hasKeys && commands.stream().anyMatch(queued -> queued.command().needsMemory());
+        RequestSize size = RequestSize.of(watched, commands);
+        Key[] keys = hasKeys && !size.isLarge() ? keysOf(watched, commands) : ShardWrite.NO_KEYS;
+        shards.writeInOrder(
+                new ShardWrite(
+                        slot,
+                        keys,
+                        size,
+                        needsMemory,
+                        () -> CommandEncoder.transaction(level, watched, commands, limits)),
+                result);
+    }
+
+    private Key[] keysOf(List<Watched> watched, List<Queued> commands) throws CommandException {
+        Set<Key> keys = new LinkedHashSet<>();
+        for (Queued queued : commands) {
+            keys.addAll(List.of(queued.command().keys(queued.args(), limits)));
+        }
+        watched.forEach(key -> keys.add(key.key()));
+        return keys.toArray(Key[]::new);
+    }
+
+    /** Returns a reply that also sends the messages of the transaction, and empties the cache of the client. */
+    private Reply results(ClientState client, Transaction transaction, Reply reply) {
+        TrackedClient cached = client.tracked != null && client.tracked.mayKeep() ? client.tracked : null;
+        if (transaction.messages.isEmpty() && cached == null) {
+            return reply;
+        }
+        return new ForwardedReply(reply) {
+            @Override
+            public void send(RespValue value) {
+                reply.inOrder(() -> {
+                    messages.reply(transaction.messages, reply, value);
+                    if (cached != null) {
+                        cached.invalidate(transaction.keysRead());
+                    }
+                });
+            }
+        };
+    }
+
+    /** Executes commands that have no keys. So no shard must execute them. */
+    private static RespValue runWithoutKeys(List<Queued> commands) {
+        View empty = new PageEngine().read(0, Clock.systemUTC().millis());
+        return RespValue.array(commands.stream()
+                .map(queued -> queued.command().run(empty, new Args(queued.args(), FEATURE_LEVEL)))
+                .toList());
+    }
+}

@@ -1,0 +1,28 @@
+package io.raftkv.kvserver.route;
+
+import io.raftkv.kvserver.command.Args;
+import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.engine.View;
+import io.raftkv.kvserver.metrics.CommandStatistics;
+import io.raftkv.kvserver.shard.ShardRead;
+import io.raftkv.resp.RespValue;
+
+/** A command that only reads. It counts the keys that it looks for. Threads: as {@link ShardRead}. */
+record DataRead(Command command, Args args, CommandStatistics statistics) implements ShardRead {
+    @Override
+    public RespValue read(View view) {
+        long lookups = view.lookups();
+        long hits = view.hits();
+        RespValue reply = command.run(view, args);
+        if (command.isCountedRead()) {
+            statistics.looked(
+                    command.hits(view.hits() - hits), command.misses(view.lookups() - lookups, view.hits() - hits));
+        }
+        return reply;
+    }
+
+    @Override
+    public long replyBytes(View view) {
+        return command.replyBytes(view, args);
+    }
+}

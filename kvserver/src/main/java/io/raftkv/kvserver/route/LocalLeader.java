@@ -1,0 +1,280 @@
+package io.raftkv.kvserver.route;
+
+import io.raftkv.config.DatabaseLayout;
+import io.raftkv.kvserver.apply.CommandEncoder;
+import io.raftkv.kvserver.apply.CommandEncoder.Queued;
+import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.command.Args;
+import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.kvserver.command.RequestSize;
+import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.engine.View;
+import io.raftkv.kvserver.metrics.CommandStatistics;
+import io.raftkv.kvserver.plain.LeaderLink;
+import io.raftkv.kvserver.plain.ShardWork;
+import io.raftkv.kvserver.pubsub.PlainCache;
+import io.raftkv.kvserver.shard.BlockingCall;
+import io.raftkv.kvserver.shard.Delivery;
+import io.raftkv.kvserver.shard.SessionToken;
+import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.kvserver.shard.ShardRead;
+import io.raftkv.kvserver.shard.ShardTask;
+import io.raftkv.kvserver.shard.ShardWrite;
+import io.raftkv.protocol.KeySlot;
+import io.raftkv.raft.Bytes;
+import io.raftkv.raft.session.SessionCommand;
+import io.raftkv.raft.session.SessionLimits;
+import io.raftkv.resp.CommandSpec;
+import io.raftkv.resp.Reply;
+import io.raftkv.resp.RespValue;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Executes {@link ShardWork} on the shards that this server leads: for its own clients, and for those of other servers.
+ *
+ * <p>Threads: the loops of the connections.
+ */
+public final class LocalLeader implements LeaderLink.Leader {
+    private final LocalShards shards;
+    private final ShardTable table;
+    private final Limits limits;
+    private final CommandStatistics statistics;
+
+    public LocalLeader(LocalShards shards, CommandStatistics statistics) {
+        this.shards = shards;
+        this.table = shards.table;
+        this.limits = shards.limits;
+        this.statistics = statistics;
+    }
+
+    @Override
+    public Runnable await(int shard, ShardWork.Wait work, Reply reply) {
+        try {
+            Delivery request = request(shard, work, reply);
+            request.submit();
+            return request::endWaiting;
+        } catch (CommandException e) {
+            reply.send(e.reply());
+            return () -> {};
+        }
+    }
+
+    /** Returns a request that waits for its keys. The caller must submit it. */
+    public Delivery request(int shard, ShardWork.Wait work, Reply reply) throws CommandException {
+        Queued queued = work.command();
+        Command command = queued.command();
+        Command.Blocking blocking = Objects.requireNonNull(command.blocking());
+        int level = check(List.of(queued));
+        Bytes write = command.isWrite()
+                ? CommandEncoder.encodeOnce(
+                        queued, level, limits, sessionOf(shard, work.session()), checked(work.sequence()))
+                : null;
+        Key[] keys = command.anyKeys(queued.args(), limits);
+        BlockingCall call = new BlockingCall(
+                command, blocking, queued.database(), keys, queued.args(), level, Math.max(1, work.timeoutMs()));
+        call.hasWaited(work.waitedMs(), work.isRepeated());
+        int slot = KeySlot.firstSlot(shard, table.shards());
+        return new Delivery(table, ShardTask.blocking(slot, write, command.needsMemory(), call), reply);
+    }
+
+    @Override
+    public void execute(int shard, ShardWork work, @Nullable PlainCache cache, Reply reply) {
+        try {
+            int slot = KeySlot.firstSlot(shard, table.shards());
+            if (work instanceof ShardWork.Read read) {
+                int database =
+                        read.commands().isEmpty() ? 0 : read.commands().get(0).database();
+                ShardRead batch = new Batch(
+                        read, check(read.commands()), reply.connection().maxReplyBytes());
+                if (cache != null) {
+                    batch = cache.observed(shard, keysRead(read.commands()), batch);
+                }
+                shards.submit(ShardTask.readShard(slot, database, batch), reply);
+            } else if (work instanceof ShardWork.Write write) {
+                write(shard, slot, write, reply);
+            } else if (work instanceof ShardWork.Exec exec) {
+                write(shard, slot, exec, reply);
+            } else if (work instanceof ShardWork.Fix fix) {
+                Queued queued = fix.command();
+                Args given = new Args(queued.args(), check(List.of(queued)));
+                ShardRead fixed =
+                        view -> RespValue.array(Arrays.stream(queued.command().withoutPresentState(view, given))
+                                .map(RespValue::bulk)
+                                .toList());
+                shards.submit(ShardTask.readShard(slot, queued.database(), fixed), reply);
+            } else if (work instanceof ShardWork.ForAllShards part) {
+                shards.submit(ShardTask.writeShard(slot, entry(part.command()), false), reply);
+            } else if (work instanceof ShardWork.Count) {
+                shards.submit(ShardTask.readShard(slot, 0, view -> count(shard)), reply);
+            } else {
+                String label = String.valueOf(reply.connection().remoteAddress());
+                Bytes entry = SessionCommand.register(label, SessionLimits.DEFAULT);
+                shards.submit(ShardTask.writeShard(slot, entry, false), reply);
+            }
+        } catch (CommandException e) {
+            reply.send(e.reply());
+        }
+    }
+
+    private void write(int shard, int slot, ShardWork.Write write, Reply reply) throws CommandException {
+        List<Queued> commands = write.commands();
+        int level = check(commands);
+        long session = sessionOf(shard, write.session());
+        long sequence = checked(write.sequence());
+        ShardWrite.Encoder encoder =
+                () -> CommandEncoder.pipelineOnce(level, isInOneDatabase(), commands, limits, session, sequence);
+        RequestSize size =
+                commands.size() == 1 ? RequestSize.of(commands.get(0).args()) : RequestSize.of(List.of(), commands);
+        submit(slot, size, session, sequence, needsMemory(commands), encoder, reply);
+    }
+
+    private void write(int shard, int slot, ShardWork.Exec exec, Reply reply) throws CommandException {
+        List<Queued> commands = exec.commands();
+        int level = check(commands);
+        long session = sessionOf(shard, exec.session());
+        long sequence = checked(exec.sequence());
+        ShardWrite.Encoder encoder = () -> CommandEncoder.transactionOnce(
+                level, isInOneDatabase(), exec.watched(), commands, limits, session, sequence);
+        RequestSize size = RequestSize.of(exec.watched(), commands);
+        submit(slot, size, session, sequence, needsMemory(commands), encoder, reply);
+    }
+
+    private void submit(
+            int slot,
+            RequestSize size,
+            long session,
+            long sequence,
+            boolean takesMemory,
+            ShardWrite.Encoder encoder,
+            Reply reply)
+            throws CommandException {
+        Supplier<Bytes> header = () -> SessionCommand.command(session, sequence, sequence, Bytes.EMPTY);
+        shards.write(new ShardWrite(slot, ShardWrite.NO_KEYS, size, takesMemory, encoder, header), reply);
+    }
+
+    /** Returns the keys whose values the client gets. WATCH reads others. */
+    private List<Key> keysRead(List<Queued> commands) throws CommandException {
+        List<Key> keys = new ArrayList<>();
+        for (Queued queued : commands) {
+            if (queued.command().spec().flags().contains("readonly")) {
+                keys.addAll(List.of(queued.command().anyKeys(queued.args(), limits)));
+            }
+        }
+        return keys;
+    }
+
+    private Bytes entry(byte[][] command) throws CommandException {
+        String name = CommandSpec.lowerCase(command[0]);
+        return switch (name) {
+            case "flushall" -> CommandEncoder.flush();
+            case "script", "function" ->
+                CommandEncoder.scripts(shards.levels.check(name, ShardWork.LEVEL), command, limits);
+            default -> throw new CommandException("ERR '" + name + "' is not a command for all shards");
+        };
+    }
+
+    private RespValue count(int shard) {
+        ShardGroup group = table.group(shard);
+        List<RespValue> counts = new ArrayList<>();
+        for (int database = 0; group != null && database < PlainDatabases.COUNT; database++) {
+            counts.add(RespValue.integer(group.engine().size(PlainDatabases.inEngine(database))));
+            counts.add(RespValue.integer(group.engine().expiringKeys(PlainDatabases.inEngine(database))));
+        }
+        return RespValue.array(counts);
+    }
+
+    /** Returns the level for the entry. */
+    private int check(List<Queued> commands) throws CommandException {
+        int level = shards.levels.check("rkv.forward", ShardWork.LEVEL);
+        for (Queued queued : commands) {
+            shards.levels.check(queued.command());
+        }
+        return level;
+    }
+
+    private boolean isInOneDatabase() {
+        return table.state().databases() == DatabaseLayout.SPREAD;
+    }
+
+    private static long checked(long sequence) throws CommandException {
+        if (!SessionCommand.areNumbers(sequence, sequence)) {
+            throw new CommandException("ERR the number of the command is not valid");
+        }
+        return sequence;
+    }
+
+    private static boolean needsMemory(List<Queued> commands) {
+        return commands.stream().anyMatch(queued -> queued.command().needsMemory());
+    }
+
+    /** Returns 0, which is never a session, if the session belongs to an earlier group of the shard. */
+    private long sessionOf(int shard, SessionToken token) {
+        ShardGroup group = table.group(shard);
+        return group == null || group.group().id() == token.group() ? token.session() : 0;
+    }
+
+    /** Reads several keys at once. Stops early if the reply would be large, and continues with the next request. */
+    private final class Batch implements ShardRead {
+        private final List<Queued> commands;
+        private final long mostBytes;
+        private final int level;
+
+        /** The limit of a reply whose size is not known before. */
+        private final long maxBytes;
+        /** The number of commands that fit into the reply. */
+        private int count;
+        /** The size of the first reply, if it does not fit; or 0. */
+        private long largeBytes;
+
+        Batch(ShardWork.Read work, int level, long maxBytes) throws CommandException {
+            this.maxBytes = maxBytes;
+            this.commands = work.commands();
+            this.mostBytes = work.mostBytes();
+            this.level = level;
+            this.count = commands.size();
+            int database = commands.isEmpty() ? 0 : commands.get(0).database();
+            if (!commands.stream().allMatch(queued -> !queued.command().isWrite() && queued.database() == database)) {
+                throw new CommandException("ERR not all commands read the same database");
+            }
+        }
+
+        @Override
+        public long replyBytes(View view) {
+            long bytes = 0;
+            int fitting = 0;
+            while (fitting < commands.size()) {
+                Queued next = commands.get(fitting);
+                long more = next.command().replyBytes(view, new Args(next.args(), level));
+                if (bytes + more > mostBytes) {
+                    largeBytes = fitting == 0 ? more : 0;
+                    break;
+                }
+                bytes += more;
+                fitting++;
+            }
+            count = fitting;
+            return bytes;
+        }
+
+        @Override
+        public RespValue read(View view) {
+            if (count == 0 && largeBytes > 0) {
+                return ShardWork.Read.large(largeBytes);
+            }
+            List<RespValue> replies = new ArrayList<>(count);
+            for (Queued queued : commands.subList(0, count)) {
+                Args args = new Args(queued.args(), level).withMaxBytes(maxBytes);
+                replies.add(new DataRead(queued.command(), args, statistics).read(view));
+            }
+            return RespValue.array(replies);
+        }
+    }
+}

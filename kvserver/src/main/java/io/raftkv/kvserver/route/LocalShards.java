@@ -1,0 +1,67 @@
+package io.raftkv.kvserver.route;
+
+import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.shard.Delivery;
+import io.raftkv.kvserver.shard.LargeWrites;
+import io.raftkv.kvserver.shard.ShardTask;
+import io.raftkv.kvserver.shard.ShardWrite;
+import io.raftkv.resp.Reply;
+
+/**
+ * Submits the requests of clients to the shards of this server.
+ *
+ * <p>Threads: the loops of the connections.
+ */
+public final class LocalShards {
+    /** Memory that is reserved for the reply of a write that returns values. */
+    static final int UNKNOWN_REPLY_BYTES = 64 * 1024;
+
+    public final ShardTable table;
+    public final Limits limits;
+    public final UpgradeGate levels;
+    private final LargeWrites large;
+
+    public LocalShards(ShardTable table, Limits limits) {
+        this.table = table;
+        this.limits = limits;
+        this.levels = new UpgradeGate(table);
+        this.large = new LargeWrites(table);
+    }
+
+    public static void expectValue(Command command, byte[][] args, Reply reply) {
+        if (command.returnsValue(args)) {
+            reply.expect(UNKNOWN_REPLY_BYTES);
+        }
+    }
+
+    /** Returns a request in the order of its connection. The caller must submit it. */
+    public Delivery inOrder(ShardTask task, Reply reply) {
+        return new Delivery(ClientState.orderOf(reply.connection()), table, task, reply);
+    }
+
+    /** Submits a write in the order of its connection. */
+    public void writeInOrder(ShardWrite write, Reply reply) throws CommandException {
+        if (write.size().isLarge()) {
+            large.submit(ClientState.orderOf(reply.connection()), write, reply);
+        } else {
+            inOrder(write.toTask(), reply).submit();
+        }
+    }
+
+    /** Submits a task. The caller keeps the order of the client's commands. */
+    void submit(ShardTask task, Reply reply) {
+        new Delivery(table, task, reply).submit();
+    }
+
+    /** Submits a write. The caller keeps the order of the client's commands. */
+    void write(ShardWrite write, Reply reply) throws CommandException {
+        if (write.size().isLarge()) {
+            large.submit(write, reply);
+        } else {
+            submit(write.toTask(), reply);
+        }
+    }
+}

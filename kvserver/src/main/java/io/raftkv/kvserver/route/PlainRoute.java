@@ -1,0 +1,180 @@
+package io.raftkv.kvserver.route;
+
+import io.netty.channel.EventLoop;
+import io.raftkv.config.DatabaseLayout;
+import io.raftkv.kvserver.apply.CommandEncoder.Queued;
+import io.raftkv.kvserver.apply.CommandEncoder.Watched;
+import io.raftkv.kvserver.apply.DataCommands;
+import io.raftkv.kvserver.apply.WriteParts;
+import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.plain.DatabaseShards;
+import io.raftkv.kvserver.plain.PlainClient;
+import io.raftkv.kvserver.plain.ShardWork;
+import io.raftkv.kvserver.pubsub.TrackedClient;
+import io.raftkv.resp.ForwardedReply;
+import io.raftkv.resp.Reply;
+import io.raftkv.resp.RespConnection;
+import io.raftkv.resp.RespLimits;
+import io.raftkv.resp.RespValue;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The route of clients without cluster support. They see one Redis with {@link PlainDatabases#COUNT} databases, whichever server they ask.
+ * Their keys may have any hash slots.
+ *
+ * <p>Threads: the loops of the connections.
+ */
+public final class PlainRoute implements Route {
+    private final LocalShards shards;
+    private final LocalLeader leader;
+    private final PlainPubSub pubsub;
+    private final Map<EventLoop, DatabaseShards> byLoop = new ConcurrentHashMap<>();
+
+    public PlainRoute(LocalShards shards, LocalLeader leader, PlainPubSub pubsub) {
+        this.shards = shards;
+        this.leader = leader;
+        this.pubsub = pubsub;
+    }
+
+    /** Lets a client use the databases. */
+    public void open(RespConnection connection) {
+        ClientState client = ClientState.of(connection);
+        if (client.plain == null) {
+            client.plain = new PlainClient(
+                    client.order,
+                    byLoop.computeIfAbsent(
+                            connection.eventLoop(), loop -> new DatabaseShards(shards.table, loop, leader)));
+        }
+    }
+
+    private static PlainClient plainOf(ClientState client) {
+        return Objects.requireNonNull(client.plain, "the client has not opened the databases");
+    }
+
+    /** Returns whether the databases lie in different shards. */
+    public boolean isSpread() {
+        return shards.table.state().databases() == DatabaseLayout.SPREAD;
+    }
+
+    @Override
+    public @Nullable Command find(String name) {
+        return DataCommands.findOnDatabase(name);
+    }
+
+    @Override
+    public void execute(ClientState client, Command command, byte[][] args, Reply reply) throws CommandException {
+        execute(client, new Queued(client.database, command, args), reply);
+    }
+
+    /** Executes a command on any database. */
+    public void execute(ClientState client, Queued queued, Reply reply) throws CommandException {
+        Command command = queued.command();
+        command.anyKeys(queued.args(), shards.limits);
+        int level = shards.levels.check(command.spec().name(), Math.max(command.level(), ShardWork.LEVEL));
+        LocalShards.expectValue(command, queued.args(), reply);
+        long timeoutMs = command.timeoutMs(queued.args(), level);
+        if (timeoutMs == Command.Timeout.NO_WAIT) {
+            plainOf(client).execute(queued, reply);
+        } else {
+            plainOf(client).await(queued, timeoutMs, client.waits(command, queued.args(), reply));
+        }
+    }
+
+    @Override
+    public Queued queue(Transaction transaction, Command command, byte[][] args) throws CommandException {
+        command.anyKeys(args, shards.limits);
+        CommandException refusal = isSpread() ? PlainDatabases.refusal(command, args) : null;
+        if (refusal != null) {
+            throw refusal;
+        }
+        Queued queued = new Queued(transaction.database, command, args);
+        if (command.spec().name().equals("select")) {
+            try {
+                transaction.database = PlainDatabases.parse(args[1]);
+            } catch (CommandException e) {
+                // EXEC returns the error of this command, and the others use the old database.
+            }
+        }
+        return queued;
+    }
+
+    @Override
+    public void watch(ClientState client, byte[][] args, List<Key> keys, Reply reply) {
+        int database = client.database;
+        reply.connection().pauseInput(); // EXEC needs the versions.
+        Reply noted = new ForwardedReply(reply) {
+            @Override
+            public void send(RespValue versions) {
+                if (versions instanceof RespValue.Array array) {
+                    for (int i = 0; i < keys.size(); i++) {
+                        client.watched.add(new Watched(
+                                database, keys.get(i), array.items().get(i).asLong()));
+                    }
+                }
+                reply.connection().resumeInput();
+                reply.send(versions instanceof RespValue.Array ? RespValue.ok() : versions);
+            }
+        };
+        try {
+            plainOf(client).execute(new Queued(database, DataCommands.versions(), args), noted);
+        } catch (CommandException e) {
+            noted.send(e.reply());
+        }
+    }
+
+    @Override
+    public void exec(ClientState client, Transaction transaction, List<Watched> watched, Reply reply)
+            throws CommandException {
+        if (transaction.isBroken) {
+            throw new CommandException(Transaction.BROKEN);
+        }
+        checkArguments(transaction, watched, shards.levels.level());
+        PlainClient plain = plainOf(client);
+        if (isSpread() && watched.stream().anyMatch(key -> key.database() != client.database)) {
+            throw new CommandException("ERR a transaction can watch only keys of its own database here, because the"
+                    + " databases are spread over the shards of this cluster");
+        }
+        int after = transaction.database;
+        if (transaction.commands.isEmpty() && watched.isEmpty()) {
+            client.order.barrier(reply::nil, done -> {
+                pubsub.reply(transaction.messages, reply, RespValue.array(), () -> {});
+                done.run();
+            });
+            return;
+        }
+        reply.expect(LocalShards.UNKNOWN_REPLY_BYTES);
+        boolean selects = after != client.database;
+        if (selects) {
+            reply.connection().pauseInput(); // The result decides in which database the next commands are executed.
+        }
+        TrackedClient cached = client.tracked != null && client.tracked.mayKeep() ? client.tracked : null;
+        plain.execute(client.database, watched, transaction.commands, reply, result -> {
+            if (selects) {
+                client.database = result instanceof RespValue.Array ? after : client.database;
+                reply.connection().resumeInput();
+            }
+            pubsub.reply(transaction.messages, reply, result, () -> {
+                if (cached != null) {
+                    cached.invalidate(transaction.keysRead());
+                }
+            });
+        });
+    }
+
+    /** Another server may have to execute the transaction. It receives all commands as the arguments of one. */
+    public static void checkArguments(Transaction transaction, List<Watched> watched, int level)
+            throws CommandException {
+        if (level < WriteParts.LEVEL
+                && ShardWork.Exec.arguments(watched, transaction.commands) > RespLimits.DEFAULT.maxArguments()) {
+            throw Limits.needsParts(level);
+        }
+    }
+}

@@ -1,0 +1,94 @@
+package io.raftkv.kvserver.route;
+
+import io.raftkv.kvserver.apply.CallCounts;
+import io.raftkv.kvserver.apply.CommandEncoder;
+import io.raftkv.kvserver.apply.CommandEncoder.Queued;
+import io.raftkv.kvserver.command.RequestSize;
+import io.raftkv.kvserver.command.script.ScriptRights;
+import io.raftkv.kvserver.engine.Key;
+import io.raftkv.protocol.KvCommands;
+import io.raftkv.resp.CommandSpec;
+import io.raftkv.resp.RespValue;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The commands between MULTI and EXEC. Threads: the loop of the connection. */
+public final class Transaction {
+    static final int NO_SLOT = -1;
+    static final String BROKEN = "EXECABORT Transaction discarded because of previous errors.";
+
+    public final List<Queued> commands = new ArrayList<>();
+    /** The messages of PUBLISH and SPUBLISH, which are sent when the transaction was executed. */
+    public final List<Message> messages = new ArrayList<>();
+    /** The size of all commands and messages, also of those that were refused. */
+    public RequestSize total = RequestSize.EMPTY;
+    /** Approximate memory of {@link #commands} and {@link #messages}. */
+    public long heapBytes;
+    /** Whether a command was refused. Then EXEC fails. */
+    public boolean isBroken;
+
+    /** A hash slot of the keys of a cluster client. */
+    int hashSlot = NO_SLOT;
+
+    boolean hasSeveralSlots;
+
+    /** The database after the queued commands. */
+    int database;
+
+    public Transaction(int database) {
+        this.database = database;
+    }
+
+    void use(int slot) {
+        hasSeveralSlots |= hashSlot != NO_SLOT && hashSlot != slot;
+        hashSlot = slot;
+    }
+
+    public int size() {
+        return commands.size() + messages.size();
+    }
+
+    /** Counts the commands and messages, given the reply to EXEC. */
+    public CallCounts counts(List<RespValue> replies) {
+        CallCounts counts = new CallCounts();
+        int sent = 0;
+        for (int place = 0; place < replies.size(); place++) {
+            if (sent < messages.size() && messages.get(sent).place() == place) {
+                counts.called(messages.get(sent++).command().name(), replies.get(place));
+            } else {
+                Queued queued = commands.get(place - sent);
+                counts.called(ScriptRights.nameOf(queued.command(), queued.args()), replies.get(place));
+            }
+        }
+        return counts;
+    }
+
+    /**
+     * Returns the keys of commands that only read. The client must not keep their values: the shard does not note which client has read them
+     * in a transaction.
+     */
+    List<Key> keysRead() {
+        List<Key> keys = new ArrayList<>();
+        for (CommandEncoder.Queued queued : commands) {
+            if (!queued.command().isWrite()) {
+                for (int place : queued.command().spec().keys(queued.args())) {
+                    keys.add(Key.of(queued.args()[place]));
+                }
+            }
+        }
+        return keys;
+    }
+
+    /**
+     * A message of a transaction.
+     *
+     * @param place of its reply among all replies
+     * @param args of PUBLISH or SPUBLISH
+     */
+    public @SuppressWarnings("ArrayRecordComponent") // Never compared.
+    record Message(int place, boolean isInShard, byte[][] args) {
+        public CommandSpec command() {
+            return KvCommands.get(isInShard ? "spublish" : "publish");
+        }
+    }
+}

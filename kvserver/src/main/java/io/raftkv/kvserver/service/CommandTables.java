@@ -1,0 +1,151 @@
+package io.raftkv.kvserver.service;
+
+import io.raftkv.access.UserGate;
+import io.raftkv.kvserver.apply.DataCommands;
+import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.script.ScriptRights;
+import io.raftkv.kvserver.metrics.CommandStatistics;
+import io.raftkv.kvserver.route.AllShards;
+import io.raftkv.kvserver.route.ClientMessages;
+import io.raftkv.kvserver.route.ClientState;
+import io.raftkv.kvserver.route.ClusterRoute;
+import io.raftkv.kvserver.route.Handlers;
+import io.raftkv.kvserver.route.LocalLeader;
+import io.raftkv.kvserver.route.LocalShards;
+import io.raftkv.kvserver.route.PlainRoute;
+import io.raftkv.kvserver.route.Route;
+import io.raftkv.kvserver.tools.ToolCommands;
+import io.raftkv.protocol.KvCommands;
+import io.raftkv.resp.CommandHandler;
+import io.raftkv.resp.CommandSpec;
+import io.raftkv.resp.CommandTable;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * Builds the commands of both ports. They share all state, and differ in the {@link Route} to the data.
+ *
+ * <p>Threads: built by one thread before the server starts, then used by any.
+ */
+final class CommandTables {
+    private static final String NO_CLUSTER = "ERR This instance has cluster support disabled";
+
+    /** The commands of one port. */
+    record Port(CommandTable commands, TransactionCommands transactions) {}
+
+    final Port cluster;
+    final Port plain;
+    final PlainRoute plainRoute;
+
+    private final LocalShards shards;
+    private final ClientMessages messages;
+    private final ToolCommands tools;
+    private final CommandStatistics statistics;
+    private final LocalLeader leader;
+
+    CommandTables(
+            LocalShards shards,
+            ClientMessages messages,
+            ToolCommands tools,
+            CommandStatistics statistics,
+            UserGate gate) {
+        this.shards = shards;
+        this.messages = messages;
+        this.tools = tools;
+        this.statistics = statistics;
+        leader = new LocalLeader(shards, statistics);
+        plainRoute = new PlainRoute(shards, leader, messages.plain());
+        plain = common(plainRoute, false);
+        cluster = common(new ClusterRoute(shards, statistics, messages), true);
+        DatabaseSelection databases = new DatabaseSelection(plainRoute, plain.commands);
+        addPlain(plain.commands, databases);
+        addCluster(cluster.commands, databases);
+        for (Port port : List.of(cluster, plain)) {
+            port.commands.describe(KvCommands::withHints);
+            statistics.observe(port.commands);
+            port.commands.guard(gate::of);
+        }
+    }
+
+    private static CommandHandler on(Route route, Command command) {
+        return Handlers.checked(
+                (connection, args, reply) -> route.execute(ClientState.of(connection), command, args, reply));
+    }
+
+    private Port common(Route route, boolean isCluster) {
+        CommandTable rows = new CommandTable();
+        DataCommands.all().stream()
+                .filter(command -> !command.isKeyless())
+                .forEach(command -> Handlers.add(rows, command.spec(), on(route, command)));
+        addScripts(rows, route);
+        addStoring(rows, route);
+        AllShards all = new AllShards(shards, leader, !isCluster);
+        Handlers.add(rows, "script", new ScriptCommand(shards.table, all));
+        Handlers.add(rows, "function", new FunctionCommand(shards.table, all));
+        new ServerCommands(shards.table).register(rows);
+        tools.register(rows, isCluster, on(route, DataCommands.get("memory")));
+        messages.commands().register(rows);
+        TransactionCommands transactions = new TransactionCommands(rows, route, shards, statistics);
+        transactions.register();
+        return new Port(rows, transactions);
+    }
+
+    /** Adds the commands that execute scripts, with the rights of their users. */
+    private static void addScripts(CommandTable rows, Route route) {
+        CommandHandler restricted = on(route, ScriptRights.command());
+        for (Command script : ScriptRights.scripts()) {
+            CommandHandler unrestricted = on(route, script);
+            rows.register(script.spec(), (connection, args, reply) -> {
+                byte[][] logged = ScriptRights.addTo(args, ClientState.userOf(connection));
+                (logged == args ? unrestricted : restricted).command(connection, logged, reply);
+            });
+        }
+    }
+
+    /**
+     * Adds the commands with an optional destination. Without a destination, such a command only reads. Then it needs no log entry, and may take
+     * any number of steps.
+     */
+    private static void addStoring(CommandTable rows, Route route) {
+        for (String name : List.of("sort", "georadius", "georadiusbymember")) {
+            CommandHandler write = on(route, DataCommands.get(name));
+            CommandHandler read = on(route, DataCommands.get(name + "_ro"));
+            CommandSpec spec = KvCommands.get(name);
+            rows.register(spec, (connection, args, reply) -> (spec.keys(args).length == 1 ? read : write)
+                    .command(connection, args, reply));
+        }
+    }
+
+    private void addCluster(CommandTable rows, DatabaseSelection databases) {
+        ScanCommands scans = new ScanCommands(shards.table);
+        Handlers.add(rows, "scan", scans::scan);
+        Handlers.add(rows, "keys", scans::keys);
+        Handlers.add(rows, "rkv.scan", scans::clusterScan);
+        Handlers.add(rows, "randomkey", new RandomKeyCommand(shards.table));
+        FlushCommand flush = new FlushCommand(new AllShards(shards, leader, false));
+        Handlers.add(rows, "flushall", flush);
+        Handlers.add(rows, "flushdb", flush);
+        Handlers.add(rows, "rkv.forward", new ForwardCommand(shards, leader, messages.notifier()));
+        Handlers.add(rows, "rkv.plain", Handlers.checked(databases::once));
+        SessionCommands.register(rows, shards);
+        new ServerCommands(shards.table).registerForCluster(rows);
+        messages.plain().registerForPeers(rows);
+    }
+
+    private void addPlain(CommandTable rows, DatabaseSelection databases) {
+        for (String name : List.of("dbsize", "keys", "scan", "randomkey", "flushdb", "swapdb", "move")) {
+            Handlers.add(rows, name, on(plainRoute, Objects.requireNonNull(plainRoute.find(name))));
+        }
+        Handlers.add(rows, "select", Handlers.checked(databases::select));
+        Handlers.add(rows, "flushall", Handlers.checked(databases::flushAll));
+        CommandHandler noCluster = (connection, args, reply) -> reply.error(NO_CLUSTER);
+        Handlers.add(rows, "readonly", noCluster);
+        Handlers.add(rows, "readwrite", noCluster);
+        CommandSpec row = KvCommands.get("cluster");
+        rows.register(CommandSpec.keyless(row.name(), row.arity(), row.group(), row.summary()), noCluster);
+        rows.explain(
+                List.of("routing", "rkv.status"),
+                "this is the plain port; KvClient and raftkv need the cluster port of the server");
+        messages.plain().register(rows, messages.commands());
+    }
+}

@@ -1,0 +1,90 @@
+package io.raftkv.kvserver.service;
+
+import io.raftkv.kvserver.apply.CommandEncoder.Queued;
+import io.raftkv.kvserver.apply.DataCommands;
+import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.kvserver.route.ClientState;
+import io.raftkv.kvserver.route.PlainRoute;
+import io.raftkv.resp.CommandSpec;
+import io.raftkv.resp.CommandTable;
+import io.raftkv.resp.ForwardedReply;
+import io.raftkv.resp.Reply;
+import io.raftkv.resp.RespConnection;
+import io.raftkv.resp.RespValue;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.Set;
+
+/**
+ * The commands that choose among the databases of the plain port: SELECT, FLUSHALL, and RKV.PLAIN, by which tools reach these databases from
+ * the cluster port.
+ *
+ * <p>Threads: the loops of the connections.
+ */
+final class DatabaseSelection {
+    private static final Command FLUSH = Objects.requireNonNull(DataCommands.findOnDatabase("flushdb"));
+
+    private static final Command FLUSH_ALL = Objects.requireNonNull(DataCommands.findOnDatabase("flushall"));
+
+    /** They would change the connection, which stays that of a cluster client. */
+    private static final Set<String> ABOUT_CLIENT = Set.of("select", "watch");
+
+    private final PlainRoute route;
+    private final CommandTable plainCommands;
+
+    DatabaseSelection(PlainRoute route, CommandTable plainCommands) {
+        this.route = route;
+        this.plainCommands = plainCommands;
+    }
+
+    void select(RespConnection connection, byte[][] args, Reply reply) throws CommandException {
+        ClientState.of(connection).database = PlainDatabases.parse(args[1]);
+        reply.ok();
+    }
+
+    /** If the databases lie in different shards, they are emptied one after the other. */
+    void flushAll(RespConnection connection, byte[][] args, Reply reply) throws CommandException {
+        ClientState client = ClientState.of(connection);
+        if (!route.isSpread()) {
+            route.execute(client, FLUSH_ALL, args, reply);
+            return;
+        }
+        RespValue[] error = new RespValue[1];
+        for (int database = 0; database < PlainDatabases.COUNT; database++) {
+            boolean isLast = database == PlainDatabases.COUNT - 1;
+            // Only the first call can throw.
+            route.execute(
+                    client, new Queued(PlainDatabases.inEngine(database), FLUSH, args), new ForwardedReply(reply) {
+                        @Override
+                        public void send(RespValue value) {
+                            error[0] = value.isError() ? value : error[0];
+                            if (isLast) {
+                                reply.send(error[0] == null ? value : error[0]);
+                            }
+                        }
+                    });
+        }
+    }
+
+    /** Executes {@code RKV.PLAIN database command ...}. The user needs the right to the command, too. */
+    void once(RespConnection connection, byte[][] args, Reply reply) throws CommandException {
+        int database = PlainDatabases.parse(args[1]);
+        byte[][] inner = Arrays.copyOfRange(args, 2, args.length);
+        String name = CommandSpec.lowerCase(inner[0]);
+        Command command = route.find(name);
+        if (!name.equals("info") && (command == null || command.blocking() != null || ABOUT_CLIENT.contains(name))) {
+            throw new CommandException(
+                    "ERR RKV.PLAIN takes INFO, and commands on keys or databases that do not wait; send others to the plain port");
+        }
+        route.open(connection);
+        ClientState client = ClientState.of(connection);
+        client.database = database;
+        try {
+            plainCommands.command(connection, inner, reply);
+        } finally {
+            client.database = 0;
+        }
+    }
+}

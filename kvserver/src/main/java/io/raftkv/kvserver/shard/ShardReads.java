@@ -1,0 +1,90 @@
+package io.raftkv.kvserver.shard;
+
+import io.raftkv.kvserver.engine.Engine;
+import io.raftkv.kvserver.engine.TooManyStepsException;
+import io.raftkv.kvserver.engine.View;
+import io.raftkv.raft.RaftGroup;
+import io.raftkv.resp.RespValue;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Executes the reads of one shard on its present state.
+ *
+ * <p>Threads: the loop of the shard.
+ */
+final class ShardReads {
+    private static final Logger LOG = LoggerFactory.getLogger(ShardReads.class);
+
+    private final RaftGroup group;
+    private final ShardStateMachine state;
+    private final LongReads longReads;
+
+    ShardReads(RaftGroup group, ShardStateMachine state) {
+        this.group = group;
+        this.state = state;
+        this.longReads = new LongReads(group.loop());
+    }
+
+    /** Returns the data at the time of a request. */
+    View view(Request request) {
+        Engine engine = state.engine();
+        long repeatedMs = request.timeMs();
+        return engine.read(
+                request.task.database(),
+                repeatedMs == 0 ? group.clusterTimeMs() : Math.max(repeatedMs, engine.lastTimeMs()));
+    }
+
+    /**
+     * Returns the reply to a read, or null if the caller must not touch the request any more: it has an error, continues in the background, or
+     * starts again when there is memory for its reply.
+     */
+    @Nullable
+    RespValue read(Request request, ShardRead read, View view) {
+        Engine engine = state.engine();
+        long most = request.reply().connection().maxReplyBytes();
+        long bytes = replyBytes(read, view, most, engine);
+        if (bytes > most) {
+            request.replyWith(ShardRead.tooLarge(bytes, most));
+            return null;
+        } else if (!request.reserveReply(bytes)) {
+            return null;
+        }
+        RespValue reply = reply(read, view, engine);
+        if (reply == null) {
+            longReads.start(request, read, engine, most);
+        }
+        return reply;
+    }
+
+    /** Returns the size of a reply, or {@code most} if only the background can find the size, or if the read fails. */
+    private long replyBytes(ShardRead read, View view, long most, Engine engine) {
+        engine.limitDiskReads(longReads.hasRoom());
+        try {
+            return read.replyBytes(view);
+        } catch (RuntimeException e) {
+            return most;
+        } finally {
+            engine.limitDiskReads(false);
+        }
+    }
+
+    /**
+     * Returns the reply, or null if the read takes too many steps or pages of the disk for the loop. An exception in a read is a defect of that
+     * command alone. Thrown from a completion, it would stop the server.
+     */
+    private @Nullable RespValue reply(ShardRead read, View view, Engine engine) {
+        engine.limitDiskReads(longReads.hasRoom());
+        try {
+            return read.read(view);
+        } catch (TooManyStepsException e) {
+            return null;
+        } catch (RuntimeException e) {
+            LOG.error("shard {}: a read failed; the client receives an error", ShardIds.shardOf(group.id()), e);
+            return RespValue.error("ERR the read failed on the server, see its log: " + e);
+        } finally {
+            engine.limitDiskReads(false);
+        }
+    }
+}

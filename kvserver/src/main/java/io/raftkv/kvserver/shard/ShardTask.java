@@ -1,0 +1,68 @@
+package io.raftkv.kvserver.shard;
+
+import io.raftkv.kvserver.engine.Key;
+import io.raftkv.raft.Bytes;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a client wants of one shard: a write or a read, which may wait for its keys.
+ *
+ * <p>Threads: immutable, except {@code blocking}.
+ *
+ * @param hashSlot selects the shard
+ * @param database of a read
+ * @param positions of the keys. A task without any is a barrier in the {@link PipelineOrder}
+ * @param write null for a read
+ * @param takesMemory whether the write is refused above {@code maxmemory}
+ * @param read null for a write
+ * @param blocking null if the command never waits for its keys
+ */
+@SuppressWarnings("ArrayRecordComponent") // Never compared.
+public record ShardTask(
+        int hashSlot,
+        int database,
+        long[] positions,
+        @Nullable Bytes write,
+        boolean takesMemory,
+        @Nullable ShardRead read,
+        @Nullable BlockingCall blocking) {
+    private static final long[] NO_KEYS = {};
+
+    /** Creates a write of keys in one hash slot. */
+    public static ShardTask write(Key[] keys, Bytes write, boolean takesMemory) {
+        return new ShardTask(keys[0].hashSlot(), 0, positionsOf(keys), write, takesMemory, null, null);
+    }
+
+    /** Creates a read of keys in one hash slot. */
+    public static ShardTask read(Key[] keys, ShardRead read) {
+        return new ShardTask(keys[0].hashSlot(), 0, positionsOf(keys), null, false, read, null);
+    }
+
+    /** Creates a write of any keys of the shard that holds a hash slot. */
+    public static ShardTask writeShard(int hashSlot, Bytes write, boolean takesMemory) {
+        return new ShardTask(hashSlot, 0, NO_KEYS, write, takesMemory, null, null);
+    }
+
+    /** Creates a read of any keys of the shard that holds a hash slot. */
+    public static ShardTask readShard(int hashSlot, int database, ShardRead read) {
+        return new ShardTask(hashSlot, database, NO_KEYS, null, false, read, null);
+    }
+
+    /**
+     * Creates a command that waits until its keys have something for it. A write of a session does not wait again if it is executed in vain,
+     * because another attempt needs another number in the session.
+     *
+     * @param write null if the command only reads
+     */
+    public static ShardTask blocking(int hashSlot, @Nullable Bytes write, boolean takesMemory, BlockingCall call) {
+        return new ShardTask(hashSlot, call.database(), NO_KEYS, write, takesMemory, write == null ? call : null, call);
+    }
+
+    private static long[] positionsOf(Key[] keys) {
+        long[] positions = new long[keys.length];
+        for (int i = 0; i < keys.length; i++) {
+            positions[i] = keys[i].position();
+        }
+        return positions;
+    }
+}

@@ -1,0 +1,148 @@
+package io.raftkv.kvserver.tools;
+
+import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Decimal;
+import io.raftkv.kvserver.route.ClientState;
+import io.raftkv.resp.CommandHandler;
+import io.raftkv.resp.CommandSpec;
+import io.raftkv.resp.Reply;
+import io.raftkv.resp.RespConnection;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Executes CLIENT PAUSE: lets the clients of this server wait. Their commands are executed when the pause ends. CLIENT and CONFIG are
+ * never paused, so that an operator can end the pause.
+ *
+ * <p>Threads: any.
+ */
+public final class ClientPause {
+    private static final long MAX_MS = TimeUnit.DAYS.toMillis(1);
+
+    private final CommandHandler next;
+    /** One command of each connection. */
+    private final Map<RespConnection, Held> held = new LinkedHashMap<>();
+
+    private volatile boolean isActive;
+    private boolean pausesReads;
+    private long endNanos;
+
+    @SuppressWarnings("ArrayRecordComponent") // Never compared.
+    private record Held(byte[][] args, Reply reply) {}
+
+    /** @param next executes a command after the pause */
+    public ClientPause(CommandHandler next) {
+
+        this.next = next;
+    }
+
+    /** Returns whether {@link #hold} must be asked. */
+    public boolean isActive() {
+        return isActive;
+    }
+
+    void pause(RespConnection connection, byte[][] args, Reply reply) {
+        try {
+            if (args.length > 4) {
+                throw new CommandException("ERR syntax error");
+            }
+            if (!Decimal.isInteger(args[2])) {
+                throw new CommandException("ERR timeout is not an integer or out of range");
+            }
+            long ms = Decimal.parse(args[2]);
+            String mode =
+                    args.length == 3 ? "ALL" : new String(args[3], StandardCharsets.UTF_8).toUpperCase(Locale.ROOT);
+            if (ms < 0) {
+                throw new CommandException("ERR timeout is negative");
+            } else if (!mode.equals("ALL") && !mode.equals("WRITE")) {
+                throw new CommandException("ERR CLIENT PAUSE mode must be WRITE or ALL");
+            }
+            long pauseMs = Math.min(ms, MAX_MS);
+            begin(pauseMs, mode.equals("ALL"));
+            connection.eventLoop().schedule(this::endIfOver, pauseMs, TimeUnit.MILLISECONDS);
+            reply.ok();
+        } catch (CommandException e) {
+            reply.send(e.reply());
+        }
+    }
+
+    /** A second pause never shortens the first one. */
+    private synchronized void begin(long ms, boolean all) {
+        long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ms);
+        endNanos = isActive && endNanos - end > 0 ? endNanos : end;
+        pausesReads = all || isActive && pausesReads;
+        isActive = true;
+    }
+
+    private void endIfOver() {
+        boolean isOver;
+        synchronized (this) {
+            isOver = isActive && System.nanoTime() - endNanos >= 0;
+        }
+        if (isOver) {
+            end();
+        }
+    }
+
+    void unpause(RespConnection connection, byte[][] args, Reply reply) {
+        end();
+        reply.ok();
+    }
+
+    private void end() {
+        Map<RespConnection, Held> resumed;
+        synchronized (this) {
+            isActive = false;
+            resumed = new LinkedHashMap<>(held);
+            held.clear();
+        }
+        resumed.forEach((connection, command) -> connection.eventLoop().execute(() -> {
+            if (ClientState.of(connection).isClosed) {
+                command.reply.nil();
+            } else {
+                next.command(connection, command.args, command.reply);
+            }
+            connection.resumeInput();
+        }));
+    }
+
+    /** Returns whether a command of this connection waits for the end of the pause. */
+    public synchronized boolean holds(RespConnection connection) {
+        return held.containsKey(connection);
+    }
+
+    /** Drops the command of a connection that was closed. */
+    public synchronized void drop(RespConnection connection) {
+        Held command = held.remove(connection);
+        if (command != null) {
+            command.reply.nil(); // Releases the memory of the request.
+        }
+    }
+
+    /** Holds a command until the end of the pause. Returns false if the command must be executed now. */
+    public boolean hold(@Nullable CommandSpec command, RespConnection connection, byte[][] args, Reply reply) {
+
+        if (command == null || command.name().equals("client") || command.name().equals("config")) {
+            return false;
+        }
+        synchronized (this) {
+            if (!isActive || !pausesReads && !mayWrite(command)) {
+                return false;
+            }
+            connection.pauseInput(); // So the connection holds one command at most.
+            connection.watchEnd();
+            held.put(connection, new Held(args, reply));
+        }
+        return true;
+    }
+
+    private static boolean mayWrite(CommandSpec command) {
+        return command.flags().contains("write")
+                || command.flags().contains("may_replicate")
+                || command.name().equals("exec");
+    }
+}

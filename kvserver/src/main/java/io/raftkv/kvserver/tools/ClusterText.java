@@ -1,0 +1,178 @@
+package io.raftkv.kvserver.tools;
+
+import io.raftkv.kvserver.cluster.Topology;
+import io.raftkv.kvserver.cluster.Topology.Node;
+import io.raftkv.kvserver.cluster.Topology.Service;
+import io.raftkv.kvserver.cluster.Topology.Shard;
+import io.raftkv.protocol.KeySlot;
+import io.raftkv.resp.Fields;
+import io.raftkv.resp.RespValue;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The replies of CLUSTER for one topology. Each server appears as a master with the hash slots of the shards that it leads. No
+ * server appears as a replica, because Redis has one role per node, and Raft has one role per shard. Some clients store the last
+ * role of a node, and send SCAN and DBSIZE only to masters.
+ *
+ * <p>Threads: immutable.
+ */
+final class ClusterText {
+    private final Topology topology;
+    private final List<Range> ranges;
+    private final RespValue slots;
+    private final RespValue shards;
+    private final String nodes;
+
+    ClusterText(Topology topology) {
+        this.topology = topology;
+        this.ranges = ranges(topology);
+        this.slots = renderSlots();
+        this.shards = renderShards();
+        this.nodes = renderNodes();
+    }
+
+    Topology topology() {
+        return topology;
+    }
+
+    RespValue slots() {
+        return slots;
+    }
+
+    RespValue shards() {
+        return shards;
+    }
+
+    String nodes() {
+        return nodes;
+    }
+
+    /** The hash slots of neighbouring shards with the same leader. */
+    private record Range(int first, int last, @Nullable Node leader) {}
+
+    private static List<Range> ranges(Topology topology) {
+        List<Range> ranges = new ArrayList<>();
+        List<Shard> shards = topology.shards();
+        for (int from = 0, next; from < shards.size(); from = next) {
+            Node leader = shards.get(from).leader();
+            next = from + 1;
+            while (next < shards.size() && Objects.equals(shards.get(next).leader(), leader)) {
+                next++;
+            }
+            ranges.add(new Range(
+                    KeySlot.firstSlot(from, shards.size()), KeySlot.lastSlot(next - 1, shards.size()), leader));
+        }
+        return ranges;
+    }
+
+    private List<Range> rangesOf(Node node) {
+        return ranges.stream().filter(range -> node.equals(range.leader())).toList();
+    }
+
+    private RespValue renderSlots() {
+        List<RespValue> rows = new ArrayList<>();
+        for (Range range : ranges) {
+            if (range.leader() != null) {
+                rows.add(RespValue.array(
+                        RespValue.integer(range.first()), RespValue.integer(range.last()), endpoint(range.leader())));
+            }
+        }
+        return RespValue.array(rows);
+    }
+
+    private static RespValue endpoint(Node node) {
+        return RespValue.array(
+                RespValue.bulk(node.address().host()),
+                RespValue.integer(node.address().port()),
+                RespValue.bulk(node.id()),
+                RespValue.map());
+    }
+
+    private String renderNodes() {
+        StringBuilder out = new StringBuilder();
+        for (Node node : topology.nodes()) {
+            out.append(node.id())
+                    .append(' ')
+                    .append(node.address())
+                    .append('@')
+                    .append(node.address().port()) // Peers use the same port.
+                    .append(node.self() ? " myself,master" : node.alive() ? " master" : " master,fail")
+                    .append(" - 0 0 ")
+                    .append(topology.mapVersion())
+                    .append(node.alive() ? " connected" : " disconnected");
+            for (Range range : rangesOf(node)) {
+                out.append(' ').append(range.first());
+                if (range.last() > range.first()) {
+                    out.append('-').append(range.last());
+                }
+            }
+            out.append('\n');
+        }
+        return out.toString();
+    }
+
+    /** Returns one row for each server, because clients use the address of the master as the name of the row. */
+    private RespValue renderShards() {
+        return RespValue.array(topology.nodes().stream()
+                .map(node -> new Fields()
+                        .add(
+                                "slots",
+                                RespValue.array(rangesOf(node).stream()
+                                        .flatMap(range -> Stream.of(range.first(), range.last()))
+                                        .map(RespValue::integer)
+                                        .toList()))
+                        .add("nodes", RespValue.array(member(node)))
+                        .toReply())
+                .toList());
+    }
+
+    private static RespValue member(Node node) {
+        return new Fields()
+                .add("id", node.id())
+                .add("port", node.address().port())
+                .add("ip", node.address().host())
+                .add("endpoint", node.address().host())
+                .add("role", "master")
+                .add("replication-offset", 0) // Offsets have no meaning here, because each shard has its own log.
+                .add("health", node.alive() ? "online" : "fail")
+                .toReply();
+    }
+
+    String info() {
+        List<Shard> shards = topology.shards();
+        int assigned = 0;
+        int[] slots = new int[Service.values().length];
+        for (Shard shard : shards) {
+            int size = KeySlot.lastSlot(shard.number(), shards.size())
+                    - KeySlot.firstSlot(shard.number(), shards.size())
+                    + 1;
+            assigned += shard.leader() == null ? 0 : size;
+            slots[shard.service().ordinal()] += size;
+        }
+        int ok = slots[Service.SERVED.ordinal()];
+        long masters = shards.stream()
+                .map(Shard::leader)
+                .filter(Objects::nonNull)
+                .distinct()
+                .count();
+        long term = shards.stream().mapToLong(Shard::term).max().orElse(0);
+        return "cluster_state:" + (ok == KeySlot.SLOTS ? "ok" : "fail")
+                + "\r\ncluster_slots_assigned:" + assigned
+                + "\r\ncluster_slots_ok:" + ok
+                + "\r\ncluster_slots_pfail:" + slots[Service.ELECTING.ordinal()]
+                + "\r\ncluster_slots_fail:" + slots[Service.DOWN.ordinal()]
+                + "\r\ncluster_known_nodes:" + topology.nodes().size()
+                + "\r\ncluster_size:" + masters
+                + "\r\ncluster_current_epoch:" + topology.mapVersion()
+                + "\r\ncluster_my_epoch:" + topology.mapVersion()
+                + "\r\ncluster_stats_messages_sent:0"
+                + "\r\ncluster_stats_messages_received:0"
+                + "\r\ntotal_cluster_links_buffer_limit_exceeded:0"
+                + "\r\ncluster_raft_current_term:" + term
+                + "\r\n";
+    }
+}

@@ -1,0 +1,181 @@
+package io.raftkv.kvserver.tools;
+
+import io.raftkv.access.AclCommands;
+import io.raftkv.access.UserGate;
+import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.cluster.SharedSettings;
+import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.kvserver.metrics.CommandStatistics;
+import io.raftkv.kvserver.metrics.Monitors;
+import io.raftkv.kvserver.metrics.ServerActivity;
+import io.raftkv.kvserver.pubsub.PubSub;
+import io.raftkv.kvserver.route.ClientMessages;
+import io.raftkv.kvserver.route.ClientState;
+import io.raftkv.kvserver.route.Handlers;
+import io.raftkv.kvserver.route.LocalShards;
+import io.raftkv.protocol.KvCommands;
+import io.raftkv.resp.CommandHandler;
+import io.raftkv.resp.CommandTable;
+import io.raftkv.resp.ConnectionCommands;
+import io.raftkv.resp.RespValue;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/** Builds the commands by which operators, tools and client libraries observe and configure a server. Threads: any. */
+public final class ToolCommands {
+
+    private final ShardTable table;
+    private final Map<String, String> config;
+    private final CommandStatistics statistics;
+    private final ServerActivity activity;
+    private final Monitors monitors;
+    private final ClientPause pause;
+    private final ClientMessages messages;
+    private final UserGate gate;
+    private final SettingChanges changes;
+    private final ConfigCommands settings;
+    private final PlainClientList plainClients;
+    private volatile Supplier<byte[]> metrics = () -> new byte[0];
+
+    /** @param config the settings of the configuration file */
+    public ToolCommands(
+            LocalShards shards,
+            Map<String, String> config,
+            SharedSettings shared,
+            CommandStatistics statistics,
+            ServerActivity activity,
+            Monitors monitors,
+            ClientPause pause,
+            ClientMessages messages,
+            UserGate gate) {
+        this.table = shards.table;
+        this.config = config;
+        this.statistics = statistics;
+        this.activity = activity;
+        this.monitors = monitors;
+        this.pause = pause;
+        this.messages = messages;
+        this.gate = gate;
+        Settings all = ServerSettings.of(shards, config, statistics, activity, messages.notifier(), gate);
+        this.changes = new SettingChanges(all, shared, messages.peers());
+        this.settings = new ConfigCommands(all, changes, new PasswordSetting(gate), statistics);
+        this.plainClients = new PlainClientList(shards.levels, messages.peers());
+    }
+
+    /** The server is about to listen. Some settings need its connections. */
+    public void opened() {
+        changes.follow();
+    }
+
+    /** Sets the source of RKV.METRICS. It may block for a moment. */
+    public void setMetrics(Supplier<byte[]> text) {
+        metrics = text;
+    }
+
+    /**
+     * Adds the commands to the table of a port.
+     *
+     * @param isCluster whether its clients see a cluster instead of a single server
+     * @param memoryUsage executes MEMORY USAGE
+     */
+    public void register(CommandTable rows, boolean isCluster, CommandHandler memoryUsage) {
+        String plainPort = config.getOrDefault("plain", "0");
+        registerClient(rows, isCluster);
+        Handlers.add(rows, "info", info(isCluster, Integer.parseInt(plainPort)));
+        rows.register(settings.table(isCluster));
+        rows.register(new AclCommands(gate, rows).table());
+        rows.register(new SlowLogCommands(statistics.slowLog()).table());
+        rows.register(new LatencyCommands(statistics).table());
+        rows.register(new MemoryCommands(table, activity, memoryUsage).table());
+        HotKeysCommand hot = new HotKeysCommand(table, statistics);
+        Handlers.add(rows, "rkv.hotkeys", Handlers.checked(hot::hotKeys));
+        Handlers.add(rows, "rkv.traffic", hot::traffic);
+        Handlers.add(rows, "rkv.bigkeys", new BigKeysCommand(table));
+        Handlers.add(
+                rows,
+                "rkv.metrics",
+                (connection, args, reply) ->
+                        CompletableFuture.runAsync(() -> reply.send(RespValue.bulk(metrics.get()))));
+        Handlers.add(rows, "module", (connection, args, reply) -> reply.send(RespValue.array()));
+        Handlers.add(rows, "lolwut", new Lolwut());
+        Handlers.add(
+                rows,
+                "role",
+                (connection, args, reply) ->
+                        reply.send(RespValue.array(RespValue.bulk("master"), RespValue.integer(0), RespValue.array())));
+        if (isCluster) {
+            rows.register(new ClusterCommands(table, statistics).table());
+            Handlers.add(rows, "rkv.status", new StatusCommand(table));
+            Handlers.add(rows, "rkv.transfer", new TransferCommand(table));
+            Handlers.add(rows, "rkv.backup", new BackupCommand(table));
+            Handlers.add(rows, "rkv.clients", plainClients::forPeer);
+            Handlers.add(rows, "rkv.settings", settings::forPeer);
+        } else {
+            Handlers.add(
+                    rows,
+                    "sentinel",
+                    new SentinelCommand(table, config.getOrDefault("master-name", "mymaster"), plainPort));
+        }
+    }
+
+    private InfoCommand info(boolean isCluster, int plainPort) {
+        InfoCommand info = new InfoCommand(
+                table,
+                statistics,
+                activity,
+                isCluster,
+                () -> isCluster ? table.self().port() : plainPort);
+        PubSub pubsub = messages.pubsub();
+        info.add("Stats", text -> text.line("pubsub_channels", pubsub.channels().size())
+                .line("pubsub_patterns", pubsub.patternCount())
+                .line("pubsubshard_channels", pubsub.shardChannels(!isCluster).size())
+                .line("tracking_total_items", messages.notifier().rememberedKeys()));
+        return info;
+    }
+
+    private void registerClient(CommandTable rows, boolean isCluster) {
+        ConnectionCommands connections = new ConnectionCommands(Map.of("mode", isCluster ? "cluster" : "standalone"));
+        connections
+                .client()
+                .register(KvCommands.subcommand("client|pause"), pause::pause)
+                .register(KvCommands.subcommand("client|unpause"), pause::unpause)
+                .register(KvCommands.subcommand("client|unblock"), new UnblockCommand());
+        messages.register(connections);
+        if (!isCluster) {
+            plainClients.extend(connections);
+        }
+        connections.describeClients((connection, fields) -> {
+            ClientState client = ClientState.of(connection);
+            if (connection.isAtSecondPort()) {
+                fields.set("db", PlainDatabases.forClients(client.database));
+            }
+            if (client.transaction != null) {
+                fields.flag('x').set("multi", client.transaction.size());
+            }
+            ClientMessages.describe(client, fields);
+            if (client.order.isBlocked() || pause.holds(connection)) {
+                fields.flag('b');
+            }
+            if (client.isMonitor) {
+                fields.flag('O');
+            }
+        });
+        connections.onReset(connection -> {
+            messages.reset(connection);
+            ClientState client = ClientState.of(connection);
+            client.isMonitor = false;
+            if (connection.isAtSecondPort()) {
+                client.database = PlainDatabases.inEngine(0);
+            }
+            monitors.remove(connection);
+        });
+        gate.authenticate(connections);
+        rows.register(connections);
+        Handlers.add(rows, "monitor", (connection, args, reply) -> {
+            reply.ok();
+            ClientState.of(connection).isMonitor = true;
+            monitors.add(connection);
+        });
+    }
+}

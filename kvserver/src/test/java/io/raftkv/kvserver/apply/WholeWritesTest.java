@@ -1,0 +1,319 @@
+package io.raftkv.kvserver.apply;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftkv.access.MissingRight;
+import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.engine.PageEngine;
+import io.raftkv.raft.ApplyElsewhere;
+import io.raftkv.raft.Bytes;
+import io.raftkv.raft.EntryInfo;
+import io.raftkv.raft.MemoryState;
+import io.raftkv.raft.session.SessionCommand;
+import io.raftkv.resp.RespValue;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Applies each write on two replicas. One of them repeats long writes, as a shard does that moves to another thread. */
+class WholeWritesTest {
+    private static final Limits LIMITS = new Limits(64 << 10, 8 << 20);
+    private static final long STEPS = 20_000_000;
+    private static final long BYTES = 64 << 20;
+    private static final String FILL = "for i = 1, ARGV[1] do redis.call('rpush', KEYS[1], i) end";
+
+    private final Replica inPlace = new Replica(false);
+    private final Replica moving = new Replica(true);
+    private MemoryState memory = MemoryState.FREE;
+    private long steps = STEPS;
+    private long bytes = BYTES;
+    private long index;
+
+    /** The added bytes when all further writes were proposed; negative if each is proposed after the one before was applied. */
+    private long proposedAt = -1;
+
+    private static final class Replica implements LongWork, CommandLog.ScriptListener {
+        final PageEngine engine = new PageEngine();
+        final CommandLog log = new CommandLog(this);
+        final List<String> messages = new ArrayList<>();
+        final boolean moves;
+        boolean isAway;
+        int longWrites;
+
+        Replica(boolean moves) {
+            this.moves = moves;
+            log.listenToScripts(this);
+        }
+
+        @Override
+        public void begin(String name) {
+            leaveHome();
+            longWrites++;
+        }
+
+        @Override
+        public void leaveHome() {
+            if (moves && !isAway) {
+                throw new ApplyElsewhere(Runnable::run);
+            }
+        }
+
+        @Override
+        public void published(int database, boolean isInShard, byte[] channel, byte[] message) {
+            messages.add(new String(message, StandardCharsets.UTF_8));
+        }
+
+        @Override
+        public void refused(String user, MissingRight missing) {
+            throw new AssertionError(user);
+        }
+
+        RespValue apply(EntryInfo entry, Bytes write) {
+            Bytes command = write.slice(SessionCommand.payloadAt(write), write.length());
+            isAway = false;
+            try {
+                return log.apply(entry, command, engine);
+            } catch (ApplyElsewhere e) {
+                isAway = true;
+                return log.apply(entry, command, engine);
+            }
+        }
+
+        byte[] state() throws IOException {
+            ByteArrayOutputStream out = new ByteArrayOutputStream();
+            log.freeze().writeTo(out);
+            try (var frozen = engine.freeze()) {
+                frozen.writeTo(out);
+            }
+            return out.toByteArray();
+        }
+    }
+
+    @AfterEach
+    void replicasAreEqual() throws IOException {
+        assertThat(moving.state()).isEqualTo(inPlace.state());
+        assertThat(moving.messages).isEqualTo(inPlace.messages);
+    }
+
+    private static CommandEncoder.Queued command(String... words) {
+        byte[][] args = Stream.of(words)
+                .map(word -> word.getBytes(StandardCharsets.UTF_8))
+                .toArray(byte[][]::new);
+        return new CommandEncoder.Queued(1, DataCommands.findOnDatabase(words[0]), args);
+    }
+
+    private RespValue apply(Bytes write) {
+        Bytes allowed = Allowance.of(memory, steps, bytes, proposedAt < 0 ? inPlace.log.addedBytes() : proposedAt)
+                .before(write);
+        EntryInfo entry = new EntryInfo(++index, 0, 1_000_000);
+        RespValue reply = inPlace.apply(entry, allowed);
+        assertThat(moving.apply(entry, allowed)).isEqualTo(reply);
+        return reply;
+    }
+
+    private RespValue run(String... words) throws CommandException {
+        return apply(CommandEncoder.encodeOnce(command(words), Allowance.LEVEL, LIMITS, 1, 1));
+    }
+
+    private RespValue exec(CommandEncoder.Queued... commands) throws CommandException {
+        return apply(CommandEncoder.transaction(Allowance.LEVEL, List.of(), List.of(commands), LIMITS));
+    }
+
+    private RespValue eval(String script) throws CommandException {
+        return run("eval", script, "0");
+    }
+
+    /** Expects an error, and the same state as before. */
+    private void assertUndone(Callable<RespValue> write, String error) throws Exception {
+        byte[] before = inPlace.state();
+        assertThat(write.call().errorMessage()).contains(error).endsWith("nothing was changed");
+        assertThat(inPlace.state()).isEqualTo(before);
+        assertThat(inPlace.messages).isEmpty();
+    }
+
+    @Test
+    void aTransactionReadsAndDeletesALongList() throws Exception {
+        run("eval", FILL, "1", "q", "120000");
+        List<RespValue> replies =
+                exec(command("lrange", "q", "0", "-1"), command("del", "q")).asList();
+        assertThat(replies.get(0).asList()).hasSize(120_000);
+        assertThat(replies.get(1)).isEqualTo(RespValue.integer(1));
+        assertThat(moving.longWrites).isEqualTo(2);
+    }
+
+    @Test
+    void shortWritesStayOnTheLoop() throws Exception {
+        run("eval", FILL, "1", "q", "100");
+        exec(command("lpop", "q"), command("set", "k", "v"));
+        assertThat(moving.longWrites).isZero();
+    }
+
+    @Test
+    void aTransactionAtALimitChangesNothing() throws Exception {
+        run("eval", FILL, "1", "q", "30000");
+        run("sadd", "s", "a", "b", "c");
+        CommandEncoder.Queued[] commands = {
+            command("spop", "s"),
+            command("eval", "return redis.call('time')", "0"),
+            command("lrange", "q", "0", "-1"),
+            command("del", "q")
+        };
+        steps = 100_000;
+        assertUndone(() -> exec(commands), "maxWriteSteps");
+        steps = STEPS;
+        bytes = 1 << 20;
+        assertUndone(() -> exec(commands), "maxWriteBytes");
+    }
+
+    @Test
+    void anErrorOfRedisKeepsTheRestOfATransaction() throws Exception {
+        List<RespValue> replies = exec(command("set", "k", "v"), command("lpush", "k", "x"), command("set", "j", "v"))
+                .asList();
+        assertThat(replies.get(1).errorMessage()).startsWith("WRONGTYPE");
+        assertThat(eval("redis.call('del', 'k') error('stop')").isError()).isTrue();
+        assertThat(run("exists", "k", "j")).isEqualTo(RespValue.integer(1));
+    }
+
+    @Test
+    void anEndlessScriptChangesNothingAndCannotCatchItsLimit() throws Exception {
+        run("set", "n", "0");
+        steps = 1_000_000;
+        assertUndone(
+                () -> eval("redis.call('flushall') redis.call('publish', 'c', 'm') while true do end"),
+                "maxWriteSteps");
+        assertUndone(() -> eval("while true do pcall(redis.pcall, 'incr', 'n') end"), "maxWriteSteps");
+    }
+
+    @Test
+    void otherLimitsOfOursEndTheWholeUnit() throws Exception {
+        run("set", "k", "v");
+        assertUndone(
+                () -> eval("redis.call('del', 'k') redis.pcall('get', string.rep('x', 70000))"),
+                "longer than the limit");
+        assertUndone(
+                () -> exec(command("del", "k"), command("xgroup", "create", "s", "g".repeat(2_000), "$", "mkstream")),
+                "allowed are");
+    }
+
+    @Test
+    void aScriptMayCatchARefusalOfOursButIsUndoneOtherwise() throws Exception {
+        run("set", "k", "v");
+        assertUndone(() -> eval("redis.call('del', 'k') redis.call('info')"), "not allowed from script");
+        assertThat(eval("redis.pcall('info') return redis.call('del', 'k')")).isEqualTo(RespValue.integer(1));
+    }
+
+    @Test
+    void aScriptCannotFillTheHeap() throws Exception {
+        run("set", "k", "v");
+        bytes = 8 << 20;
+        for (String script : List.of(
+                "local s = string.rep('x', 100000) for i = 1, 400 do redis.call('setrange', 'k', i * 100000, s) end",
+                "for i = 1, 100000 do redis.call('setbit', 'k', i * 39999, 1) end",
+                "for i = 1, 400 do redis.call('set', 'a', string.rep('x', 100000)) redis.call('rename', 'a', i) end",
+                "local s = string.rep('x', 100) for i = 1, 1e6 do redis.call('hset', 'h', i, s) end",
+                "local t = {} for i = 1, 1e6 do t[i] = {i} end")) {
+            assertUndone(() -> eval(script), "maxWriteBytes");
+        }
+    }
+
+    @Test
+    void memoryThatAScriptHasGivenBackDoesNotCount() throws Exception {
+        bytes = 8 << 20;
+        assertThat(eval("for i = 1, 300 do redis.call('set', 'k', string.rep('x', 100000)) end return 1"))
+                .isEqualTo(RespValue.integer(1));
+        assertThat(inPlace.engine.heapBytes()).isLessThan(1 << 20);
+        assertThat(eval("local s = '' for i = 1, 2000 do s = s .. string.rep('x', 37) end return #s"))
+                .isEqualTo(RespValue.integer(74_000));
+    }
+
+    @Test
+    void aSingleCommandStopsBeforeItsFirstChange() throws Exception {
+        run("eval", FILL, "1", "q", "30000");
+        bytes = 1 << 20;
+        assertUndone(() -> run("copy", "q", "r"), "maxWriteBytes");
+        assertUndone(() -> run("sort", "q", "store", "q"), "maxWriteBytes");
+        assertThat(run("lrem", "q", "0", "29999")).as("needs no memory").isEqualTo(RespValue.integer(1));
+    }
+
+    @Test
+    void aLongStringIsCopiedWithMemoryForOneCopy() throws Exception {
+        run("setrange", "k", "6000000", "end");
+        run("setrange", "k", "65534", "across");
+        run("pexpire", "k", "5000");
+        bytes = 7 << 20;
+        assertThat(run("copy", "k", "j")).isEqualTo(RespValue.integer(1));
+        assertThat(run("pttl", "j")).isEqualTo(RespValue.integer(5_000));
+        bytes = BYTES;
+        assertThat(run("get", "j").equals(run("get", "k"))).isTrue();
+    }
+
+    @Test
+    void writesThatWereProposedTogetherShareTheirMemory() throws Exception {
+        run("set", "k", "v".repeat(5 << 20));
+        bytes = 12 << 20;
+        proposedAt = inPlace.log.addedBytes();
+        run("setbit", "gap", "4294967295", "1");
+        assertThat(run("copy", "k", "a")).isEqualTo(RespValue.integer(1));
+        assertThat(run("copy", "k", "b")).isEqualTo(RespValue.integer(1));
+        assertUndone(() -> run("copy", "k", "c"), "maxWriteBytes");
+    }
+
+    @Test
+    void eachMessageOfALongScriptIsSentOnce() throws Exception {
+        eval("for i = 1, 40000 do redis.call('publish', 'c', i) end");
+        assertThat(inPlace.messages).hasSize(40_000).startsWith("1").endsWith("40000");
+    }
+
+    @Test
+    void aPipelineEndsBeforeALongCommand() throws Exception {
+        run("eval", FILL, "1", "q", "30000");
+        List<CommandEncoder.Queued> commands =
+                List.of(command("incr", "n"), command("lrem", "q", "0", "x"), command("incr", "n"));
+        assertThat(apply(CommandEncoder.pipelineOnce(Allowance.LEVEL, false, commands, LIMITS, 1, 1)))
+                .isEqualTo(RespValue.array(RespValue.integer(1)));
+        assertThat(apply(CommandEncoder.pipelineOnce(Allowance.LEVEL, false, commands.subList(1, 3), LIMITS, 1, 2)))
+                .isEqualTo(RespValue.array(RespValue.integer(0), RespValue.integer(2)));
+    }
+
+    @Test
+    void scriptsRespectMaxmemoryAsInRedis() throws Exception {
+        run("mset", "a", "1", "b", "2");
+        memory = MemoryState.FULL;
+        assertThat(eval("return redis.call('set', 'k', 'v')").errorMessage()).startsWith("OOM ");
+        assertThat(eval("#!lua\nreturn 1")).isEqualTo(CommandLog.NO_MEMORY_REPLY);
+        assertThat(eval("#!lua flags=no-writes\nreturn 1")).isEqualTo(RespValue.integer(1));
+        assertThat(eval("#!lua flags=allow-oom\nreturn redis.call('set', 'k', 'v')"))
+                .isEqualTo(RespValue.ok());
+        assertThat(eval("redis.call('del', 'a') return redis.call('set', 'j', 'v')"))
+                .isEqualTo(RespValue.ok());
+
+        memory = MemoryState.EXHAUSTED;
+        assertUndone(() -> eval("redis.call('del', 'none') return redis.call('set', 'i', 'v')"), "maxmemory");
+        assertThat(eval("redis.call('del', 'b', 'j') return redis.call('set', 'i', 'v')"))
+                .isEqualTo(RespValue.ok());
+    }
+
+    @Test
+    void randomNumbersAndTimesDifferFromCallToCall() throws Exception {
+        Set<RespValue> numbers = new HashSet<>();
+        List<Long> times = new ArrayList<>();
+        for (int i = 0; i < 50; i++) {
+            numbers.add(eval("return math.random(1e9)"));
+            times.add(eval("local t = redis.call('time') return t[1] * 1e6 + t[2]")
+                    .asLong());
+            moving.log.read(new ByteArrayInputStream(inPlace.state())).run();
+        }
+        assertThat(numbers).hasSize(50);
+        assertThat(times).doesNotHaveDuplicates().isSorted().startsWith(1_000_000_000L);
+    }
+}

@@ -1,0 +1,250 @@
+package io.raftkv.protocol;
+
+import static io.raftkv.protocol.KeyUse.LOOK;
+import static io.raftkv.protocol.KeyUse.NO_KEY;
+import static io.raftkv.protocol.KeyUse.READ_AND_UPDATE;
+
+import io.raftkv.protocol.CommandRows.Keys;
+import io.raftkv.resp.CommandTable;
+import io.raftkv.resp.ConnectionCommands;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** The commands that belong to no type of values. */
+final class ServerRows {
+    private static final String[] ADMIN = {"admin", "noscript", "loading", "stale"};
+
+    private static final String[] EXEC = {"noscript", "loading", "stale", "skip_slowlog"};
+
+    /** Flags of commands that are executed at once, also within a transaction. */
+    private static final String[] FIRST = {"noscript", "loading", "stale", "fast", "allow_busy"};
+
+    private ServerRows() {}
+
+    static List<KvRow> all() {
+        return Stream.of(connection(), server(), generic(), scripting(), transactions(), cluster(), own())
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    /** The module {@code resp} describes these commands, which coordinators have too. */
+    private static List<KvRow> connection() {
+        return new CommandRows("connection")
+                .addAll(new CommandTable()
+                        .register(new ConnectionCommands(Map.of()))
+                        .specs())
+                .amend("client")
+                .differs(
+                        "`PAUSE` pauses neither `CLIENT` nor `CONFIG`, so that `UNPAUSE` always works. At the plain port, `LIST` and `KILL` cover the plain clients of all servers.")
+                .amend("client|info")
+                .tips("nondeterministic_output")
+                .amend("client|list")
+                .tips("nondeterministic_output")
+                .amend("command")
+                .differs("`DOCS` has no descriptions of arguments.")
+                .amend("ping")
+                .tips("request_policy:all_shards", "response_policy:all_succeeded")
+                .amend("select")
+                .differs("Cluster clients have only database 0, as in a Redis cluster.")
+                .all();
+    }
+
+    private static List<KvRow> server() {
+        return new CommandRows("server")
+                .onKeys("memory", -2, Keys.SECOND, "Returns the memory of a key, or of the server.", "readonly")
+                .differs("`USAGE` returns the logical bytes, which are equal on all servers.")
+                .keyless("swapdb", 3, "Exchanges the keys of two databases.", "write", "fast")
+                .categories("@dangerous", "@keyspace")
+                .differs(
+                        "Works at the port for clients without cluster support. Others get an error, as in a Redis cluster.")
+                .keyless("dbsize", 1, "Returns the number of keys that this server leads.", "readonly", "fast")
+                .tips("request_policy:all_shards", "response_policy:agg_sum")
+                .categories("@keyspace")
+                .differs(
+                        "At the cluster port, covers the shards that this server leads, as a node of a Redis cluster does.")
+                .keyless("info", -1, "Returns the state of this server as text.", "loading", "stale")
+                .tips("nondeterministic_output", "request_policy:all_shards", "response_policy:special")
+                .categories("@dangerous")
+                .keyless("acl", -2, "Returns and changes users and their rights.")
+                .differs(
+                        "Changes the users of the whole cluster. There is no ACL file. [protocol.md](protocol.md#users) has the details.")
+                .keyless("config", -2, "Returns and changes settings.")
+                .differs(
+                        "`maxmemory` and `maxclients` belong to one server, until its restart. Other changes reach the whole cluster, and outlast restarts.")
+                .keyless("slowlog", -2, "Returns slow commands.")
+                .keyless("latency", -2, "Returns how long commands took.")
+                .keyless("monitor", 1, "Returns all commands that this server receives.", ADMIN)
+                .differs("Shows the clients of this server, and the commands of scripts in the shards that it leads.")
+                .keyless("module", -2, "Returns an empty list of modules.")
+                .keyless("role", 1, "Returns that this server is a master.", "noscript", "loading", "stale", "fast")
+                .categories("@admin", "@dangerous")
+                .keyless("sentinel", -2, "Names this server as the master, at the port without cluster support.", ADMIN)
+                .differs("Works only at the port for clients without cluster support.")
+                .keyless("lolwut", -1, "Draws a picture, and returns the release.", "readonly", "fast")
+                .keyless("time", 1, "Returns the time of this server.", "loading", "stale", "fast")
+                .tips("nondeterministic_output")
+                .differs("In transactions and scripts, returns the time of the cluster.")
+                .keyless("flushall", -1, "Deletes all keys of the cluster.", "write")
+                .categories("@dangerous", "@keyspace")
+                .differs("At the cluster port, empties all shards, whatever server receives it.")
+                .keyless("flushdb", -1, "Deletes all keys of the cluster.", "write")
+                .categories("@dangerous", "@keyspace")
+                .differs("At the cluster port, empties all shards, whatever server receives it.")
+                .all();
+    }
+
+    private static List<KvRow> generic() {
+        return new CommandRows("generic")
+                .keyless("scan", -2, "Returns a page of the keys that this server leads.", "readonly")
+                .tips("nondeterministic_output", "request_policy:special")
+                .differs(
+                        "At the cluster port, covers the shards that this server leads, as a node of a Redis cluster does.")
+                .keyless("keys", 2, "Returns the keys that match a pattern and that this server leads.", "readonly")
+                .tips("request_policy:all_shards", "nondeterministic_output_order")
+                .categories("@dangerous", "@keyspace")
+                .differs(
+                        "At the cluster port, covers the shards that this server leads, as a node of a Redis cluster does.")
+                .keyless("randomkey", 1, "Returns a random key that this server leads.", "readonly")
+                .tips("request_policy:all_shards", "nondeterministic_output")
+                .differs(
+                        "At the cluster port, covers the shards that this server leads, as a node of a Redis cluster does.")
+                .onKeys("move", 3, Keys.FIRST, "Moves a key to another database.", "write", "fast")
+                .uses(READ_AND_UPDATE)
+                .differs(
+                        "Works at the port for clients without cluster support. Others get an error, as in a Redis cluster.")
+                .keyless("wait", 3, "Returns how many other servers have stored the writes.", "noscript")
+                .tips("request_policy:all_shards", "response_policy:agg_min")
+                .categories("@connection")
+                .differs("Returns at once, because a write has its reply only after a majority has stored it.")
+                .all();
+    }
+
+    private static List<KvRow> scripting() {
+        return new CommandRows("scripting")
+                .keyless("script", -2, "Stores and deletes scripts on all shards.")
+                .differs(
+                        "Reaches all shards. `DEBUG` is not supported. `KILL` is not needed, because scripts have limits.")
+                .keyless("function", -2, "Stores, lists and deletes functions on all shards.")
+                .differs(
+                        "Reaches all shards. Each call runs the library anew, so that all replicas have the same variables.")
+                .all();
+    }
+
+    private static List<KvRow> transactions() {
+        return new CommandRows("transactions")
+                .keyless("multi", 1, "Begins a transaction.", FIRST)
+                .differs(
+                        "Besides commands on keys, only `PING`, `ECHO`, `TIME`, `UNWATCH`, `PUBLISH` and `SPUBLISH` can be queued.")
+                .keyless("exec", 1, "Executes the queued commands of a transaction.", EXEC)
+                .differs(
+                        "The commands are one log entry. A watched key that was absent at `WATCH` and is absent now counts as unchanged.")
+                .keyless("discard", 1, "Drops the queued commands.", FIRST)
+                .onKeys("watch", -2, Keys.ALL, "Lets EXEC fail if a key changes before.", FIRST)
+                .uses(LOOK)
+                .keyless("unwatch", 1, "Forgets the watched keys.", FIRST)
+                .all();
+    }
+
+    private static List<KvRow> cluster() {
+        return new CommandRows("cluster")
+                .keyless("cluster", -2, "Returns the state of shards and servers.")
+                .differs(
+                        "Every server is a master with the hash slots that it leads. There are no replicas. `SLOT-STATS` comes from Redis 8.2.")
+                .keyless("routing", 2, "Returns the shard map and the leaders of the shards.", "stale")
+                .categories("@connection")
+                .keyless(
+                        "readonly", 1, "Does nothing, because the leader serves all reads.", "loading", "stale", "fast")
+                .categories("@connection")
+                .differs("Has no effect, because the leader serves all reads.")
+                .keyless(
+                        "readwrite",
+                        1,
+                        "Does nothing, because the leader serves all reads.",
+                        "loading",
+                        "stale",
+                        "fast")
+                .categories("@connection")
+                .differs("Has no effect, because the leader serves all reads.")
+                .all();
+    }
+
+    private static List<KvRow> own() {
+        return new CommandRows("raftkv")
+                .keyless("rkv.scan", -2, "Returns a page of the keys of the cluster.", "readonly")
+                .keyless(
+                        "rkv.forward",
+                        -3,
+                        "Lets the leader of a shard do something for the clients of another server.",
+                        "write",
+                        "internal")
+                .keyless("rkv.hotkeys", -1, "Returns the keys that this server's clients use most.", "admin")
+                .keyless(
+                        "rkv.bigkeys",
+                        -1,
+                        "Returns the keys of this server that take the most bytes.",
+                        "readonly",
+                        "admin",
+                        "noscript")
+                .keyless(
+                        "rkv.traffic",
+                        1,
+                        "Returns the bytes that this server's clients have sent, by hash slot.",
+                        "admin")
+                .keyless("rkv.plain", -3, "Executes a command on a database of the plain port.", "admin", "noscript")
+                .keyless(
+                        "rkv.clients",
+                        -2,
+                        "Lists or closes the plain clients of this server for another one.",
+                        "admin",
+                        "internal")
+                .keyless(
+                        "rkv.settings",
+                        1,
+                        "Lets this server read the settings of the cluster again.",
+                        "admin",
+                        "internal")
+                .keyless("rkv.transfer", 3, "Lets another server lead a shard.", "admin")
+                .categories("@cluster")
+                .keyless("rkv.metrics", 1, "Returns the metrics of this server in the text format of Prometheus.")
+                .keyless(
+                        "rkv.publish", 3, "Sends a message to the subscribers at this server only.", "fast", "internal")
+                .keyless(
+                        "rkv.spublish",
+                        3,
+                        "Sends a message of SPUBLISH to clients without cluster support, at this server only.",
+                        "fast",
+                        "internal")
+                .keyless(
+                        "rkv.pubsub",
+                        -2,
+                        "Returns channels and numbers of subscribers at this server to another one.",
+                        "internal")
+                .keyless("rkv.status", 1, "Returns the state of this server's replicas.")
+                .categories("@cluster")
+                .keyless(
+                        "rkv.backup",
+                        -3,
+                        "Returns the data of a shard at one moment, part by part, in the format of RDB files.",
+                        "admin",
+                        "noscript")
+                .keyless("rkv.version", 1, "Returns the release.")
+                .onKeys(
+                        "rkv.session",
+                        -3,
+                        Keys.SECOND,
+                        "Opens, closes or acknowledges a session with the shard of a key.",
+                        "write",
+                        "fast")
+                .uses(NO_KEY)
+                .onKeys(
+                        "rkv.once",
+                        -6,
+                        Keys.FIRST,
+                        "Executes a write once, however often it is sent.",
+                        "write",
+                        "denyoom")
+                .uses(NO_KEY)
+                .all();
+    }
+}
