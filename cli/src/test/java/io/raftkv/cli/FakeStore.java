@@ -229,6 +229,12 @@ public final class FakeStore implements AutoCloseable {
                 text(args[2]).equals("0") // The first of several requests.
                         ? RespValue.array(bigKey("a\n", "hash", 2_000_000, 6_000), bigKey("b", "string", 90, 1))
                         : RespValue.array(bigKey("c", "list", 3_000, 12));
+            case "RKV.PLAIN" ->
+                text(args[2]).equals("INFO")
+                        ? RespValue.bulk("# Keyspace\r\ndb3:keys=1,expires=0,avg_ttl=0\r\n")
+                        : text(args[4]).equals("0")
+                                ? RespValue.array(bigKey("d", "set", 50_000, 700))
+                                : RespValue.array();
             case "RKV.STATUS" ->
                 RespValue.array(shard(0, "leader", "serving"), shard(1, "follower", "waiting for a vote"));
             default -> RespValue.error("ERR unknown command '" + text(args[0]) + "'");

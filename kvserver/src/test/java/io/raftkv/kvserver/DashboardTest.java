@@ -137,6 +137,24 @@ class DashboardTest {
             browser.awaitText("Only commands on keys work here.");
             browser.evaluate("location.hash = 'load/" + KeySlot.of("user:1") / 64 + "'");
             browser.awaitText("hash, 1 field");
+
+            browser.evaluate("location.hash = 'keys'");
+            browser.awaitText("separate keys");
+            browser.evaluate(
+                    "Object.assign(document.querySelector('select'), {value: 3}).dispatchEvent(new Event('change'))");
+            browser.click("Find");
+            browser.awaitText("There are no such keys in database 3.");
+            browser.type("command", "RPUSH user:1 first second");
+            browser.click("Execute");
+            await().until(() -> {
+                browser.click("Find");
+                return browser.evaluate("document.querySelector('.key') !== null")
+                        .contains("true");
+            });
+            browser.click("user:1");
+            browser.awaitText("second");
+            browser.evaluate("location.hash = 'load/" + KeySlot.of("user:1") / 64 + "'");
+            browser.awaitText("plain port, database 3; list, 2 elements");
         }
     }
 

@@ -8,11 +8,16 @@ import io.raftkv.cli.shell.ReplyText;
 import io.raftkv.overview.BigKey;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.Json;
+import io.raftkv.overview.PlainKeys;
+import io.raftkv.overview.ReplicaReader;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -20,7 +25,7 @@ import picocli.CommandLine.Option;
         name = "bigkeys",
         description = {
             "Show the keys of the cluster that take the most memory. The servers look at all keys, in the background.",
-            "BYTES is what MEMORY USAGE returns. For a database of the plain port, send RKV.BIGKEYS to this port."
+            "BYTES is what MEMORY USAGE returns. Keys of the plain port have the number of their database."
         })
 final class BigKeysCommand implements Callable<Integer> {
     private static final int MAX_COUNT = 100;
@@ -28,6 +33,7 @@ final class BigKeysCommand implements Callable<Integer> {
     private static final int SHOWN_LENGTH = 120;
 
     private final CtlSession session;
+    private final List<BigKey> largest = new ArrayList<>();
 
     @Option(names = "--count", paramLabel = "N", description = "How many keys, up to 100. Default: ${DEFAULT-VALUE}.")
     private int count = 16;
@@ -45,46 +51,83 @@ final class BigKeysCommand implements Callable<Integer> {
             throw new IllegalArgumentException("--count must be 1 to " + MAX_COUNT);
         }
         ClusterView view = session.view();
-        List<Integer> silent = new ArrayList<>();
-        List<BigKey> largest = read(view, silent);
+        largest.clear();
+        List<String> missing = new ArrayList<>();
+        read(view, missing);
         if (format == OutputOptions.Format.JSON) {
             session.print(Json.of(largest.stream().map(BigKey::toFields).toList()));
         } else {
-            Table table = new Table("BYTES", "TYPE", "ELEMENTS", "KEY").dispensable(2);
-            largest.forEach(key ->
-                    table.row(Units.bytes(key.bytes()), key.type(), Units.count(key.elements()), shown(key.key())));
+            boolean hasDatabases = largest.stream().anyMatch(key -> key.database() != null);
+            Table table = (hasDatabases
+                            ? new Table("BYTES", "TYPE", "ELEMENTS", "DB", "KEY")
+                            : new Table("BYTES", "TYPE", "ELEMENTS", "KEY"))
+                    .dispensable(2);
+            for (BigKey key : largest) {
+                List<String> cells = new ArrayList<>(
+                        List.of(Units.bytes(key.bytes()), key.type(), Units.count(key.elements()), shown(key.key())));
+                if (hasDatabases) {
+                    cells.add(3, key.database() == null ? "-" : key.database().toString());
+                }
+                table.row(cells.toArray(String[]::new));
+            }
             table.lines(session.console()).forEach(session::print);
         }
-        if (!silent.isEmpty()) {
+        if (!missing.isEmpty()) {
             session.console().out().flush();
-            session.warn("(error) without the keys of these shards, which have no leader: " + silent);
+            missing.forEach(keys -> session.warn("(error) without the keys of " + keys));
         }
-        return silent.isEmpty() ? ExitCode.OK : ExitCode.FAILED;
+        return missing.isEmpty() ? ExitCode.OK : ExitCode.FAILED;
     }
 
-    /** @param silent receives the shards without a leader */
-    private List<BigKey> read(ClusterView view, List<Integer> silent) {
-        List<BigKey> largest = new ArrayList<>();
+    /** @param missing receives the descriptions of keys that could not be read */
+    private void read(ClusterView view, List<String> missing) {
         int shards = view.map().shards();
+        List<Integer> silent = new ArrayList<>();
+        String anyLeader = null;
         try (ProgressLine progress = new ProgressLine(session.console())) {
             for (ClusterView.Shard shard : view.shards()) {
                 String leader = shard.leader();
                 if (leader == null) {
                     silent.add(shard.number());
-                    continue;
-                }
-                int last = KeySlot.lastSlot(shard.number(), shards);
-                for (int slot = KeySlot.firstSlot(shard.number(), shards); slot <= last; slot += BigKey.SLOTS) {
-                    progress.show(100 * slot / KeySlot.SLOTS + " % of the keys");
-                    int end = Math.min(last, slot + BigKey.SLOTS - 1);
-                    largest.addAll(BigKey.read(session.servers(), leader, count, slot, end)
-                            .join());
-                    largest.sort(BigKey.BY_SIZE);
-                    largest = new ArrayList<>(largest.subList(0, Math.min(count, largest.size())));
+                } else {
+                    anyLeader = leader;
+                    search(
+                            leader,
+                            null,
+                            KeySlot.firstSlot(shard.number(), shards),
+                            KeySlot.lastSlot(shard.number(), shards),
+                            progress);
                 }
             }
+            if (!silent.isEmpty()) {
+                missing.add("these shards, which have no leader: " + silent);
+            }
+            if (anyLeader != null) {
+                readDatabases(anyLeader, progress, missing);
+            }
         }
-        return largest;
+    }
+
+    private void readDatabases(String server, ProgressLine progress, List<String> missing) {
+        try {
+            for (int database : PlainKeys.databases(session.servers(), server).join()) {
+                search(server, database, 0, KeySlot.SLOTS - 1, progress);
+            }
+        } catch (CompletionException e) {
+            missing.add("the plain port: " + ReplicaReader.reason(e));
+        }
+    }
+
+    private void search(String server, @Nullable Integer database, int first, int last, ProgressLine progress) {
+        for (int slot = first; slot <= last; slot += BigKey.SLOTS) {
+            progress.show(
+                    100 * slot / KeySlot.SLOTS + " % of " + (database == null ? "the keys" : "database " + database));
+            largest.addAll(BigKey.read(
+                            session.servers(), server, database, count, slot, Math.min(last, slot + BigKey.SLOTS - 1))
+                    .join());
+            largest.sort(BigKey.BY_SIZE);
+            largest.subList(Math.min(count, largest.size()), largest.size()).clear();
+        }
     }
 
     private static String shown(RespValue key) {

@@ -134,10 +134,10 @@ class CtlTranscriptTest {
     void showsTheLargestKeysOfTheShardsWithALeader() {
         Run run = ctl("bigkeys --count 3\n");
         assertThat(run.out()).isEqualTo("""
-                BYTES   TYPE  ELEMENTS  KEY
-                2.0 MB  hash  6.0k      "a\\n"
-                3.0 kB  list  12        "c"
-                3.0 kB  list  12        "c"
+                BYTES   TYPE  ELEMENTS  DB  KEY
+                2.0 MB  hash  6.0k      -   "a\\n"
+                50 kB   set   700       3   "d"
+                3.0 kB  list  12        -   "c"
                 """);
         assertThat(run.err()).endsWith("(error) without the keys of these shards, which have no leader: [1]\n");
         assertThat(ctl("bigkeys --count 1 --output json").out()).isEqualTo("""

@@ -94,7 +94,8 @@ public final class ReplicaReader implements AutoCloseable {
         connection.thenAccept(RespClient::close);
     }
 
-    static String reason(Throwable failure) {
+    /** Returns why a server has not replied. */
+    public static String reason(Throwable failure) {
         Throwable cause = RespClient.causeOf(failure);
         if (cause instanceof TimeoutException) {
             return "no reply within " + TIMEOUT_MS + " ms";

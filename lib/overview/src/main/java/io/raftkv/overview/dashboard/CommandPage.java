@@ -5,6 +5,7 @@ import io.raftkv.admin.PageReply;
 import io.raftkv.admin.PageRequest;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.Json;
+import io.raftkv.overview.PlainKeys;
 import io.raftkv.overview.ReplicaReader;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.KvCommands;
@@ -19,7 +20,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes a command on keys. The parameters {@code word} are the name and the arguments. All clients of this page share a connection to each
+ * Executes a command on keys. The parameters {@code word} are the name and the arguments, and {@code database} selects one of the plain port.
+ * All clients of this page share a connection to each
  * server, so commands that wait or change the connection are refused.
  *
  * <p>Threads: any.
@@ -29,6 +31,8 @@ final class CommandPage implements Page {
     private static final String MOVED = "MOVED ";
     /** Commands without keys that concern the whole cluster. */
     private static final Set<String> KEYLESS = Set.of("rkv.scan", "ping", "time");
+    /** Those that concern a database of the plain port. */
+    private static final Set<String> ON_DATABASE = Set.of("scan", "dbsize");
 
     private final ClusterReader cluster;
     private final ReplicaReader servers;
@@ -47,7 +51,8 @@ final class CommandPage implements Page {
     public void get(PageRequest request, PageReply reply) {
         List<String> words = request.parameters().getOrDefault("word", List.of());
         CommandSpec command = words.isEmpty() ? null : KvCommands.find(words.get(0));
-        if (!request.isPost() || command == null || !isAllowed(command)) {
+        boolean isPlain = request.parameters().containsKey("database");
+        if (!request.isPost() || command == null || !isAllowed(command, isPlain)) {
             reply.send(400, PageReply.TEXT, "Only commands on keys work here. Use raftkv shell for others.");
             return;
         }
@@ -56,12 +61,13 @@ final class CommandPage implements Page {
                 .toArray(byte[][]::new);
         int[] keys = command.accepts(args.length) ? command.keys(args) : new int[0];
         int slot = keys.length == 0 ? 0 : KeySlot.of(args[keys[0]]);
+        List<String> sent = isPlain ? List.of(PlainKeys.on(Dashboard.number(request.get("database")), words)) : words;
         cluster.read()
                 .thenCompose(state -> {
                     String leader = leaderOf(state.view(), slot);
                     return leader == null
                             ? CompletableFuture.completedFuture(RespValue.error("CLUSTERDOWN the shard has no leader"))
-                            : ask(leader, words, 0);
+                            : ask(leader, sent, 0);
                 })
                 .whenComplete((result, failure) -> {
                     if (failure == null) {
@@ -73,9 +79,9 @@ final class CommandPage implements Page {
                 });
     }
 
-    private static boolean isAllowed(CommandSpec command) {
+    private static boolean isAllowed(CommandSpec command, boolean isPlain) {
         boolean hasKeys = command.firstKey() > 0 || command.finder() != null;
-        return KEYLESS.contains(command.name())
+        return (isPlain ? ON_DATABASE : KEYLESS).contains(command.name())
                 || hasKeys
                         && !command.flags().contains("blocking")
                         && !command.name().equals("watch");

@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: one call at a time.
  */
 final class LoadReader {
-    private static final String[] TRAFFIC = {"CLUSTER", "SLOT-STATS", "SLOTSRANGE", "0", "16383"};
 
     private final ReplicaReader servers;
     private volatile @Nullable Moment last;
@@ -42,7 +41,7 @@ final class LoadReader {
                             CompletableFuture.completedFuture(ProcessStatus.silentServer(address, reason))));
             for (String address : new TreeSet<>(view.replicas().keySet())) {
                 metrics.add(ProcessStatus.readServer(servers, address));
-                traffic.add(servers.ask(address, TRAFFIC)
+                traffic.add(servers.ask(address, "RKV.TRAFFIC")
                         .handle((reply, failure) -> failure != null || reply.isError() ? null : reply));
             }
         }

@@ -1,11 +1,10 @@
 package io.raftkv.overview.dashboard;
 
-import io.raftkv.resp.Fields;
 import io.raftkv.resp.RespValue;
 import java.util.List;
 
 /**
- * The bytes that clients have sent, for {@value #ROWS} ranges of hash slots.
+ * The bytes that clients have sent to both ports, for {@value #ROWS} ranges of hash slots.
  *
  * <p>Threads: immutable.
  */
@@ -19,20 +18,19 @@ final class SlotTraffic {
         this.bytes = bytes;
     }
 
-    /** @param replies of the servers to CLUSTER SLOT-STATS. Each slot has its leader on one of them */
+    /** @param replies of the servers to RKV.TRAFFIC */
     static SlotTraffic of(List<RespValue> replies) {
         long[] bytes = new long[ROWS];
         for (RespValue reply : replies) {
             for (RespValue slot : reply.asList()) {
                 List<RespValue> row = slot.asRow(2);
-                bytes[(int) row.get(0).asLong() / SLOTS_PER_ROW] +=
-                        Fields.of(row.get(1)).number("network-bytes-in");
+                bytes[(int) row.get(0).asLong() / SLOTS_PER_ROW] += row.get(1).asLong();
             }
         }
         return new SlotTraffic(bytes);
     }
 
-    /** Returns the bytes of each range since an earlier moment. Counts begin again when a shard changes its leader. */
+    /** Returns the bytes of each range since an earlier moment. Counts begin again when a server starts. */
     long[] since(SlotTraffic earlier) {
         long[] growth = new long[ROWS];
         for (int i = 0; i < ROWS; i++) {

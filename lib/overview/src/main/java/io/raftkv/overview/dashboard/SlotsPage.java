@@ -6,18 +6,25 @@ import io.raftkv.admin.PageRequest;
 import io.raftkv.overview.BigKey;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.Json;
+import io.raftkv.overview.PlainKeys;
 import io.raftkv.overview.ReplicaReader;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Shows what can make a range of hash slots slow: the keys that are used most, the largest keys, and the slow commands of the server that
- * leads there. The parameter {@code row} is the number of the range, see {@link SlotTraffic}.
+ * leads there. The keys are those of both ports. The parameter {@code row} is the number of the range, see {@link SlotTraffic}.
  *
  * <p>Threads: any.
  */
@@ -49,12 +56,11 @@ final class SlotsPage implements Page {
                 return;
             }
             String leader = shard.leader();
-            CompletableFuture<List<Object>> hot = servers.ask(leader, "RKV.HOTKEYS", Integer.toString(HOT_KEYS))
-                    .thenApply(rows -> hotKeys(rows, row));
+            CompletableFuture<List<Map<String, Object>>> hot =
+                    hotKeys(Objects.requireNonNull(view).replicas().keySet(), row);
             CompletableFuture<List<Object>> slow = servers.ask(leader, "SLOWLOG", "GET", Integer.toString(SHOWN))
                     .thenApply(SlotsPage::slowCommands);
-            CompletableFuture<List<BigKey>> big =
-                    BigKey.read(servers, leader, SHOWN, first, first + SlotTraffic.SLOTS_PER_ROW - 1);
+            CompletableFuture<List<BigKey>> big = bigKeys(leader, first);
             CompletableFuture.allOf(hot, big, slow)
                     .thenApply(done -> {
                         Map<String, Object> document = new LinkedHashMap<>();
@@ -76,17 +82,53 @@ final class SlotsPage implements Page {
         });
     }
 
-    private static List<Object> hotKeys(RespValue reply, int row) {
-        List<Object> keys = new ArrayList<>();
+    /** @param database of the plain port, or null */
+    private record Name(String key, @Nullable Integer database) {}
+
+    /** Clients of the plain port use any server, so the rates of all servers that reply are added. */
+    private CompletableFuture<List<Map<String, Object>>> hotKeys(Collection<String> all, int row) {
+        Map<Name, Long> rates = new ConcurrentHashMap<>();
+        return CompletableFuture.allOf(all.stream()
+                        .map(server -> servers.ask(server, "RKV.HOTKEYS", Integer.toString(HOT_KEYS), "ALL")
+                                .thenAccept(reply -> addRates(reply, row, rates)))
+                        .toArray(CompletableFuture[]::new))
+                .handle((done, silent) -> rates.entrySet().stream()
+                        .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
+                        .limit(SHOWN)
+                        .map(rate -> fields(rate.getKey(), rate.getValue()))
+                        .toList());
+    }
+
+    private static void addRates(RespValue reply, int row, Map<Name, Long> rates) {
         for (RespValue entry : reply.asList()) {
-            List<RespValue> key = entry.asRow(2);
-            boolean isInRow = key.get(0) instanceof RespValue.Bulk name
-                    && KeySlot.of(name.bytes()) / SlotTraffic.SLOTS_PER_ROW == row;
-            if (isInRow && keys.size() < SHOWN) {
-                keys.add(Map.of("key", key.get(0).asText(), "rate", key.get(1).asLong()));
+            List<RespValue> key = entry.asRow(3);
+            if (key.get(0) instanceof RespValue.Bulk name
+                    && KeySlot.of(name.bytes()) / SlotTraffic.SLOTS_PER_ROW == row) {
+                Integer database = key.get(2).isNull() ? null : key.get(2).asInt();
+                rates.merge(new Name(name.asText(), database), key.get(1).asLong(), Long::sum);
             }
         }
-        return keys;
+    }
+
+    private static Map<String, Object> fields(Name name, long rate) {
+        return name.database == null
+                ? Map.of("key", name.key, "rate", rate)
+                : Map.of("key", name.key, "rate", rate, "database", name.database);
+    }
+
+    private CompletableFuture<List<BigKey>> bigKeys(String leader, int first) {
+        int last = first + SlotTraffic.SLOTS_PER_ROW - 1;
+        return PlainKeys.databases(servers, leader).thenCompose(databases -> {
+            CompletableFuture<List<BigKey>> largest = BigKey.read(servers, leader, null, SHOWN, first, last);
+            for (int database : databases) {
+                largest = largest.thenCompose(found -> BigKey.read(servers, leader, database, SHOWN, first, last)
+                        .thenApply(more -> Stream.concat(found.stream(), more.stream())
+                                .sorted(BigKey.BY_SIZE)
+                                .limit(SHOWN)
+                                .toList()));
+            }
+            return largest;
+        });
     }
 
     private static List<Object> slowCommands(RespValue reply) {

@@ -18,6 +18,9 @@ const parts = {
 const contents = ({ type, elements }) =>
   type in parts ? `${type}, ${elements.toLocaleString()} ${parts[type][elements === 1 ? 0 : 1]}` : type;
 
+/** Adds the database to the details of a key of the plain port. */
+const placed = (database, details) => [database === undefined ? '' : `plain port, database ${database}`, details].filter(Boolean).join('; ');
+
 /** Returns the time of day, after the date if it is another day. */
 function moment(seconds) {
   const date = new Date(seconds * 1000);
@@ -59,11 +62,11 @@ export function Slots({ row }) {
     <${Panel} title="Hash slots ${row * SLOTS_PER_ROW} to ${(row + 1) * SLOTS_PER_ROW - 1}" back="load">
       ${error ? html`<p class="bad">${error}</p>` : !leader && html`<p class="faint">Looking at the keys …</p>`}
       ${leader && html`
-        <p>They belong to <a class="open" href="#cluster/${shard}">shard ${shard}</a>, which ${leader} leads.</p>
+        <p>At the cluster port, they belong to <a class="open" href="#cluster/${shard}">shard ${shard}</a>, which ${leader} leads.</p>
         <${Ranking} title="Hot keys" none="No key was used often in the last minute."
-          rows=${hot.map(({ key, rate }) => ({ name: key, number: `${rate.toLocaleString()}/s` }))} />
+          rows=${hot.map(({ key, rate, database }) => ({ name: key, number: `${rate.toLocaleString()}/s`, details: placed(database) }))} />
         <${Ranking} title="Big keys" none="There are no keys."
-          rows=${big.map(key => ({ name: key.key, number: size(key.bytes), details: contents(key) }))} />
+          rows=${big.map(key => ({ name: key.key, number: size(key.bytes), details: placed(key.database, contents(key)) }))} />
         <${Ranking} title="Slow commands of the server" none="There are none."
           rows=${slow.map(({ time, micros, command }) => ({
             name: command, number: `${Math.round(micros / 1000).toLocaleString()} ms`, details: moment(time),
