@@ -202,8 +202,8 @@ public final class KvClient implements AutoCloseable {
     }
 
     /**
-     * Sends any command to the leader of the first key's shard, or to any server if the command has no key. Returns error replies
-     * as a {@link RespValue.Error}.
+     * Sends any command to the leader of the first key's shard, or to any server if the command has no key. RKV.SCAN goes to the
+     * shard of its cursor. Returns error replies as a {@link RespValue.Error}.
      */
     public RespValue command(byte[]... args) {
         return await(waiting.command(args));

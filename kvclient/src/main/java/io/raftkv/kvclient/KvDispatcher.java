@@ -135,7 +135,8 @@ final class KvDispatcher implements AutoCloseable {
 
     private KvRequest routed(byte[][] args) {
         CommandInfo info = CommandInfo.of(args);
-        int shard = info.keyIndex() == 0 ? -1 : routing.shardOf(args[info.keyIndex()]);
+        int shard =
+                info.keyIndex() == 0 ? Scan.shardOf(args, routing.shards()) : routing.shardOf(args[info.keyIndex()]);
         return new KvRequest(this, args, info, shard);
     }
 

@@ -2,6 +2,7 @@ package io.raftkv.kvclient;
 
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.resp.RespValue;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Iterator;
 import java.util.List;
@@ -33,6 +34,19 @@ final class Scan implements Iterator<byte[]> {
         this.dispatcher = dispatcher;
         this.pattern = pattern;
         this.await = await;
+    }
+
+    /** Returns the shard that the cursor of an RKV.SCAN points into. Returns -1 for other commands and for invalid cursors. */
+    static int shardOf(byte[][] args, int shards) {
+        if (args.length < 2 || !new String(args[0], StandardCharsets.ISO_8859_1).equalsIgnoreCase("RKV.SCAN")) {
+            return -1;
+        }
+        try {
+            long slot = Long.parseLong(new String(args[1], StandardCharsets.ISO_8859_1)) >>> HASH_BITS;
+            return slot < KeySlot.SLOTS ? KeySlot.shardOf((int) slot, shards) : -1;
+        } catch (NumberFormatException e) {
+            return -1; // Any server replies with the error.
+        }
     }
 
     @Override
