@@ -6,6 +6,7 @@ import io.raftkv.cli.Main;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
@@ -19,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: one.
  */
 public final class KvInterpreter implements LineLoop.Interpreter, AutoCloseable {
+    /** Keys, as in Redis. */
+    private static final int DEFAULT_PAGE_SIZE = 10;
+
     private final Console console;
     private final ReplyText text;
     private final Supplier<KvClient> connector;
@@ -41,8 +45,11 @@ public final class KvInterpreter implements LineLoop.Interpreter, AutoCloseable 
             case "DELETE" -> args.length < 2 ? wrong("DELETE key...") : delete(args);
             case "SCAN" -> {
                 byte[] pattern = scanPattern(args);
-                yield pattern == null ? print(client().command(args)) : scan(pattern);
+                yield pattern == null ? scanPage(args) : scan(pattern);
             }
+            // A server would reply only for the shards that it leads.
+            case "KEYS" -> args.length != 2 ? wrong("KEYS pattern") : keys(args[1]);
+            case "DBSIZE" -> args.length != 1 ? wrong("DBSIZE") : countKeys();
             default -> command(args);
         };
     }
@@ -101,6 +108,49 @@ public final class KvInterpreter implements LineLoop.Interpreter, AutoCloseable 
         return ExitCode.OK;
     }
 
+    /** Prints a page in the format of Redis. RKV.SCAN stops at the end of each shard, so a page may need several requests. */
+    private int scanPage(byte[][] args) {
+        byte[][] request = renamed("RKV.SCAN", args);
+        List<RespValue> keys = new ArrayList<>();
+        String cursor;
+        do {
+            RespValue reply = client().command(request);
+            if (reply.isError()) {
+                return print(reply);
+            }
+            cursor = reply.asList().get(0).asText();
+            keys.addAll(reply.asList().get(1).asList());
+            request[1] = cursor.getBytes(StandardCharsets.UTF_8);
+        } while (!cursor.equals("0") && keys.size() < pageSize(args));
+        return print(RespValue.array(RespValue.bulk(cursor), RespValue.array(keys)));
+    }
+
+    /** Returns the COUNT of a SCAN whose options a server has accepted. */
+    private static long pageSize(byte[][] args) {
+        long count = DEFAULT_PAGE_SIZE;
+        for (int i = 2; i + 1 < args.length; i += 2) {
+            if (name(args[i]).equals("COUNT")) {
+                count = Long.parseLong(name(args[i + 1]));
+            }
+        }
+        return count;
+    }
+
+    private int keys(byte[] pattern) {
+        List<RespValue> keys = new ArrayList<>();
+        client().scan(pattern).forEachRemaining(key -> keys.add(RespValue.bulk(key)));
+        return print(RespValue.array(keys));
+    }
+
+    /** Counts by a scan. A sum of the servers' DBSIZE would miss a shard, or count it twice, while its leader changes. */
+    private int countKeys() {
+        long count = 0;
+        for (Iterator<String> keys = client().scan("*"); keys.hasNext(); keys.next()) {
+            count++;
+        }
+        return print(RespValue.integer(count));
+    }
+
     private int print(RespValue reply) {
         if (reply.isError()) {
             console.out().flush();
@@ -122,7 +172,7 @@ public final class KvInterpreter implements LineLoop.Interpreter, AutoCloseable 
 
     /**
      * Returns the pattern of a command that scans all keys of the cluster. {@code SCAN 0} is such a command too, as
-     * users of a single Redis expect. Returns null for a SCAN that continues at a cursor of one server.
+     * users of a single Redis expect. Returns null for a SCAN that asks for one page.
      */
     private static byte @Nullable [] scanPattern(byte[][] args) {
         boolean fromStart = args.length > 1 && name(args[1]).equals("0");

@@ -18,6 +18,8 @@ final class ShellHelp {
         OWN.put("APPEND key value", "append to the value");
         OWN.put("DELETE key...", "delete keys");
         OWN.put("SCAN [pattern]", "list all keys of the cluster that match, such as user:*");
+        OWN.put("KEYS pattern", "list the same keys in the format of Redis");
+        OWN.put("DBSIZE", "count all keys of the cluster, by reading their names");
         OWN.put("help", "show this text");
         OWN.put("exit", "leave the shell, like CTRL+D, and CTRL+C on an empty line");
     }
