@@ -43,7 +43,7 @@ public final class Main {
 
     private final Console console;
 
-    private Main(Console console) {
+    Main(Console console) {
         this.console = console;
     }
 
@@ -88,22 +88,7 @@ public final class Main {
     public static int run(String[] given, Console console) {
         String[] args = normalized(given);
         Main main = new Main(console);
-        CommandSet commands = new CommandSet()
-                .add("coordinator", () -> new CoordinatorCommand(console).spec())
-                .add("server", () -> new ServerCommand(console).spec())
-                .add("shell", () -> new ShellCommand(console))
-                .add("ctl", () -> new CtlCommand(console))
-                .add("elect", () -> new ElectCommand(console))
-                .add("lock", () -> new LockCommand(console))
-                .add("bench", () -> new BenchCommand(console))
-                .add("dev", () -> new DevCommand(console))
-                .add("backup", () -> new BackupCommand(console))
-                .add("restore", () -> new RestoreCommand(console))
-                .add("export", () -> new ExportCommand(console))
-                .add("import", () -> new ImportCommand(console))
-                .add("log", () -> new LogCommand(console))
-                .add("certs", () -> new CertsCommand(console))
-                .addMethod("version", main);
+        CommandSet commands = main.commands();
         if (args.length > 0 && !args[0].startsWith("-") && !commands.contains(args[0])) {
             return unknown(args[0], commands, console);
         }
@@ -127,6 +112,25 @@ public final class Main {
             return ExitCode.USAGE;
         }
         return line.execute(args);
+    }
+
+    CommandSet commands() {
+        return new CommandSet()
+                .add("coordinator", () -> new CoordinatorCommand(console).spec())
+                .add("server", () -> new ServerCommand(console).spec())
+                .add("shell", () -> new ShellCommand(console))
+                .add("ctl", () -> new CtlCommand(console))
+                .add("elect", () -> new ElectCommand(console))
+                .add("lock", () -> new LockCommand(console))
+                .add("bench", () -> new BenchCommand(console))
+                .add("dev", () -> new DevCommand(console))
+                .add("backup", () -> new BackupCommand(console))
+                .add("restore", () -> new RestoreCommand(console))
+                .add("export", () -> new ExportCommand(console))
+                .add("import", () -> new ImportCommand(console))
+                .add("log", () -> new LogCommand(console))
+                .add("certs", () -> new CertsCommand(console))
+                .addMethod("version", this);
     }
 
     /** Accepts the spellings of other tools for the version and the help. */

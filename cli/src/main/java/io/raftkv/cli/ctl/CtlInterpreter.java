@@ -88,7 +88,7 @@ final class CtlInterpreter implements LineLoop.Interpreter {
         return parser(name).execute(rest.toArray(new String[0]));
     }
 
-    private CommandLine parser(String name) {
+    CommandLine parser(String name) {
         return CommandSet.prepare(commands.parser(name), session.console())
                 .setUnmatchedOptionsArePositionalParams(true)
                 .setParameterExceptionHandler((wrong, given) -> {
