@@ -34,6 +34,8 @@ class DocumentsTest {
                     .filter(file -> file.toString().endsWith(".md"))
                     .forEach(documents::add);
         }
+        documents.add(ROOT.resolve("lib/raft/src/test/README.md"));
+        documents.add(ROOT.resolve("packages/helm/raftkv/README.md"));
         return documents;
     }
 

@@ -18,9 +18,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks that all tests, scenarios and planted bugs named in {@code docs/verification.md} exist. */
+/** Checks that all tests, scenarios and planted bugs named in {@code docs/verification.md} and in the index of tests exist. */
 class VerificationDocumentTest {
     private static final Path DOCUMENT = Project.ROOT.resolve("docs/verification.md");
+    private static final Path INDEX = Path.of("src", "test", "README.md");
     private static final Path RESOURCES = Path.of("src", "test", "resources");
 
     /** Returns the sources of all modules, by class name. Sources with the same name are concatenated. */
@@ -48,7 +49,7 @@ class VerificationDocumentTest {
 
     @Test
     void allNamedTestsScenariosAndPlantedBugsExist() throws IOException {
-        String text = Files.readString(DOCUMENT);
+        String text = Files.readString(DOCUMENT) + Files.readString(INDEX);
         Map<String, String> sources = sources();
         List<String> missing = new ArrayList<>();
         for (MatchResult name : quoted(text, "([A-Z]\\w+)\\.([a-z]\\w+)")) {
@@ -92,7 +93,7 @@ class VerificationDocumentTest {
     }
 
     private static List<String> rows() throws IOException {
-        return Files.readAllLines(DOCUMENT).stream()
+        return Files.readAllLines(INDEX).stream()
                 .filter(line -> line.matches("\\| (F-conf|[ELRSXMJ])\\d+ \\|.*"))
                 .toList();
     }

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  *
  * <pre>
  * # A description of the bug in a sentence.
- * class: E1                 the class of bugs in docs/verification.md
+ * class: E1                 the class of bugs in src/test/README.md
  * runs: sessions            the runs that search for it, see {@link Runs}; default: commands
  * quick: 40                 the build fails if these first seeds do not find it; omitted for bugs that need longer
  * seed: 11                  the seed that the build tries first; omitted for seed 1

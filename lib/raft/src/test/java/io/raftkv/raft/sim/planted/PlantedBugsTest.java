@@ -32,7 +32,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  * <ul>
  *   <li>{@code planted}: selects bugs by a regular expression for their names. With {@code sim.seed} it executes one run of
  *       the bug and prints all events.
- *   <li>{@code planted.table=true}: searches for all bugs, and rewrites the table of {@code docs/verification.md}
+ *   <li>{@code planted.table=true}: searches for all bugs, and rewrites the table of {@code lib/raft/src/test/README.md}
  *   <li>{@code planted.starts}: the number of first seeds for each bug, 5 by default
  *   <li>{@code planted.limit}: the maximum number of runs from each first seed, 1000 by default
  *   <li>{@code planted.minutes}: ends the search after this time. The next search continues there, see {@link PlantedSearch}.
@@ -49,7 +49,7 @@ class PlantedBugsTest {
     private static final double MINUTES = Double.parseDouble(System.getProperty("planted.minutes", "1e6"));
     private static final int THREADS =
             Integer.getInteger("sim.threads", Math.min(2, Runtime.getRuntime().availableProcessors()));
-    private static final Path DOCUMENT = Project.ROOT.resolve("docs/verification.md");
+    private static final Path DOCUMENT = Project.ROOT.resolve("lib/raft/src/test/README.md");
     private static final String TABLE_BEGINS = "<!-- table of planted bugs: written by PlantedBugsTest -->\n";
     private static final String TABLE_ENDS = "<!-- end of the table -->\n";
 
