@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. docs/operations.md explains the metrics, and what to do.
+# Alert rules for Prometheus. docs/monitoring.md explains the metrics, and what to do.
 #
 # The job of all KV servers of a cluster must have one name, and so must that of its coordinators. See prometheus.yaml.
 groups:

@@ -95,7 +95,7 @@ class AdminPagesTest {
         }
         List<String> missing = new ArrayList<>();
         for (String file :
-                List.of("packages/monitoring/alerts.yaml", "packages/monitoring/grafana.json", "docs/operations.md")) {
+                List.of("packages/monitoring/alerts.yaml", "packages/monitoring/grafana.json", "docs/monitoring.md")) {
             TreeSet<String> used = new TreeSet<>();
             Matcher names = METRIC.matcher(Files.readString(Path.of("..", file)));
             while (names.find()) {

@@ -106,7 +106,7 @@ final class LiveImport {
 
     /**
      * Checks that one transaction can use all databases of Redis. No transaction can if the cluster spreads the databases over its
-     * shards, see docs/operations.md.
+     * shards, see docs/backup.md.
      */
     private void checkDatabases() throws IOException {
         try (ServerLink target = cluster.connect(endpoints.get(0));
