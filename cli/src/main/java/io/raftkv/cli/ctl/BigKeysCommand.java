@@ -14,7 +14,6 @@ import io.raftkv.protocol.KeySlot;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
@@ -68,7 +67,7 @@ final class BigKeysCommand implements Callable<Integer> {
                 if (hasDatabases) {
                     cells.add(3, key.database() == null ? "-" : key.database().toString());
                 }
-                table.row(cells.toArray(String[]::new));
+                table.row(cells.toArray());
             }
             table.lines(session.console()).forEach(session::print);
         }

@@ -30,6 +30,12 @@ final class Connection implements AutoCloseable {
         return checked(line, ask(line));
     }
 
+    /** Like {@link #call(String)}, for a command that is split already. */
+    RespValue call(List<String> words) throws Exception {
+        String shown = words.get(0) + (words.get(0).equals("EVAL") ? " " + words.get(1) : "");
+        return checked(shown, Patience.get(client.send(words.toArray(String[]::new))));
+    }
+
     /** Sends all lines before it reads the replies, none of which may be an error. */
     List<RespValue> pipeline(List<String> lines) throws Exception {
         List<CompletableFuture<RespValue>> sent = lines.stream().map(this::send).toList();

@@ -34,6 +34,9 @@ final class SmallCluster implements AutoCloseable {
     final int coordinatorAdminPort = FreePorts.next();
     final int serverAdminPort = FreePorts.next();
 
+    /** Further options for the JVMs, each behind a space. */
+    String javaOptions = "";
+
     private final Build build;
     private final Path folder;
     private final Kind kind;
@@ -115,7 +118,7 @@ final class SmallCluster implements AutoCloseable {
         List<String> arguments = new ArrayList<>(List.of(program, "--data=" + folder.resolve(program)));
         arguments.add("--peer-key=" + certificates().resolve("peers.pem")); // Users need one.
         arguments.addAll(List.of(options));
-        running.add(build.start(log(), QUICK_COMPILER, arguments.toArray(String[]::new)));
+        running.add(build.start(log(), QUICK_COMPILER + javaOptions, arguments.toArray(String[]::new)));
     }
 
     /** Outside of the folder, so that no private key is recorded. */
