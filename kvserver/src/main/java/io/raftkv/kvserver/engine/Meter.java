@@ -103,6 +103,11 @@ public final class Meter {
         check(0);
     }
 
+    /** Returns the most memory that {@link #holdForScript} accepts now. */
+    public long roomForScript() {
+        return maxBytes - (bytes() - copied - ofScript);
+    }
+
     /** Sets the memory of the script that runs. */
     public void holdForScript(long bytes) {
         copied = 0;

@@ -137,4 +137,11 @@ final class Budget {
         interval = untilNext;
         bytes = untilNext;
     }
+
+    /** Lets the next count come after at most so many bytes. */
+    void countWithin(long most) {
+        long cut = Math.max(0, bytes - most);
+        bytes -= cut;
+        interval -= cut;
+    }
 }

@@ -124,6 +124,11 @@ public final class LuaRun {
         return !budget.isFixed();
     }
 
+    /** Lets the next report of the live bytes come after at most so many allocated bytes. For a run that {@link #countsLiveBytes}. */
+    public void reportWithin(long bytes) {
+        budget.countWithin(bytes);
+    }
+
     /** Counts bytes that the host is about to allocate, and needs until its function returns or else until the run ends. */
     public void reserve(long bytes) {
         budget.allocateLive(bytes);

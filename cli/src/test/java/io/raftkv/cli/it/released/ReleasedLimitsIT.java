@@ -62,7 +62,7 @@ class ReleasedLimitsIT {
                 List.of("SETRANGE", "sparse", "536870000", "end"),
                 List.of("DEL", "sparse"),
                 script("local n = 0 for i = 1, 2000000 do n = n + 1 end return n"),
-                script("local t = {} for i = 1, 200 do t[i] = string.rep('x', 250000) end return #t"),
+                script("local t = {} for i = 1, 250 do t[i] = string.rep('x', 250000) end return #t"),
                 script("local t = {} for i = 1, 250000 do t[i] = {i} end return #t"),
                 script("for i = 1, 20 do redis.call('copy', 'data0', 'c' .. i) end return redis.call('dbsize')"),
                 script("for i = 1, 20 do redis.call('del', 'c' .. i) end return redis.call('dbsize')"),

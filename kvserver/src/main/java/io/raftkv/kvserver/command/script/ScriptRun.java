@@ -33,8 +33,8 @@ public final class ScriptRun {
     /** A step of a command is some thousand times as long as an instruction of Lua at worst, and much shorter mostly. */
     public static final int STEPS_PER_COMMAND_STEP = 10;
 
-    /** Live values count as so many fifths of their size. They can grow by half until they are counted again. */
-    private static final int LIVE_FIFTHS = 8;
+    /** The least part of its live values that a script may allocate before they are counted again. */
+    private static final int LEAST_GROWTH = 16;
 
     /** Redis's text; clients match it. */
     public static final String NO_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
@@ -43,6 +43,8 @@ public final class ScriptRun {
     private final @Nullable Meter meter;
     private final Map<String, Library.Function> functions = new LinkedHashMap<>();
     private final Map<String, LuaFunction> bodies = new LinkedHashMap<>();
+    /** The run that reports to the meter. */
+    private @Nullable LuaRun metered;
     /** The steps of the whole run, when it has ended. */
     private long steps;
     /** The part of them that its commands have counted already. */
@@ -116,13 +118,21 @@ public final class ScriptRun {
         if (!mayGrow && mayWrite && flags != null) {
             throw new ScriptException(NO_MEMORY);
         }
-        LuaRun run = new LuaRun(
-                globals,
-                meter.stepsLeft() * STEPS_PER_COMMAND_STEP,
-                live -> meter.holdForScript(live * LIVE_FIFTHS / 5),
-                this);
+        LuaRun run = new LuaRun(globals, meter.stepsLeft() * STEPS_PER_COMMAND_STEP, live -> hold(meter, live), this);
         run.seed(host.seed());
+        metered = run;
         return run;
+    }
+
+    /** Counts the live values, and what they can grow until the next count. Near the limit, that count comes sooner. */
+    private void hold(Meter ofWrite, long live) {
+        long margin = live / 8; // For the garbage collector.
+        long free = ofWrite.roomForScript() - live - margin;
+        long growth = Math.max(live / LEAST_GROWTH, Math.min(live / 2, free / 2));
+        ofWrite.holdForScript(live + margin + growth);
+        if (growth < live / 2) {
+            Objects.requireNonNull(metered).reportWithin(growth);
+        }
     }
 
     /** Returns whether a limit has ended the whole write. */
