@@ -104,7 +104,7 @@ final class HostileClient {
                 await(shown(request)).until(() -> reply.isDone() || isBlocked(watcher));
                 if (!reply.isDone()) {
                     client.close();
-                    await(shown(request)).until(() -> !isBlocked(watcher));
+                    await(shown(request)).until(() -> !client.isOpen() && !isBlocked(watcher));
                 }
             }
         }
