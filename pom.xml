@@ -37,12 +37,12 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <!-- The name of the Java module; a Maven module whose name is no Java name sets it. -->
     <raftkv.javaModule>io.raftkv.${project.artifactId}</raftkv.javaModule>
-    <netty.version>4.2.20.Final</netty.version>
+    <netty.version>4.2.22.Final</netty.version>
     <prometheus.version>1.10.0</prometheus.version>
-    <jackson.version>2.22.4</jackson.version>
+    <jackson.version>2.23.1</jackson.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.6.6</logback.version>
-    <rocksdb.version>10.10.1.1</rocksdb.version>
+    <logback.version>1.6.10</logback.version>
+    <rocksdb.version>11.8.1</rocksdb.version>
     <junit.version>5.14.4</junit.version>
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
@@ -50,6 +50,7 @@
     <surefire.argLine>-XX:+UseSerialGC -Xmx1g -Dio.netty.leakDetection.level=paranoid -Djdk.attach.allowAttachSelf=true</surefire.argLine>
     <!-- The quick tests end before the optimizing compiler has paid for its CPU time. -->
     <surefire.compiler>-XX:TieredStopAtLevel=1</surefire.compiler>
+    <!-- Modules whose tests wait little set 1: each JVM needs some seconds to warm up. -->
     <surefire.forks>3</surefire.forks>
     <!-- Tests with this tag are slow, or need another program. -->
     <excludedGroups>full</excludedGroups>
@@ -86,7 +87,7 @@
       <dependency><groupId>com.fasterxml.jackson.dataformat</groupId><artifactId>jackson-dataformat-yaml</artifactId><version>${jackson.version}</version></dependency>
       <dependency><groupId>org.jgroups</groupId><artifactId>jgroups</artifactId><version>5.5.7.Final</version></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>4.7.7</version></dependency>
-      <dependency><groupId>org.jline</groupId><artifactId>jline</artifactId><version>4.5.0</version></dependency>
+      <dependency><groupId>org.jline</groupId><artifactId>jline</artifactId><version>4.7.0</version></dependency>
       <dependency><groupId>org.mvnpm</groupId><artifactId>htm</artifactId><version>3.1.1</version></dependency>
       <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>2.2.2</version></dependency>
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>3.27.7</version></dependency>
@@ -268,6 +269,10 @@
           <version>3.5.4</version>
           <configuration>
             <argLine>${surefire.argLine} ${surefire.compiler}</argLine>
+            <!-- The rules need only the names of foreign classes. Reading those takes most of their time. -->
+            <systemPropertyVariables>
+              <archunit.resolveMissingDependenciesFromClassPath>false</archunit.resolveMissingDependenciesFromClassPath>
+            </systemPropertyVariables>
             <!-- Many tests wait for elections and time-outs, so several classes at a time need little more time than one. -->
             <forkCount>${surefire.forks}</forkCount>
             <trimStackTrace>false</trimStackTrace>
@@ -297,7 +302,7 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>2.46.1</version>
+        <version>3.12.0</version>
         <configuration>
           <java>
             <palantirJavaFormat><version>2.80.0</version></palantirJavaFormat>

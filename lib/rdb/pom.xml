@@ -11,6 +11,8 @@
   <name>RaftKV :: rdb</name>
   <description>Reads and writes values and files in the RDB format of Redis</description>
 
+  <properties><surefire.forks>1</surefire.forks></properties>
+
   <dependencies>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
   </dependencies>

@@ -22,6 +22,9 @@ import org.rocksdb.WriteBufferManager;
  * <p>Threads: any.
  */
 public final class RocksSettings implements AutoCloseable {
+    /** Fixed, because a server may go back to a release with an earlier RocksDB. */
+    private static final int TABLE_FORMAT = 6;
+
     private static final long INDEX_BYTES = 32 << 20;
     private static final long WRITE_BUFFERS_BYTES = 64 << 20;
     private static final long WRITE_BUFFER_BYTES = 8 << 20;
@@ -87,6 +90,7 @@ public final class RocksSettings implements AutoCloseable {
                 .setBlobGarbageCollectionAgeCutoff(OLDEST)
                 .setBlobGarbageCollectionForceThreshold(MAX_GARBAGE)
                 .setTableFormatConfig(new BlockBasedTableConfig()
+                        .setFormatVersion(TABLE_FORMAT)
                         .setBlockCache(indexes)
                         .setCacheIndexAndFilterBlocks(true)
                         .setFilterPolicy(new BloomFilter(10)));

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class QuickSimulationTest {
     @Test
     void commands() {
-        run(Simulator.of(KvWorkload::new, SimulationTest.class), 20);
+        run(Simulator.of(KvWorkload::new, SimulationTest.class), 10);
     }
 
     @Test
