@@ -113,7 +113,13 @@ final class BigKeysCommand implements Callable<Integer> {
                 search(server, database, 0, KeySlot.SLOTS - 1, progress);
             }
         } catch (CompletionException e) {
-            missing.add("the plain port: " + ReplicaReader.reason(e));
+            String reason = ReplicaReader.reason(e);
+            if (reason.contains("NOPERM")) {
+                session.warn(
+                        "only the keys of the cluster port are shown; the others need the rights to RKV.PLAIN and INFO");
+            } else {
+                missing.add("the plain port: " + reason);
+            }
         }
     }
 

@@ -111,7 +111,7 @@ public record ServerConfig(
 
         @Setting(
                 text =
-                        "The largest number of clients at a time. Further connections are refused. At most a quarter of the files that the"
+                        "The largest number of clients at both ports. Further connections are refused. At most a quarter of the files that the"
                                 + " process can open (`ulimit -n`).",
                 min = 1,
                 max = 1_000_000,
@@ -129,8 +129,8 @@ public record ServerConfig(
         @Setting(
                 name = "notify-keyspace-events",
                 text =
-                        "The changes of keys that this server publishes to its clients, as in Redis. `CONFIG SET` changes the"
-                                + " setting until the next restart.",
+                        "The changes of keys that this server publishes to its clients, as in Redis. A value of `CONFIG SET`"
+                                + " replaces it in the whole cluster, also after restarts.",
                 defaultValue = "off")
         EventClasses keyspaceEvents,
 

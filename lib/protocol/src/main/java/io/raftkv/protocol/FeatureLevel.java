@@ -11,7 +11,8 @@ import io.raftkv.config.ConfigException;
  *   <tr><th>1</th><td>strings, expiry, exactly-once writes, moves of shards</td></tr>
  *   <tr><th>2</th><td>further types, transactions, scripts</td></tr>
  *   <tr><th>3</th><td>users, databases in different shards, {@code RKV.FORWARD} in its present form</td></tr>
- *   <tr><th>4</th><td>services: random ids of sessions, writes that need their session, the event {@code elected}</td></tr>
+ *   <tr><th>4</th><td>services: random ids of sessions, writes that need their session, the event {@code elected}; long writes;
+ *       settings of the cluster</td></tr>
  * </table>
  *
  * <p>The system property {@value #PROPERTY} makes a process behave as an earlier build, for tests of upgrades.

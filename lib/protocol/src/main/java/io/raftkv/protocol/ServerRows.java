@@ -85,10 +85,10 @@ final class ServerRows {
                 .keyless("time", 1, "Returns the time of this server.", "loading", "stale", "fast")
                 .tips("nondeterministic_output")
                 .differs("In transactions and scripts, returns the time of the cluster.")
-                .keyless("flushall", -1, "Deletes all keys of the cluster.", "write")
+                .keyless("flushall", -1, "Deletes all keys.", "write")
                 .categories("@dangerous", "@keyspace")
                 .differs("At the cluster port, empties all shards, whatever server receives it.")
-                .keyless("flushdb", -1, "Deletes all keys of the cluster.", "write")
+                .keyless("flushdb", -1, "Deletes all keys.", "write")
                 .categories("@dangerous", "@keyspace")
                 .differs("At the cluster port, empties all shards, whatever server receives it.")
                 .all();
@@ -191,7 +191,13 @@ final class ServerRows {
                         1,
                         "Returns the bytes that this server's clients have sent, by hash slot.",
                         "admin")
-                .keyless("rkv.plain", -3, "Executes a command on a database of the plain port.", "admin", "noscript")
+                .keyless(
+                        "rkv.plain",
+                        -3,
+                        "Executes a command on a database of the plain port.",
+                        "admin",
+                        "noscript",
+                        "may_replicate")
                 .keyless(
                         "rkv.clients",
                         -2,

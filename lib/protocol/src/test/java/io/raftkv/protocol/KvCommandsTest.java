@@ -64,7 +64,7 @@ class KvCommandsTest {
                 .collect(Collectors.joining("", """
                         # Commands
 
-                        Arguments, replies and errors are those of Redis 7.0. [protocol.md](protocol.md#redis-commands) explains what is
+                        Arguments, replies and errors are those of Redis 7.0. [compatibility.md](compatibility.md) explains what is
                         different for all commands, and describes the commands that Redis does not have. `KvCommandsTest` generates this
                         page.
                         """, ""));
