@@ -39,7 +39,10 @@ final class ConnectionRegistry implements OpenConnections {
     private final RespHandler handler;
     private final RespLimits limits;
     private final BackPressure backPressure;
-    private volatile int maxConnections;
+    /** Each brings its share of the files that the process can open. */
+private final int ports;
+
+private volatile int maxConnections;
     private final @Nullable OtherProtocol other;
     private final @Nullable ServerTls tls;
     private final boolean onlyTls;
@@ -70,14 +73,15 @@ final class ConnectionRegistry implements OpenConnections {
             @Nullable OtherProtocol other,
             @Nullable ServerTls tls,
             boolean onlyTls,
-            long firstId) {
+            long firstId, int ports) {
         this.handler = handler;
         this.lastId = new AtomicLong(firstId - 1);
         this.limits = limits;
         this.output = OutputBudget.ofHeap(limits);
         this.outputOfSecond = OutputBudget.ofHeap(limits);
         this.backPressure = backPressure;
-        this.maxConnections = Math.min(maxConnections, OpenFiles.maxConnections());
+        this.ports = ports;
+this.maxConnections = Math.min(maxConnections, ports * OpenFiles.maxConnections());
         if (this.maxConnections < maxConnections) {
             ServerConnection.LOG.info(
                     "this server accepts {} clients instead of {}, because the process can open only a few files; raise the limit (ulimit -n)",
@@ -192,7 +196,7 @@ final class ConnectionRegistry implements OpenConnections {
 
     @Override
     public void setMax(int connections) {
-        maxConnections = Math.min(connections, OpenFiles.maxConnections());
+        maxConnections = Math.min(connections, ports * OpenFiles.maxConnections());
     }
 
     @Override
