@@ -22,6 +22,8 @@ final class Follower {
     private final Elections elections;
     private long roundEchoed;
     private long roundEchoedTerm;
+    /** The last entry that was committed before this replica received it, or before it started; -1 until a leader has sent entries. */
+    private long missedIndex = -1;
 
     Follower(ReplicaState state, Outbox outbox, Elections elections) {
         this.state = state;
@@ -48,8 +50,12 @@ final class Follower {
             refuse(from, message);
             return;
         }
+        long committed = Math.min(message.leaderCommit(), message.lastIndex());
+        if (missedIndex < 0 || committed > state.log.lastIndex()) {
+            missedIndex = committed;
+        }
         appendMissing(entries);
-        state.commitTo(Math.min(message.leaderCommit(), message.lastIndex()));
+        state.commitTo(committed);
         if (entries.isEmpty()) {
             echo(from, message.lastIndex(), message.round());
         }
@@ -147,12 +153,15 @@ final class Follower {
         return new Message.AppendResponse(state.term(), true, index, 0, 0, round, reportedBacklog());
     }
 
-    /** Returns the bytes that wait to be applied, or the {@link DiskState} for a small backlog, which is normal under load. */
+    /**
+     * Returns the bytes that wait to be applied, or the {@link DiskState} for a small backlog, which is normal under load. Missed entries count
+     * however small they are: a short command can take long, and a new leader would serve no client until it has ended.
+     */
     private long reportedBacklog() {
         long bytes = state.unappliedBytes();
-        return bytes == 0 || bytes < state.options.maxUnappliedBytes / SMALL_PART
-                ? state.shortage.disk().asBacklog()
-                : bytes;
+        long ofDisk = state.shortage.disk().asBacklog();
+        boolean isLarge = bytes > 0 && bytes >= state.options.maxUnappliedBytes / SMALL_PART;
+        return isLarge || ofDisk == 0 && state.lastApplied() < missedIndex ? bytes : ofDisk;
     }
 
     /** Acknowledges at once what is already durable, so that a slow disk does not look like a dead replica. */

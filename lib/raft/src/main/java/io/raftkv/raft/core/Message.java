@@ -130,7 +130,7 @@ public sealed interface Message {
      * @param hintIndex on refusal the index at which the leader should try next
      * @param hintTerm the term of the follower's entry at {@code hintIndex}
      * @param round the round of the message to which this is the response
-     * @param unappliedBytes of committed entries that the follower has not applied, 0 if they are few, see
+     * @param unappliedBytes of committed entries that the follower has not applied, 0 if they are few and new, see
      *     {@link RaftOptions#maxUnappliedBytes}. 1 and 2 stand for a {@link DiskState}
      * @param memory of the follower's server
      */
