@@ -8,20 +8,11 @@ import org.jspecify.annotations.Nullable;
  * Executes the instructions of functions.
  *
  * <p>A call of a function by a script does not call a method of Java, so coroutines need no threads. The code of
- * {@link #proceed} must stay below 8,000 bytes: HotSpot never compiles longer methods.
+ * {@link #execute} must stay below 8,000 bytes: HotSpot never compiles longer methods.
  *
  * <p>Threads: one at a time for each run.
  */
 final class Interpreter {
-    /**
-     * The rounds of loops after which {@link #proceed} returns and is called again. When a script takes a new path, HotSpot drops the compiled
-     * code, and interprets the running call until its slowest compiler is done. A new call gets quickly compiled code at once.
-     */
-    private static final int ROUNDS = 200;
-
-    /** Where {@link #proceed} continues. */
-    private record Pause(LuaCall call, int pc) {}
-
     private Interpreter() {}
 
     private static @Nullable Object operand(@Nullable Object[] r, @Nullable Object[] k, int x) {
@@ -34,25 +25,15 @@ final class Interpreter {
      * @return its result, or {@link LuaCall#YIELD}
      */
     static @Nullable Object execute(LuaRun run, LuaCall entry) {
-        Object result = proceed(run, entry, entry.pc);
-        while (result instanceof Pause pause) {
-            result = proceed(run, pause.call, pause.pc);
-        }
-        return result;
-    }
-
-    private static @Nullable Object proceed(LuaRun run, LuaCall first, int firstPc) {
         Budget budget = run.budget;
-        LuaCall call = first;
-        int pc = firstPc;
-        int rounds = ROUNDS;
+        LuaCall call = entry;
         while (true) {
             Closure closure = (Closure) Objects.requireNonNull(call.function);
             Prototype prototype = closure.prototype;
             long[] code = prototype.code();
             @Nullable Object[] k = prototype.constants();
             @Nullable Object[] r = call.r;
-
+            int pc = call.pc;
             // Instructions from here on are not counted yet.
             int counted = pc;
             boolean same = true;
@@ -210,9 +191,6 @@ final class Interpreter {
                         if (b < 0) {
                             budget.step(pc - counted);
                             counted = pc + b;
-                            if (--rounds == 0) {
-                                return new Pause(call, counted);
-                            }
                         } else if (!budget.isFixed()) {
                             counted += b; // Skipped instructions are free.
                         }
@@ -312,9 +290,6 @@ final class Interpreter {
                             budget.step(pc - counted);
                             pc += b;
                             counted = pc;
-                            if (--rounds == 0) {
-                                return new Pause(call, pc);
-                            }
                         }
                         break;
                     }
@@ -324,9 +299,6 @@ final class Interpreter {
                             budget.step(pc - counted);
                             pc += b;
                             counted = pc;
-                            if (--rounds == 0) {
-                                return new Pause(call, pc);
-                            }
                         }
                         break;
                     case Op.CLOSURE:
@@ -339,7 +311,6 @@ final class Interpreter {
                         throw new IllegalStateException("unknown instruction " + (i & 0xff));
                 }
             }
-            pc = call.pc;
         }
     }
 
