@@ -225,6 +225,8 @@ public final class CommandLog {
         isUnfinished = true;
         if (steps - stepsBeforeEntry > QUICK_ENTRY_STEPS) {
             longWork.leaveHome();
+        } else if (place == 0) {
+            longWork.nextEntry();
         }
         RespValue reply = apply(entry, bytes, Allowance.DEFAULT, engine);
         isUnfinished = false;

@@ -24,6 +24,7 @@ import io.raftkv.kvserver.command.zset.SortedSetRanges;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -43,7 +44,7 @@ public final class DataCommands {
     private static final DataCommands INSTANCE = new DataCommands();
 
     private final List<Command> all = new ArrayList<>();
-    private final Map<String, Command> byName = new TreeMap<>();
+    private final Map<String, Command> byName = new LinkedHashMap<>();
     private final Map<String, Command> onDatabases = new TreeMap<>();
     /** By number; null for an unused number. */
     private final @Nullable Command[] byNumber = new Command[MAX_NUMBERS];

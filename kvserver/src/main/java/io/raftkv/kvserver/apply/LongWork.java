@@ -24,6 +24,13 @@ public interface LongWork {
      */
     default void leaveHome() {}
 
+    /**
+     * The next entry begins. Many short entries take long too, as after a restart.
+     *
+     * @throws io.raftkv.raft.ApplyElsewhere as {@link #begin}
+     */
+    default void nextEntry() {}
+
     /** The long write needs much memory. May wait until other shards have ended such writes. */
     default void reserveMemory() {}
 

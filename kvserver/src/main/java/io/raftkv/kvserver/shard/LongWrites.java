@@ -27,6 +27,9 @@ final class LongWrites implements LongWork {
     /** A restart must not repeat a write that needs more memory. Other shards may have filled the heap by then. */
     private static final long REPEATABLE_BYTES = Runtime.getRuntime().maxMemory() / 10;
 
+    /** Half of the time between heartbeats. */
+    private static final long MAX_BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
     private final ShardLoop loop;
     private final LongSupplier dataBytes;
     private Runnable takeSnapshot = () -> {};
@@ -57,6 +60,13 @@ final class LongWrites implements LongWork {
     public void leaveHome() {
         if (!loop.isAway()) {
             throw new ApplyElsewhere(loop.away());
+        }
+    }
+
+    @Override
+    public void nextEntry() {
+        if (loop.busyNanos() > MAX_BUSY_NANOS) {
+            leaveHome();
         }
     }
 

@@ -34,6 +34,10 @@ public final class ShardLoop implements EventLoop {
     /** The task for which the shard leaves its home, when the present task has ended. */
     private @Nullable Runnable leaving;
 
+    /** Whether {@link #runTasks} runs, and since when. */
+    private boolean isRunning;
+
+    private long runningSinceNanos;
     private volatile boolean isAway;
 
     /** The thread that runs the long task. */
@@ -76,6 +80,8 @@ public final class ShardLoop implements EventLoop {
 
     private void runTasks() {
         isAway = false;
+        runningSinceNanos = nowNanos();
+        isRunning = true;
         try {
             for (int i = 0; i < TASKS_AT_ONCE && leaving == null; i++) {
                 Runnable task = tasks.poll();
@@ -86,6 +92,7 @@ public final class ShardLoop implements EventLoop {
                 task.run();
             }
         } finally {
+            isRunning = false;
             if (leaving != null) {
                 leave(leaving);
             } else {
@@ -123,6 +130,11 @@ public final class ShardLoop implements EventLoop {
         } catch (RejectedExecutionException e) {
             LOG.debug("a long write has ended after its server was closed", e);
         }
+    }
+
+    /** Returns for how long the tasks of this shard have kept its home from other work. Threads: this loop. */
+    long busyNanos() {
+        return isRunning ? nowNanos() - runningSinceNanos : 0;
     }
 
     /** Returns whether the shard is on a thread of its own. */

@@ -1,14 +1,24 @@
 package io.raftkv.kvserver.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.local.LocalIoHandler;
+import io.raftkv.kvserver.apply.CommandEncoder;
+import io.raftkv.kvserver.apply.CommandLog;
+import io.raftkv.kvserver.engine.PageEngine;
+import io.raftkv.raft.ApplyElsewhere;
+import io.raftkv.raft.Bytes;
+import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.EventLoop;
+import io.raftkv.raft.session.SessionCommand;
 import io.raftkv.raft.transport.netty.NettyLoop;
+import io.raftkv.resp.RespValue;
 import io.raftkv.testkit.Patience;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -89,5 +99,25 @@ class ShardLoopTest {
         });
         loop.execute(() -> seen.add("next"));
         await().untilAsserted(() -> assertThat(seen).containsExactly("next"));
+    }
+
+    /** After a restart, a shard applies many short entries in one task. The home must answer its peers meanwhile. */
+    @Test
+    void aShardThatKeepsItsHomeBusyLeavesAtTheNextEntry() throws Exception {
+        StoppedClockLoop clock = new StoppedClockLoop(home);
+        ShardLoop busy = new ShardLoop(clock, threads);
+        CommandLog log = new CommandLog(new LongWrites(busy, () -> 0));
+        PageEngine engine = new PageEngine();
+        Bytes write = CommandEncoder.time();
+        Bytes command = write.slice(SessionCommand.payloadAt(write), write.length());
+        Patience.get(CompletableFuture.runAsync(
+                () -> {
+                    assertThat(log.apply(new EntryInfo(1, 0, 1), command, engine))
+                            .isEqualTo(RespValue.ok());
+                    clock.advance(Duration.ofMillis(60));
+                    assertThatThrownBy(() -> log.apply(new EntryInfo(2, 0, 1), command, engine))
+                            .isInstanceOf(ApplyElsewhere.class);
+                },
+                busy));
     }
 }

@@ -40,9 +40,9 @@ final class ConnectionRegistry implements OpenConnections {
     private final RespLimits limits;
     private final BackPressure backPressure;
     /** Each brings its share of the files that the process can open. */
-private final int ports;
+    private final int ports;
 
-private volatile int maxConnections;
+    private volatile int maxConnections;
     private final @Nullable OtherProtocol other;
     private final @Nullable ServerTls tls;
     private final boolean onlyTls;
@@ -73,7 +73,8 @@ private volatile int maxConnections;
             @Nullable OtherProtocol other,
             @Nullable ServerTls tls,
             boolean onlyTls,
-            long firstId, int ports) {
+            long firstId,
+            int ports) {
         this.handler = handler;
         this.lastId = new AtomicLong(firstId - 1);
         this.limits = limits;
@@ -81,7 +82,7 @@ private volatile int maxConnections;
         this.outputOfSecond = OutputBudget.ofHeap(limits);
         this.backPressure = backPressure;
         this.ports = ports;
-this.maxConnections = Math.min(maxConnections, ports * OpenFiles.maxConnections());
+        this.maxConnections = Math.min(maxConnections, ports * OpenFiles.maxConnections());
         if (this.maxConnections < maxConnections) {
             ServerConnection.LOG.info(
                     "this server accepts {} clients instead of {}, because the process can open only a few files; raise the limit (ulimit -n)",

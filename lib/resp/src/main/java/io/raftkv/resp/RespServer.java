@@ -213,7 +213,15 @@ public final class RespServer implements AutoCloseable {
         public RespServer start() throws BindException {
             RespHandler commands = Objects.requireNonNull(handler, "a server needs a handler");
             ConnectionRegistry connections = new ConnectionRegistry(
-                    commands, limits, backPressure, maxConnections, other, tls, onlyTls, firstId, secondPort < 0 ? 1 : 2);
+                    commands,
+                    limits,
+                    backPressure,
+                    maxConnections,
+                    other,
+                    tls,
+                    onlyTls,
+                    firstId,
+                    secondPort < 0 ? 1 : 2);
             commands.opened(connections);
             EventLoopGroup own = group == null ? newGroup() : null;
             EventLoopGroup loops = own != null ? own : Objects.requireNonNull(group);

@@ -197,7 +197,8 @@ public final class ScriptRun {
     }
 
     private static LuaTable strings(LuaRun run, List<byte[]> values) {
-        LuaTable table = run.table();
+        // Runs with fixed prices have paid for the growth of the table, and must do so again.
+        LuaTable table = run.countsLiveBytes() ? run.list(new Object[values.size()]) : run.table();
         for (int i = 0; i < values.size(); i++) {
             table.set(i + 1, run.string(values.get(i)));
         }
