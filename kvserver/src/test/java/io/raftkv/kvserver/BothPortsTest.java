@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -173,6 +174,15 @@ class BothPortsTest {
                     .isPositive();
             assertThat(lines.readLine()).contains("\"EVAL\"");
             assertThat(lines.readLine()).endsWith("[0 lua] \"incr\" \"hits\"");
+            for (String command : List.of("MULTI", "SET dropped 1", "DISCARD", "MULTI", "SET kept 1", "EXEC")) {
+                ask(port(used), command);
+            }
+            for (String line : List.of("\"MULTI\"", "\"DISCARD\"", "\"MULTI\"", "\"SET\" \"kept\" \"1\"", "\"EXEC\"")) {
+                assertThat(lines.readLine()).endsWith(line);
+            }
+            ask(plain.get(1), "SET forwarded 1");
+            ask(cluster.get(0), "RKV.PLAIN 4 SET byTool 1");
+            assertThat(lines.readLine()).contains("[4 ", "byTool");
         }
         assertThat(ask(port(asked), "CONFIG SET slowlog-log-slower-than 0")).isEqualTo(RespValue.ok());
         assertThat(ask(port(asked), "CLIENT PAUSE 600000 WRITE")).isEqualTo(RespValue.ok());
@@ -181,6 +191,12 @@ class BothPortsTest {
             await().untilAsserted(() -> assertThat(
                             watcher.ask(cluster.get(0), "CLIENT", "LIST").asText())
                     .contains("flags=b"));
+        }
+        assertThat(ask(plain.get(1), "GET ready").asText()).isEqualTo("1");
+        try (RoutingClient tool = new RoutingClient()) {
+            assertThat(tool.ask(cluster.get(0), "RKV.PLAIN", "0", "GET", "ready")
+                            .asText())
+                    .isEqualTo("1");
         }
         assertThat(paused).isNotDone();
         assertThat(ask(port(asked), "CLIENT UNPAUSE")).isEqualTo(RespValue.ok());
@@ -214,6 +230,9 @@ class BothPortsTest {
                     .doesNotContain("name=tool"));
             assertThat(text(cluster.get(1), "CLIENT LIST")).contains("name=worker");
             assertThat(text(plain.get(0), "CLIENT LIST ID " + id)).hasLineCount(1);
+            CompletableFuture<RespValue> waiting = worker.send("BLPOP", "nothing", "0");
+            await().until(() -> ask(plain.get(0), "CLIENT UNBLOCK " + id).asLong() == 1);
+            assertThat(Patience.get(waiting).isNull()).isTrue();
             assertThat(ask(plain.get(0), "CLIENT KILL no:1").errorMessage()).isEqualTo("ERR No such client");
             assertThat(ask(plain.get(0), "CLIENT KILL ID " + id)).isEqualTo(RespValue.integer(1));
             await().until(() -> !worker.isOpen());
@@ -235,11 +254,13 @@ class BothPortsTest {
                     .startsWith("ERR");
         }
         RespClient busy = client.client(plain.get(1));
-        Patience.get(CompletableFuture.allOf(
-                IntStream.range(0, 1_000).mapToObj(i -> busy.send("GET", "hot")).toArray(CompletableFuture[]::new)));
+        busy.send("SELECT", "7");
+        CompletableFuture<?> reads = CompletableFuture.allOf(
+                IntStream.range(0, 1_000).mapToObj(i -> busy.send("GET", "hot")).toArray(CompletableFuture[]::new));
+        Patience.get(CompletableFuture.allOf(busy.send("SELECT", "0"), reads));
         assertThat(ask(cluster.get(1), "RKV.HOTKEYS 1 ALL").asList().get(0).asList())
                 .startsWith(RespValue.bulk("hot"))
-                .endsWith(RespValue.integer(0));
+                .endsWith(RespValue.integer(7));
         assertThat(ask(cluster.get(1), "RKV.HOTKEYS").asList()).isEmpty();
         assertThat(ask(cluster.get(1), "RKV.TRAFFIC")
                         .asList(row -> row.asList().get(0).asInt()))
@@ -269,6 +290,9 @@ class BothPortsTest {
         await().until(() -> ask(plain.get(1), "SET ready 1").equals(RespValue.ok()));
         await().untilAsserted(
                         () -> assertThat(text(plain.get(1), "CLIENT LIST")).contains("laddr=" + plain.get(0)));
+        try (CoordinatorClient operator = CoordinatorClient.open(ClientConfig.of(node.toString()))) {
+            await().untilAsserted(() -> assertThat(operator.settings().values()).containsEntry("timeout", "8888"));
+        }
     }
 
     @Test
@@ -280,5 +304,27 @@ class BothPortsTest {
         }
         assertThat(setting(plain.get(0), "databases")).isEqualTo("16");
         assertThat(setting(cluster.get(0), "databases")).isEqualTo("1");
+    }
+
+    @Test
+    void aPipelinedCommandFollowsAChangeOfSettingsAtItsLeader() throws Exception {
+        try (Socket subscriber = new Socket(plain.get(0).host(), plain.get(0).port())) {
+            subscriber
+                    .getOutputStream()
+                    .write("SUBSCRIBE __keyspace@0__:moved __keyspace@2__:moved\r\n"
+                            .getBytes(StandardCharsets.US_ASCII));
+            BufferedReader lines =
+                    new BufferedReader(new InputStreamReader(subscriber.getInputStream(), StandardCharsets.US_ASCII));
+            assertThat(lines.lines().filter(":2"::equals).findFirst()).isPresent();
+            assertThat(ask(plain.get(1), "CONFIG SET notify-keyspace-events Kz"))
+                    .isEqualTo(RespValue.ok());
+            RespClient pipeline = client.client(plain.get(1));
+            Patience.get(CompletableFuture.allOf(
+                    pipeline.send("CONFIG", "SET", "notify-keyspace-events", "KA"),
+                    pipeline.send("SET", "moved", "1"),
+                    pipeline.send("MOVE", "moved", "2")));
+            Stream<String> events = lines.lines().filter(line -> line.matches("set|del|move_.*"));
+            assertThat(events.takeWhile(event -> !event.equals("move_to"))).containsExactly("set", "move_from");
+        }
     }
 }

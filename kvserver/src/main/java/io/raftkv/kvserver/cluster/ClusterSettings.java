@@ -6,8 +6,11 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /**
@@ -24,6 +27,9 @@ public final class ClusterSettings implements SharedSettings {
     private final ClusterFile file;
     private final CoordinatorClient coordinator;
     private final Consumer<Exception> onFatal;
+    /** Values that are in use here, and that the coordinator has not confirmed.  */
+    private final Map<String, String> unstored = new ConcurrentHashMap<>();
+
     private Consumer<Map<String, String>> listener = values -> {};
 
     /** @param onFatal called if the data folder cannot be written */
@@ -47,9 +53,17 @@ public final class ClusterSettings implements SharedSettings {
             return CompletableFuture.failedFuture(
                     new IllegalStateException("that needs feature level " + SettingValues.LEVEL));
         }
+        unstored.putAll(values);
+        return send(values);
+    }
+
+    private CompletableFuture<Void> send(Map<String, String> values) {
         List<String> command = new ArrayList<>(List.of("SETTINGS.SET"));
         values.forEach((name, value) -> command.addAll(List.of(name, value)));
-        return coordinator.call(command.toArray(String[]::new)).thenCompose(stored -> read());
+        return coordinator
+                .call(command.toArray(String[]::new))
+                .thenRun(() -> values.forEach(unstored::remove))
+                .thenCompose(stored -> read());
     }
 
     @Override
@@ -73,19 +87,34 @@ public final class ClusterSettings implements SharedSettings {
         });
     }
 
-    /** Reads the settings, in case this server has missed a change. Blocks. */
+    /** Reads the settings, in case this server has missed a change, and sends those again that are not stored. Blocks. */
     void learn(CoordinatorClient session) throws IOException {
         if (hasLevel()) {
             received(session.settings());
+            storeAgain();
+        }
+    }
+
+    private void storeAgain() {
+        Map<String, String> values = new TreeMap<>(unstored);
+        if (!values.isEmpty()) {
+            send(values); // If it fails, the next round repeats it.
         }
     }
 
     /** Stores settings durably, and uses them from now on. Older ones have no effect. */
     private synchronized void received(SettingValues read) throws IOException {
         if (read.version() > table.state().settings().version()) {
+            Map<String, String> before = table.state().settings().values();
+            // A value that was stored meanwhile is newer than one that waits here.
+            unstored.keySet()
+                    .removeIf(name ->
+                            !Objects.equals(before.get(name), read.values().get(name)));
             table.update(state -> state.withSettings(read));
             file.save(table);
-            listener.accept(read.values());
+            Map<String, String> used = new TreeMap<>(read.values());
+            used.putAll(unstored);
+            listener.accept(used);
         }
     }
 }

@@ -14,8 +14,8 @@ public interface SharedSettings {
     void follow(Consumer<Map<String, String>> listener);
 
     /**
-     * Stores new values. The listener has them when the result completes. It fails if the cluster cannot store them now; they may still be
-     * stored then.
+     * Stores new values. The listener has them when the result completes. It fails if the cluster cannot store them now. If only
+     * the coordinator is missing, they are stored later.
      */
     CompletableFuture<?> store(Map<String, String> values);
 

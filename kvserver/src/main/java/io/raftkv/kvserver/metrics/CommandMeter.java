@@ -15,7 +15,6 @@ final class CommandMeter implements CommandObserver {
     private final CommandSpec command;
     private final int number;
     private final CommandStatistics statistics;
-    private final boolean hasKeys;
     /** Of calls in transactions and scripts. Threads: any. */
     private final LongAdder callsInside = new LongAdder();
 
@@ -25,7 +24,6 @@ final class CommandMeter implements CommandObserver {
         this.command = command;
         this.number = number;
         this.statistics = statistics;
-        this.hasKeys = command.firstKey() > 0 || command.finder() != null;
     }
 
     CommandSpec command() {
@@ -70,12 +68,6 @@ final class CommandMeter implements CommandObserver {
         }
         if (nanos >= statistics.slowNanos()) {
             statistics.slow(command, connection, args, nanos);
-        }
-        if (loop.takeSample() && hasKeys) {
-            int[] keys = command.keys(args);
-            if (keys.length > 0) {
-                loop.sample(MeasuredClient.of(connection).database(), args[keys[0]], args);
-            }
         }
     }
 }

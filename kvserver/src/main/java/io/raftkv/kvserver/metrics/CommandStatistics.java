@@ -128,7 +128,8 @@ public final class CommandStatistics {
     void slow(CommandSpec command, RespConnection connection, byte[][] args, long nanos) {
         if (nanos >= slowLog.thresholdNanos()
                 && slowLog.hasRoom()
-                && !command.flags().contains("skip_slowlog")) {
+                && !command.flags().contains("skip_slowlog")
+                && !command.flags().contains("internal")) {
             slowLog.add(connection, args, nanos);
         }
         if (nanos >= latency.thresholdNanos()) {

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.metrics;
 
+import io.raftkv.kvserver.engine.Key;
 import io.raftkv.protocol.KeySlot;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLongArray;
@@ -43,7 +44,7 @@ public final class LoopStatistics {
     }
 
     /** Returns whether the next command is a sample. The distance is random, so that no pattern of commands can hide a key. */
-    boolean takeSample() {
+    private boolean takeSample() {
         if (--untilSample > 0) {
             return false;
         }
@@ -51,8 +52,14 @@ public final class LoopStatistics {
         return true;
     }
 
-    /** Counts a sampled command. Threads: the event loop. */
-    void sample(int database, byte[] key, byte[][] args) {
+    /** Notes a command on keys of a database of the engine. Threads: the event loop. */
+    public void used(int database, Key[] keys, byte[][] args) {
+        if (keys.length > 0 && takeSample()) {
+            sample(database, keys[0].bytes(), args);
+        }
+    }
+
+    private void sample(int database, byte[] key, byte[][] args) {
         hotKeys.add(database, key);
         AtomicLongArray counts = slotBytes;
         if (counts == null) {

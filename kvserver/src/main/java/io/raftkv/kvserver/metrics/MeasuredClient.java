@@ -7,7 +7,7 @@ public interface MeasuredClient {
     /** Returns the counters for the commands of the client. */
     LoopStatistics statistics();
 
-    /** Returns whether the client waits for messages that are no replies, as after MONITOR. Then it may be idle. */
+    /** Returns whether the client waits for messages that are no replies, as after SUBSCRIBE or MONITOR. Then it may be idle. */
     boolean isListening();
 
     /** Returns the selected database, as the engine numbers it. */

@@ -51,7 +51,10 @@ public final class Monitors {
      * @param command null if it is unknown
      */
     public void received(RespConnection connection, @Nullable CommandSpec command, byte[][] args) {
-        if (command == null || !command.accepts(args.length) || command.flags().contains("admin")) {
+        if (command == null
+                || !command.accepts(args.length)
+                || command.flags().contains("admin")
+                || command.flags().contains("internal")) {
             return;
         }
         if (connection.user() != null
@@ -59,6 +62,11 @@ public final class Monitors {
                 || command.flags().contains("no_auth")) {
             send(MeasuredClient.of(connection).database(), SlowLog.address(connection), args);
         }
+    }
+
+    /** A client has sent EXEC, which executes this command on a database of the engine. */
+    public void queuedBy(RespConnection connection, int database, byte[][] args) {
+        send(database, SlowLog.address(connection), args);
     }
 
     /** A script has called a command on a database of the engine. */

@@ -93,7 +93,7 @@ public final class ClientState implements MeasuredClient {
 
     @Override
     public boolean isListening() {
-        return isMonitor;
+        return isMonitor || !subscriptions.isEmpty() || !waiting.isEmpty() || forwardedCache != null;
     }
 
     public static ClientState of(RespConnection connection) {

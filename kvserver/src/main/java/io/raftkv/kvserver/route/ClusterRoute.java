@@ -70,6 +70,7 @@ public final class ClusterRoute implements Route {
     public void execute(ClientState client, Command command, byte[][] args, Reply reply) throws CommandException {
         Key[] keys = command.keys(args, limits);
         int level = shards.levels.check(command);
+        client.statistics().used(0, keys, args);
         Command.Blocking blocking = command.blocking();
         long timeoutMs = command.timeoutMs(args, level);
         if (blocking != null && timeoutMs != Command.Timeout.NO_WAIT) {

@@ -77,7 +77,7 @@ public final class PlainRoute implements Route {
     /** Executes a command on any database. */
     public void execute(ClientState client, Queued queued, Reply reply) throws CommandException {
         Command command = queued.command();
-        command.anyKeys(queued.args(), shards.limits);
+        client.statistics().used(queued.database(), command.anyKeys(queued.args(), shards.limits), queued.args());
         int level = shards.levels.check(command.spec().name(), Math.max(command.level(), ShardWork.LEVEL));
         LocalShards.expectValue(command, queued.args(), reply);
         long timeoutMs = command.timeoutMs(queued.args(), level);

@@ -10,6 +10,7 @@ import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 
 /** The commands between MULTI and EXEC. Threads: the loop of the connection. */
@@ -48,18 +49,33 @@ public final class Transaction {
         return commands.size() + messages.size();
     }
 
+    /** Receives a command or a message as the client has sent it. */
+    public interface Visitor {
+        void visit(int database, String name, byte[][] args);
+    }
+
+    /** Visits the commands and messages in their order. */
+    public void forEach(Visitor visitor) {
+        int sent = 0;
+        for (int place = 0; place < size(); place++) {
+            if (sent < messages.size() && messages.get(sent).place() == place) {
+                Message message = messages.get(sent++);
+                visitor.visit(database, message.command().name(), message.args());
+            } else {
+                Queued queued = commands.get(place - sent);
+                visitor.visit(
+                        queued.database(),
+                        ScriptRights.nameOf(queued.command(), queued.args()),
+                        ScriptRights.sent(queued.command(), queued.args()));
+            }
+        }
+    }
+
     /** Counts the commands and messages, given the reply to EXEC. */
     public CallCounts counts(List<RespValue> replies) {
         CallCounts counts = new CallCounts();
-        int sent = 0;
-        for (int place = 0; place < replies.size(); place++) {
-            if (sent < messages.size() && messages.get(sent).place() == place) {
-                counts.called(messages.get(sent++).command().name(), replies.get(place));
-            } else {
-                Queued queued = commands.get(place - sent);
-                counts.called(ScriptRights.nameOf(queued.command(), queued.args()), replies.get(place));
-            }
-        }
+        Iterator<RespValue> reply = replies.iterator();
+        forEach((ofCommand, name, args) -> counts.called(name, reply.next()));
         return counts;
     }
 

@@ -5,6 +5,7 @@ import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.script.ScriptRights;
 import io.raftkv.kvserver.metrics.CommandStatistics;
+import io.raftkv.kvserver.metrics.Monitors;
 import io.raftkv.kvserver.route.AllShards;
 import io.raftkv.kvserver.route.ClientMessages;
 import io.raftkv.kvserver.route.ClientState;
@@ -48,6 +49,7 @@ final class CommandTables {
             ClientMessages messages,
             ToolCommands tools,
             CommandStatistics statistics,
+            Monitors monitors,
             UserGate gate) {
         this.shards = shards;
         this.messages = messages;
@@ -57,7 +59,7 @@ final class CommandTables {
         plainRoute = new PlainRoute(shards, leader, messages.plain());
         plain = common(plainRoute, false);
         cluster = common(new ClusterRoute(shards, statistics, messages), true);
-        DatabaseSelection databases = new DatabaseSelection(plainRoute, plain.commands);
+        DatabaseSelection databases = new DatabaseSelection(plainRoute, plain.commands, monitors);
         addPlain(plain.commands, databases);
         addCluster(cluster.commands, databases);
         for (Port port : List.of(cluster, plain)) {

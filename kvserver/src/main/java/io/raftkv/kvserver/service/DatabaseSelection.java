@@ -5,6 +5,7 @@ import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.kvserver.metrics.Monitors;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.PlainRoute;
 import io.raftkv.resp.CommandSpec;
@@ -33,8 +34,10 @@ final class DatabaseSelection {
 
     private final PlainRoute route;
     private final CommandTable plainCommands;
+    private final Monitors monitors;
 
-    DatabaseSelection(PlainRoute route, CommandTable plainCommands) {
+    DatabaseSelection(PlainRoute route, CommandTable plainCommands, Monitors monitors) {
+        this.monitors = monitors;
         this.route = route;
         this.plainCommands = plainCommands;
     }
@@ -82,6 +85,9 @@ final class DatabaseSelection {
         ClientState client = ClientState.of(connection);
         client.database = database;
         try {
+            if (monitors.isWatched()) {
+                monitors.received(connection, plainCommands.find(inner), inner);
+            }
             plainCommands.command(connection, inner, reply);
         } finally {
             client.database = 0;

@@ -15,9 +15,11 @@ import io.raftkv.kvserver.pubsub.ChangeNotifier;
 import io.raftkv.kvserver.route.ClientMessages;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.LocalShards;
+import io.raftkv.kvserver.route.Transaction;
 import io.raftkv.kvserver.shard.BlockingCall;
 import io.raftkv.kvserver.tools.ClientPause;
 import io.raftkv.kvserver.tools.ToolCommands;
+import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.OpenConnections;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
@@ -26,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Receives the commands of all connections, at both ports. The second port of the server is that for clients without cluster support. Each
@@ -62,7 +65,7 @@ public final class KvHandler implements RespHandler {
         activity = new ServerActivity(statistics, table.memory());
         messages = new ClientMessages(table, limits, access.log(), statistics, monitors);
         tools = new ToolCommands(shards, config, shared, statistics, activity, monitors, pause, messages, gate);
-        tables = new CommandTables(shards, messages, tools, statistics, gate);
+        tables = new CommandTables(shards, messages, tools, statistics, monitors, gate);
     }
 
     /** Closes a connection that waits for something to which its user has no right any more. Redis does so for messages. */
@@ -132,9 +135,33 @@ public final class KvHandler implements RespHandler {
 
     @Override
     public void command(RespConnection connection, byte[][] args, Reply reply) {
-        if (!pause.isActive() || !pause.hold(portOf(connection).commands().find(args[0]), connection, args, reply)) {
+        if (!pause.isActive() || !pause.hold(toPause(connection, args), connection, args, reply)) {
             execute(connection, args, reply);
         }
+    }
+
+    /** Returns the command that decides whether a pause concerns a request. */
+    private @Nullable CommandSpec toPause(RespConnection connection, byte[][] args) {
+        CommandSpec command = portOf(connection).commands().find(args[0]);
+        return command != null && command.name().equals("rkv.plain") && args.length > 2
+                ? tables.plain.commands().find(args[2])
+                : command;
+    }
+
+    /** As in Redis, the commands of a transaction appear at its EXEC. */
+    private void monitor(
+            RespConnection connection,
+            @Nullable Transaction transaction,
+            @Nullable CommandSpec command,
+            byte[][] args) {
+        if (transaction != null && command != null) {
+            if (TransactionCommands.isQueued(command)) {
+                return;
+            } else if (command.name().equals("exec") && !transaction.isBroken) {
+                transaction.forEach((database, name, queued) -> monitors.queuedBy(connection, database, queued));
+            }
+        }
+        monitors.received(connection, command, args);
     }
 
     @Override
@@ -146,7 +173,7 @@ public final class KvHandler implements RespHandler {
         CommandTables.Port port = portOf(connection);
         ClientState client = ClientState.of(connection);
         if (monitors.isWatched()) {
-            monitors.received(connection, port.commands().find(args), args);
+            monitor(connection, client.transaction, port.commands().find(args), args);
         }
         if (client.plain != null) {
             client.plain.received();

@@ -132,6 +132,7 @@ final class SessionCommands {
             }
             long session = sessionOf(connection, args[2], keys[0]);
             int level = shards.levels.check(command);
+            ClientState.of(connection).statistics().used(0, keys, args);
             ShardWrite.Encoder encoder =
                     () -> CommandEncoder.encodeOnce(command, level, inner, limits, session, sequence, ackedBelow);
             LocalShards.expectValue(command, inner, reply);

@@ -94,6 +94,11 @@ final class TransactionCommands {
         reply.ok();
     }
 
+    /** Returns whether a command is queued between MULTI and EXEC. */
+    static boolean isQueued(CommandSpec command) {
+        return !AT_ONCE.contains(command.name());
+    }
+
     /** Queues a command if the client has begun a transaction. Returns false if the command must be executed now. */
     boolean queue(RespConnection connection, byte[][] args, Reply reply) {
         ClientState client = ClientState.of(connection);

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes CLIENT PAUSE: lets the clients of this server wait. Their commands are executed when the pause ends. CLIENT and CONFIG are
- * never paused, so that an operator can end the pause.
+ * never paused, so that an operator can end the pause. Nor are other servers, whose clients share one connection.
  *
  * <p>Threads: any.
  */
@@ -126,7 +126,10 @@ public final class ClientPause {
     /** Holds a command until the end of the pause. Returns false if the command must be executed now. */
     public boolean hold(@Nullable CommandSpec command, RespConnection connection, byte[][] args, Reply reply) {
 
-        if (command == null || command.name().equals("client") || command.name().equals("config")) {
+        if (command == null
+                || command.flags().contains("internal")
+                || command.name().equals("client")
+                || command.name().equals("config")) {
             return false;
         }
         synchronized (this) {

@@ -104,7 +104,13 @@ final class ConfigCommands {
             if (changed.isDone()) {
                 confirm.run();
             } else {
-                changed.thenRunAsync(confirm, connection.eventLoop());
+                connection.pauseInput(); // The next command may go to another server, and depend on the change.
+                changed.thenRunAsync(
+                        () -> {
+                            confirm.run();
+                            connection.resumeInput();
+                        },
+                        connection.eventLoop());
             }
         } catch (CommandException e) {
             reply.send(e.reply());

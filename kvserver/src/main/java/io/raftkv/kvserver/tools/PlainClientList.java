@@ -18,7 +18,7 @@ import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 
 /**
- * Lets CLIENT LIST and CLIENT KILL at the plain port cover the plain clients of all servers. Servers that do not reply in time are left out.
+ * Lets CLIENT LIST, KILL and UNBLOCK at the plain port cover the plain clients of all servers. Servers that do not reply in time are left out.
  *
  * <p>Threads: the loops of the connections.
  */
@@ -42,7 +42,8 @@ final class PlainClientList {
     void extend(ConnectionCommands commands) {
         commands.limitTo(RespConnection::isAtSecondPort);
         extend(commands.client(), "list", PlainClientList::lines);
-        extend(commands.client(), "kill", PlainClientList::killed);
+        extend(commands.client(), "kill", PlainClientList::sum);
+        extend(commands.client(), "unblock", PlainClientList::sum);
     }
 
     private void extend(SubcommandTable client, String name, BiFunction<RespValue, List<RespValue>, RespValue> merge) {
@@ -77,8 +78,8 @@ final class PlainClientList {
     /** Executes RKV.CLIENTS, by which another server does the same with the plain clients of this one. */
     void forPeer(RespConnection connection, byte[][] args, Reply reply) {
         CommandHandler here = local.get(CommandSpec.lowerCase(args[1]));
-        if (here == null || args.length < 3 && here == local.get("kill")) {
-            reply.error("ERR use RKV.CLIENTS LIST or RKV.CLIENTS KILL, with the arguments of CLIENT");
+        if (here == null || args.length < 3 && here != local.get("list")) {
+            reply.error("ERR use RKV.CLIENTS LIST, KILL or UNBLOCK, with the arguments of CLIENT");
         } else {
             here.command(connection, args, new ForwardedReply(reply) {
                 @Override
@@ -98,8 +99,8 @@ final class PlainClientList {
                         own.asText() + others.stream().map(RespValue::asText).collect(Collectors.joining()));
     }
 
-    /** The form with one address replies OK or an error, the other form a number. */
-    private static RespValue killed(RespValue own, List<RespValue> others) {
+    /** KILL with one address replies OK or an error, the other commands a number. */
+    private static RespValue sum(RespValue own, List<RespValue> others) {
         if (own instanceof RespValue.Int count) {
             return RespValue.integer(
                     count.value() + others.stream().mapToLong(RespValue::asLong).sum());

@@ -86,7 +86,7 @@ final class SettingChanges {
     private CompletableFuture<List<RespValue>> notStored(
             Map<String, String> values, Throwable failure, boolean isPlain) {
         LOG.warn(
-                "the cluster has not stored the settings {}, so a restart undoes their change: {}",
+                "the cluster has not stored the settings {}, so a restart before it has would undo their change: {}",
                 values.keySet(),
                 RespClient.causeOf(failure).getMessage());
         if (!isPlain) {

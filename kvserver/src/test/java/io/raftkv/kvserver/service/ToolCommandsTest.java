@@ -268,4 +268,14 @@ class ToolCommandsTest {
         assertThat(call("CLUSTER SLOT-STATS SLOTSRANGE 2 1").errorMessage())
                 .isEqualTo("ERR Start slot number 2 is greater than end slot number 1");
     }
+
+    @Test
+    void theTimeoutClosesIdleClientsButNoSubscriber() throws Exception {
+        RespClient subscriber = server.plainClient();
+        assertThat(Patience.get(subscriber.send("SUBSCRIBE", "news")).isError()).isFalse();
+        RespClient idle = server.client();
+        assertThat(Patience.get(idle.send("CONFIG", "SET", "timeout", "1"))).isEqualTo(RespValue.ok());
+        await().until(() -> !idle.isOpen());
+        assertThat(Patience.get(server.client().send("PUBLISH", "news", "x"))).isEqualTo(RespValue.integer(1));
+    }
 }

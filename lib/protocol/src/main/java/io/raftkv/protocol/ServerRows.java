@@ -36,7 +36,7 @@ final class ServerRows {
                         .specs())
                 .amend("client")
                 .differs(
-                        "`PAUSE` pauses neither `CLIENT` nor `CONFIG`, so that `UNPAUSE` always works. At the plain port, `LIST` and `KILL` cover the plain clients of all servers.")
+                        "`PAUSE` pauses neither `CLIENT` nor `CONFIG`, so that `UNPAUSE` always works. At the plain port, `LIST`, `KILL` and `UNBLOCK` cover the plain clients of all servers. `PAUSE` and `TRACKING REDIRECT` concern the clients of one server.")
                 .amend("client|info")
                 .tips("nondeterministic_output")
                 .amend("client|list")
@@ -191,13 +191,7 @@ final class ServerRows {
                         1,
                         "Returns the bytes that this server's clients have sent, by hash slot.",
                         "admin")
-                .keyless(
-                        "rkv.plain",
-                        -3,
-                        "Executes a command on a database of the plain port.",
-                        "admin",
-                        "noscript",
-                        "may_replicate")
+                .keyless("rkv.plain", -3, "Executes a command on a database of the plain port.", "admin", "noscript")
                 .keyless(
                         "rkv.clients",
                         -2,

@@ -6,6 +6,7 @@ import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.EarlyLimits;
 import io.raftkv.kvserver.command.Errors;
+import io.raftkv.kvserver.command.KeyEvents;
 import io.raftkv.kvserver.command.KeyWalk;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.ScanRequest;
@@ -34,7 +35,9 @@ public final class DatabaseCommands {
                 Command.write(260, "flushdb", DatabaseCommands::flush).since(2),
                 Command.write(261, "flushall", DatabaseCommands::flushAll).since(2),
                 Command.write(262, "swapdb", DatabaseCommands::swap).since(2),
-                Command.write(263, "move", DatabaseCommands::move).since(2),
+                Command.write(263, "move", DatabaseCommands::move)
+                        .events(DatabaseCommands::moveEvents)
+                        .since(2),
                 Command.read(264, "select", DatabaseCommands::select).since(2),
                 Command.read(265, "watch", DatabaseCommands::versions).since(2),
                 Command.read(266, "rkv.bigkeys", (view, args) -> BigKeysRequest.parse(args.all())
@@ -141,5 +144,15 @@ public final class DatabaseCommands {
             versions.add(RespValue.integer(view.version(args.key(i))));
         }
         return RespValue.array(versions);
+    }
+
+    /** Called for each of the two databases. */
+    private static void moveEvents(KeyEvents events, byte[][] args) {
+        if (events.after().contains(Key.of(args[1]))) {
+            events.created(args[1]);
+            events.report('g', "move_to", args[1]);
+        } else {
+            events.report('g', "move_from", args[1]);
+        }
     }
 }

@@ -99,6 +99,11 @@ public final class ScriptRights {
         return user.line(callable).getBytes(StandardCharsets.UTF_8);
     }
 
+    /** Returns the arguments that the client has sent. */
+    public static byte[][] sent(Command command, byte[][] args) {
+        return command == command() ? Arrays.copyOfRange(args, ADDED, args.length) : args;
+    }
+
     /** Returns the name of the command or subcommand that the client has sent. */
     public static String nameOf(Command command, byte[][] args) {
         if (command == command()) {
