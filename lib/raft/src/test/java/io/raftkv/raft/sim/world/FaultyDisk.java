@@ -189,12 +189,16 @@ public final class FaultyDisk implements Disk {
         Sync sync = new Sync(thread, action);
         syncs.add(sync);
         world.at(world.presentNanos(), process, () -> {
+            long capacity = disk.capacityBytes();
+            disk.setCapacityBytes(Long.MAX_VALUE); // The writes behind the sync have already returned success.
             try {
                 if (syncs.remove(sync)) {
                     sync.finish();
                 }
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
+            } finally {
+                disk.setCapacityBytes(capacity);
             }
         });
     }
@@ -340,6 +344,10 @@ public final class FaultyDisk implements Disk {
         public void force() throws IOException {
             changing();
             if (failsNow(Failure.FORCE, path)) {
+                if (path.endsWith(StateFile.NAME)) {
+                    // A real database writes to new files after a restart. This one appends behind the dropped pages.
+                    throw error(Failure.FORCE);
+                }
                 disk.failNext(SimDisk.Operation.FORCE, 1);
                 file.force();
                 throw new IllegalStateException("the sync of " + path + " was to fail");

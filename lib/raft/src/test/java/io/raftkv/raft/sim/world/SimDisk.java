@@ -219,6 +219,10 @@ public final class SimDisk implements Disk {
         capacityBytes = bytes;
     }
 
+    long capacityBytes() {
+        return capacityBytes;
+    }
+
     /** Flips a bit of a file, durably. */
     public void flipBit(String path, int offset, int bit) {
         file(path).flipBit(offset, bit);

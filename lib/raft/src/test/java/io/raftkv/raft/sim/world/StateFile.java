@@ -20,6 +20,8 @@ import java.util.zip.CRC32C;
  * <p>Threads: one at a time, except {@link #sync}.
  */
 public final class StateFile {
+    static final String NAME = "/state";
+
     private static final int HEADER_BYTES = 2 * Integer.BYTES;
     /** The file grows in such steps, because a simulated file is copied whenever it grows. */
     private static final int GROWTH_BYTES = 128 << 10;
@@ -43,7 +45,7 @@ public final class StateFile {
 
     /** Reads all complete batches. Returns the keys and values that result from them. */
     public Map<Bytes, Bytes> open() throws IOException {
-        String path = folder + "/state";
+        String path = folder + NAME;
         disk.createDirectory(folder);
         file = disk.exists(path) ? disk.open(path) : disk.create(path);
         disk.forceDirectory(folder);
