@@ -91,6 +91,7 @@ public final class RocksSettings implements AutoCloseable {
                 .setBlobGarbageCollectionForceThreshold(MAX_GARBAGE)
                 .setTableFormatConfig(new BlockBasedTableConfig()
                         .setFormatVersion(TABLE_FORMAT)
+                        .setUniformCvThreshold(-1) // RocksDB 10 takes the mark of evenly spread keys for damage.
                         .setBlockCache(indexes)
                         .setCacheIndexAndFilterBlocks(true)
                         .setFilterPolicy(new BloomFilter(10)));
