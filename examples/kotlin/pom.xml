@@ -44,7 +44,7 @@
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
         <configuration>
-          <kotlin><ktfmt><style>KOTLINLANG</style><maxWidth>120</maxWidth></ktfmt></kotlin>
+          <kotlin><ktfmt><version>0.53</version><style>KOTLINLANG</style><maxWidth>120</maxWidth></ktfmt></kotlin>
         </configuration>
       </plugin>
     </plugins>
