@@ -126,7 +126,8 @@ public final class ScriptRun {
 
     /** Counts the live values, and what they can grow until the next count. Near the limit, that count comes sooner. */
     private void hold(Meter ofWrite, long live) {
-        long margin = live / 8; // For the garbage collector.
+        // For the garbage collector. The reserve of the heap suffices for what scripts could take before level 4.
+        long margin = Math.max(0, live - MAX_BYTES) / 8;
         long free = ofWrite.roomForScript() - live - margin;
         long growth = Math.max(live / LEAST_GROWTH, Math.min(live / 2, free / 2));
         ofWrite.holdForScript(live + margin + growth);
