@@ -39,7 +39,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A KV server: it serves clients and peers on one port.
+ * A KV server: it serves cluster clients and peers on one port, and clients without cluster support on a second one.
  *
  * <p>Life cycle: {@link #start} opens the replicas in the data folder and listens. New replicas open when the coordinator
  * assigns them. If the server cannot continue, {@link #failure} completes; close the server then, and end the process with an

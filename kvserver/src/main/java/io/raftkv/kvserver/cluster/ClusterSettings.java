@@ -27,7 +27,7 @@ public final class ClusterSettings implements SharedSettings {
     private final ClusterFile file;
     private final CoordinatorClient coordinator;
     private final Consumer<Exception> onFatal;
-    /** Values that are in use here, and that the coordinator has not confirmed.  */
+    /** Values that are in use here, and that the coordinator has not confirmed. */
     private final Map<String, String> unstored = new ConcurrentHashMap<>();
 
     private Consumer<Map<String, String>> listener = values -> {};

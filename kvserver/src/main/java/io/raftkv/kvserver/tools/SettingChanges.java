@@ -71,7 +71,7 @@ final class SettingChanges {
         for (Map.Entry<String, String> change : changes) {
             String name = change.getKey().toLowerCase(Locale.ROOT);
             if (OF_CLUSTER.contains(name)) {
-                ofCluster.put(name, change.getValue());
+                ofCluster.put(name, settings.value(name));
             }
         }
         if (ofCluster.isEmpty()) {

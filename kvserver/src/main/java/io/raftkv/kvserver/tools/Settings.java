@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -109,6 +110,11 @@ final class Settings {
             throw new CommandException("argument must be a memory value");
         }
         return factor * Long.parseLong(lower.substring(0, lower.length() - unit.length()));
+    }
+
+    /** Returns the value of a setting that exists, in its shortest form. */
+    String value(String name) {
+        return Objects.requireNonNull(rows.get(name), name).value.get();
     }
 
     /** Visits all settings by name. */

@@ -87,7 +87,10 @@ class ClientCacheTest {
                 FakeServer server = FakeServer.forwardingTo(leader);
                 RespClient reader = client(server, server.plainPort())) {
             RespClient control = leader.client();
-            readAndWrite(reader, leader.plainClient(), () -> control.send("CLIENT", "KILL", "SKIPME", "yes"));
+            readAndWrite(
+                    reader,
+                    leader.plainClient(),
+                    () -> control.send("CLIENT", "KILL", "LADDR", "127.0.0.1:" + leader.port()));
         }
     }
 
