@@ -101,8 +101,8 @@ public final class Transaction {
      * @param place of its reply among all replies
      * @param args of PUBLISH or SPUBLISH
      */
-    public @SuppressWarnings("ArrayRecordComponent") // Never compared.
-    record Message(int place, boolean isInShard, byte[][] args) {
+    @SuppressWarnings("ArrayRecordComponent") // Never compared.
+    public record Message(int place, boolean isInShard, byte[][] args) {
         public CommandSpec command() {
             return KvCommands.get(isInShard ? "spublish" : "publish");
         }

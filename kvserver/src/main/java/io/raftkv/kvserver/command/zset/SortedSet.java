@@ -52,8 +52,8 @@ public final class SortedSet {
             .thenComparing(Item::member, Arrays::compareUnsigned);
 
     /** A member and its score. */
-    public @SuppressWarnings("ArrayRecordComponent") // Never compared by equals.
-    record Item(byte[] member, double score) {
+    @SuppressWarnings("ArrayRecordComponent") // Never compared by equals.
+    public record Item(byte[] member, double score) {
         /** Counts the memory of this item, after {@link View#keepNoRows}. */
         void allocate(View view) {
             view.allocate(ITEM_BYTES + member.length);
