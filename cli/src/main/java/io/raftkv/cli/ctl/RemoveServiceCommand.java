@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
         name = "remove-service",
         description = {
             "Remove a service that no program uses, with its slots.",
-            "Its epochs of electLeader begin anew. Fencing tokens and the versions of slots go on rising."
+            "The epochs of electLeader start over. Fencing tokens and the versions of slots go on rising."
         })
 final class RemoveServiceCommand implements Runnable {
     private final CtlSession session;

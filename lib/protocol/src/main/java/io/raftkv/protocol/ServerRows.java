@@ -127,7 +127,7 @@ final class ServerRows {
                         "Reaches all shards. `DEBUG` is not supported. `KILL` is not needed, because scripts have limits.")
                 .keyless("function", -2, "Stores, lists and deletes functions on all shards.")
                 .differs(
-                        "Reaches all shards. Each call runs the library anew, so that all replicas have the same variables.")
+                        "Reaches all shards. Each call runs the library again, so that all replicas have the same variables.")
                 .all();
     }
 
