@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: immutable.
  */
 public final class DataCommands {
-    private static final int MAX_NUMBERS = 288;
+    private static final int MAX_NUMBERS = 384;
     private static final DataCommands INSTANCE = new DataCommands();
 
     private final List<Command> all = new ArrayList<>();
