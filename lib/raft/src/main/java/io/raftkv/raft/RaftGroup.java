@@ -246,6 +246,17 @@ public interface RaftGroup {
      */
     void setListener(GroupListener listener);
 
+    /** @deprecated call {@link #setListener} */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    default void onLeaderChange(LeaderListener listener) {
+        setListener(listener);
+    }
+
+    /** @deprecated implement {@link GroupListener} */
+    @Deprecated
+    interface LeaderListener extends GroupListener {}
+
     /** Receives events of one replica. Threads: the event loop of the group. */
     interface GroupListener {
         /**

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface StateMachine {
     /**
-     * Applies one committed command.
+     * Applies one committed command. Every state machine implements this method.
      *
      * @param entry the entry that contains the command. Its times are never less than in an earlier entry
      * @return the result, which is passed to the proposer if it waits on this replica
@@ -29,8 +29,20 @@ public interface StateMachine {
      *     so, on all replicas. The command stays in the log, so the replica stops again after a restart, see
      *     {@link GroupFailure}
      */
-    @Nullable
-    Object apply(EntryInfo entry, Bytes command);
+    default @Nullable Object apply(EntryInfo entry, Bytes command) {
+        return apply(entry.index(), entry.logTimeMs(), command);
+    }
+
+    /**
+     * Applies one committed command, in a state machine that was written for release 2e5ee30.
+     *
+     * @param timeMs see {@link EntryInfo#logTimeMs}
+     * @deprecated implement and call {@link #apply(EntryInfo, Bytes)}
+     */
+    @Deprecated
+    default @Nullable Object apply(long index, long timeMs, Bytes command) {
+        throw new UnsupportedOperationException(getClass().getName() + " must implement apply(EntryInfo, Bytes)");
+    }
 
     /**
      * Returns the codec that transports results of {@link #apply} to callers on other servers, or null if

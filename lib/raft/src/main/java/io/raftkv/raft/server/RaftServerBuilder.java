@@ -11,6 +11,7 @@ import io.raftkv.raft.driver.RaftNode;
 import io.raftkv.raft.driver.RaftNodeOptions;
 import io.raftkv.raft.driver.RaftNodeOptions.OnDamage;
 import io.raftkv.raft.driver.RaftNodeOptions.OnInvited;
+import io.raftkv.raft.firstformat.FolderConversion;
 import io.raftkv.raft.log.Disk;
 import io.raftkv.raft.log.FileDisk;
 import io.raftkv.raft.memory.MemoryDisk;
@@ -47,6 +48,8 @@ public final class RaftServerBuilder {
     private static final int MAX_CLUSTER_ID_BYTES = 255;
 
     private static final int MAX_LOOPS = 64;
+
+    private static final String PROGRAM = "Raft server";
 
     private final Peers peers = new Peers();
     private @Nullable String clusterId;
@@ -207,6 +210,20 @@ public final class RaftServerBuilder {
         return this;
     }
 
+    /** @deprecated call {@link #options(RaftOptions)} */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public RaftServerBuilder options(io.raftkv.raft.driver.RaftOptions value) {
+        return options(value.toPresent());
+    }
+
+    /** @deprecated call {@link #leaseMs}, with 600 for {@code true} */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public RaftServerBuilder leaseReads(boolean value) {
+        return leaseMs(value ? FolderConversion.LEASE_MS : 0);
+    }
+
     /** Sets whether a server with a damaged folder recovers from its peers, which is the default, or refuses to start. */
     public RaftServerBuilder onDamage(OnDamage value) {
         onDamage = value;
@@ -291,7 +308,8 @@ public final class RaftServerBuilder {
 
     private ServerFolder openFolder() throws IOException {
         Disk disk = memoryDisk != null ? memoryDisk : new FileDisk(required(dataFolder, "dataFolder"));
-        return ServerFolder.open(disk, "Raft server", serverId);
+        FolderConversion.ofLibrary(disk, PROGRAM);
+        return ServerFolder.open(disk, PROGRAM, serverId);
     }
 
     private void checkPeers() {

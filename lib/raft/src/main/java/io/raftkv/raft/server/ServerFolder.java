@@ -1,6 +1,7 @@
 package io.raftkv.raft.server;
 
 import io.raftkv.raft.Bytes;
+import io.raftkv.raft.firstformat.OldFolder;
 import io.raftkv.raft.log.AtomicFile;
 import io.raftkv.raft.log.Disk;
 import io.raftkv.raft.log.FileDisk;
@@ -74,6 +75,10 @@ public final class ServerFolder implements AutoCloseable {
     static ServerFolder open(Disk disk, String program, long serverId) throws IOException {
         Closeable lock = disk.lock(LOCK);
         try {
+            Optional<OldFolder> old = OldFolder.of(disk);
+            if (old.isPresent()) {
+                throw old.get().refusal(disk);
+            }
             Identity found = read(disk).orElse(null);
             if (found == null) {
                 checkNew(disk);

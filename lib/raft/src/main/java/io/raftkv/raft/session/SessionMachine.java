@@ -179,6 +179,14 @@ public final class SessionMachine implements StateMachine {
         };
     }
 
+    /** @deprecated call {@link #apply(EntryInfo, Bytes)} */
+    @Deprecated
+    @Override
+    @SuppressWarnings("InlineMeSuggester")
+    public @Nullable Object apply(long index, long timeMs, Bytes command) {
+        return apply(new EntryInfo(index, timeMs, 0), command);
+    }
+
     private SessionReply register(long index, long timeMs, Bytes command) {
         long id = table.register(index, timeMs, SessionCommand.label(command), SessionCommand.limits(command));
         return id == 0 ? SessionReply.TOO_MANY_SESSIONS : new SessionReply(SessionReply.Status.REGISTERED, id, null);
