@@ -10,6 +10,7 @@ import io.raftkv.coordinator.bootstrap.Bootstrap;
 import io.raftkv.coordinator.bootstrap.Cluster;
 import io.raftkv.coordinator.bootstrap.ClusterPlan;
 import io.raftkv.coordinator.bootstrap.NodeFiles;
+import io.raftkv.coordinator.firstformat.OldCoordinator;
 import io.raftkv.coordinator.jgroups.NodeChannel;
 import io.raftkv.coordinator.service.ClientCommands;
 import io.raftkv.coordinator.state.Command;
@@ -20,6 +21,7 @@ import io.raftkv.overview.dashboard.Dashboard;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.ReplicaId;
+import io.raftkv.raft.log.FileDisk;
 import io.raftkv.raft.repair.UnsafeRecovery;
 import io.raftkv.raft.server.ServerFolder;
 import io.raftkv.raft.session.SessionCommand;
@@ -51,6 +53,8 @@ import org.slf4j.LoggerFactory;
 public final class Coordinator implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Coordinator.class);
 
+    private static final String PROGRAM = "coordinator";
+
     private final CloseStack resources;
     private final HostPort address;
     private final CoordinatorNode node;
@@ -80,7 +84,8 @@ public final class Coordinator implements AutoCloseable {
 
     private static Coordinator start(CoordinatorConfig config, CloseStack resources) throws IOException {
         ProcessSecurity security = ProcessSecurity.open(config.tls(), config.password(), config.insecure());
-        ServerFolder folder = resources.add("the data folder", ServerFolder.open(config.data(), "coordinator"));
+        OldCoordinator.convert(new FileDisk(config.data()), PROGRAM);
+        ServerFolder folder = resources.add("the data folder", ServerFolder.open(config.data(), PROGRAM));
         NodeFiles files = new NodeFiles(folder.disk());
         files.checkNotRemoved(folder.serverId(), config.listen().toString());
         NodeUsers users = new NodeUsers(files, security.users());

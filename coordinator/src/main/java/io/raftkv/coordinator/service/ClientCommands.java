@@ -4,6 +4,7 @@ import io.raftkv.access.AclCommands;
 import io.raftkv.access.ProcessSecurity;
 import io.raftkv.access.User;
 import io.raftkv.access.UserGate;
+import io.raftkv.coordinator.firstformat.OldForms;
 import io.raftkv.coordinator.service.EventSubscriptions.Subscriber;
 import io.raftkv.coordinator.state.Command;
 import io.raftkv.coordinator.state.CoordinatorState;
@@ -446,7 +447,7 @@ public final class ClientCommands implements RespHandler {
 
     @Override
     public void command(RespConnection connection, byte[][] args, Reply reply) {
-        table.command(connection, args, reply);
+        table.command(connection, OldForms.toPresent(args), reply);
     }
 
     @Override

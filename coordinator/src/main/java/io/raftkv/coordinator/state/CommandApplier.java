@@ -20,7 +20,7 @@ import java.util.function.ToLongFunction;
  *
  * <p>Threads: the group's event loop.
  */
-final class CommandApplier implements Command.Handler<RespValue> {
+sealed class CommandApplier implements Command.Handler<RespValue> permits OldRules {
     private final StateData data;
     private final int leaseMs;
     /** Cluster time of the command. */
@@ -53,7 +53,7 @@ final class CommandApplier implements Command.Handler<RespValue> {
         }
     }
 
-    private Service service(String name) {
+    final Service service(String name) {
         Service found = data.services.get(name);
         if (found == null) {
             if (!hasRoomFor(name)) {
@@ -70,7 +70,7 @@ final class CommandApplier implements Command.Handler<RespValue> {
     }
 
     /** Returns whether there may be a further service. Frees the names that are not in use if that is necessary. */
-    private boolean hasRoomFor(String name) {
+    boolean hasRoomFor(String name) {
         if (data.services.size() >= Limits.MAX_SERVICES && data.level >= Service.LEVEL) {
             Set<String> inUse = new HashSet<>();
             data.sessions.values().forEach(session -> inUse.add(session.service()));
@@ -180,7 +180,7 @@ final class CommandApplier implements Command.Handler<RespValue> {
     @Override
     public RespValue joinMember(Command.JoinMember command) {
         ServiceSession session = session(command.session());
-        Bytes address = Names.memberAddress(session.service(), command.address());
+        Bytes address = memberAddress(session.service(), command.address());
         ServiceSession.Member member = new ServiceSession.Member(command.index(), address.compact());
         if (!member.equals(session.member())) {
             leave(session);
@@ -188,6 +188,10 @@ final class CommandApplier implements Command.Handler<RespValue> {
             replace(session.withMember(member));
         }
         return RespValue.ok();
+    }
+
+    Bytes memberAddress(String service, Bytes address) {
+        return Names.memberAddress(service, address);
     }
 
     @Override

@@ -14,6 +14,9 @@ import io.raftkv.raft.Bytes;
  * <p>Threads: any; no state.
  */
 public final class CommandCodec {
+    /** The level of commands that were converted from the first format, see {@link OldRules}. */
+    public static final int CONVERTED = 0;
+
     private static final int OPEN_SESSION = 1;
     private static final int CLOSE_SESSION = 2;
     private static final int EXPIRE_SESSIONS = 3;

@@ -90,7 +90,9 @@ public final class CoordinatorState implements StateMachine {
     @Override
     public RespValue apply(EntryInfo entry, Bytes bytes) {
         Command command = CommandCodec.decode(bytes, ownLevel);
-        CommandApplier applier = new CommandApplier(data, leaseMs, entry.clusterTimeMs());
+        CommandApplier applier = bytes.byteAt(0) == CommandCodec.CONVERTED
+                ? new OldRules(data)
+                : new CommandApplier(data, leaseMs, entry.clusterTimeMs());
         RespValue result;
         try {
             result = command.dispatch(applier);

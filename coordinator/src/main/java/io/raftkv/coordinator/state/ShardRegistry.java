@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -185,12 +186,17 @@ final class ShardRegistry {
 
     /** Stores the placement that the leader of a shard reports, unless a newer one is known. */
     void place(Placement reported) {
+        place(reported, servers::containsValue);
+    }
+
+    /** @param isBound whether a server has announced itself */
+    void place(Placement reported, Predicate<Long> isBound) {
         checkShard(reported.shard());
         Genesis genesis = opened.get(reported.shard());
         if (genesis == null) {
             throw Refusal.error("shard " + reported.shard() + " was not opened");
         }
-        if (reported.voters().keySet().stream().noneMatch(servers::containsValue)) {
+        if (reported.voters().keySet().stream().noneMatch(isBound)) {
             // The reporting leader is a voter, and its address is bound. A false placement would make servers delete
             // replicas.
             throw Refusal.error(

@@ -48,6 +48,12 @@ final class SlotArray {
         return index < slots.size() ? slots.get(index) : null;
     }
 
+    @Nullable
+    Fence fence(int index) {
+        Slot slot = get(index);
+        return slot == null ? null : slot.fence();
+    }
+
     /**
      * Executes {@code SETSLOT}. Writing the same text again is no event.
      *
@@ -154,8 +160,7 @@ final class SlotArray {
 
     /** Returns the new fence of a slot. */
     private @Nullable Fence checkFence(int index, @Nullable Fence offered, boolean force) {
-        Slot before = get(index);
-        Fence held = before == null ? null : before.fence();
+        Fence held = fence(index);
         if (held == null || force) {
             // FORCE may also lower the fence. This repairs a slot whose fence is higher than those of all future
             // leaders.
