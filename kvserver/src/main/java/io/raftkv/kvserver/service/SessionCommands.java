@@ -112,7 +112,8 @@ final class SessionCommands {
                 "ERR use RKV.SESSION OPEN key, RKV.SESSION ACK key session ackedBelow, or RKV.SESSION CLOSE key session");
     }
 
-    private void once(RespConnection connection, byte[][] args, Reply reply) {
+    private void once(RespConnection connection, byte[][] received, Reply reply) {
+        byte[][] args = withKey(received);
         try {
             byte[][] sent = Arrays.copyOfRange(args, COMMAND_AT, args.length);
             Command named = writeOf(connection, sent);
@@ -144,6 +145,21 @@ final class SessionCommands {
         } catch (CommandException e) {
             reply.send(e.reply());
         }
+    }
+
+    /**
+     * Returns the present form of {@code RKV.ONCE session seq ackedBelow command key...}, which release 2e5ee30 sends. That form has the name
+     * of a command where the present one has a number.
+     */
+    private byte[][] withKey(byte[][] args) {
+        if (numberOf(args[COMMAND_AT - 1]) >= 0 || rows.find(args[COMMAND_AT - 1]) == null) {
+            return args;
+        }
+        byte[][] present = new byte[args.length + 1][];
+        present[0] = args[0];
+        present[1] = args[COMMAND_AT];
+        System.arraycopy(args, 1, present, 2, args.length - 1);
+        return present;
     }
 
     private Command writeOf(RespConnection connection, byte[][] args) throws CommandException {
