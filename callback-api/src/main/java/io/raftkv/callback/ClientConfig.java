@@ -84,6 +84,13 @@ public record ClientConfig(
         return SETTINGS.builder().set("ip", coordinators).build();
     }
 
+    /** @deprecated call {@link #of} and the methods {@code with...} */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public ClientConfig(List<HostPort> coordinators, String service, int sessionTimeoutMs, int requestTimeoutMs) {
+        this(coordinators, service, sessionTimeoutMs, requestTimeoutMs, ClientAccess.NONE);
+    }
+
     /**
      * Returns the settings in the file that the system property {@code raftkv.config} names. Without it, returns the defaults with the
      * coordinators in the environment variable {@code RAFTKV_COORDINATORS}, or else with those of {@code FastTest/start.sh}.

@@ -192,4 +192,25 @@ public record Configuration(
         }
         return yes > set.size() / 2;
     }
+
+    /** @deprecated call {@link #withLease} with 600 */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public Configuration withLeaseReads() {
+        return withLease(600);
+    }
+
+    /** @deprecated call {@link #hasLeases} */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public boolean leaseReads() {
+        return hasLeases();
+    }
+
+    /** @deprecated call {@link #permits} */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public boolean mayName(ReplicaId id) {
+        return permits(id);
+    }
 }

@@ -107,4 +107,11 @@ public record GroupStatus(
         /** Receives entries, but neither votes nor counts for a majority. */
         LEARNER
     }
+
+    /** @deprecated call {@link #outgoingSnapshots} */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public SortedMap<ReplicaId, SnapshotProgress> sending() {
+        return outgoingSnapshots;
+    }
 }

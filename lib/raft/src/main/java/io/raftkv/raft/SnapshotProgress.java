@@ -5,4 +5,12 @@ package io.raftkv.raft;
  *
  * @param receivedBytes as the follower reported; {@code receivedBytes <= totalBytes}
  */
-public record SnapshotProgress(long receivedBytes, long totalBytes) {}
+public record SnapshotProgress(long receivedBytes, long totalBytes) {
+
+    /** @deprecated call {@link #receivedBytes} */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public long heldBytes() {
+        return receivedBytes;
+    }
+}

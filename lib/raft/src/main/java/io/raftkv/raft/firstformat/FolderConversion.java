@@ -30,8 +30,6 @@ import org.slf4j.LoggerFactory;
  * <p>Threads: the one that starts the server.
  */
 public final class FolderConversion {
-    /** The lease of converted groups that had leases. */
-    public static final int LEASE_MS = OldFields.LEASE_MS;
 
     private static final Logger LOGGER = LoggerFactory.getLogger(FolderConversion.class);
 

@@ -16,7 +16,7 @@ import java.util.zip.CRC32C;
  */
 final class OldFields {
     /** The first format had only a flag for leases. They lasted for the shortest election time-out, and this was its default. */
-    static final int LEASE_MS = 600;
+    private static final int LEASE_MS = 600;
 
     /** A replica that has only a snapshot cannot compute the origin of its group. Every replica accepts this one. */
     private static final long ANY_ORIGIN = 0;

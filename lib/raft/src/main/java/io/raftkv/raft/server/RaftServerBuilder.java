@@ -221,7 +221,7 @@ public final class RaftServerBuilder {
     @Deprecated
     @SuppressWarnings("InlineMeSuggester")
     public RaftServerBuilder leaseReads(boolean value) {
-        return leaseMs(value ? FolderConversion.LEASE_MS : 0);
+        return leaseMs(value ? 600 : 0);
     }
 
     /** Sets whether a server with a damaged folder recovers from its peers, which is the default, or refuses to start. */

@@ -19,4 +19,11 @@ public record SessionOptions(int window, int timeoutMs, int maxCommandBytes) {
                     + ", need at least 0");
         }
     }
+
+    /** @deprecated call {@link #timeoutMs} */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public int patienceMs() {
+        return timeoutMs;
+    }
 }
