@@ -66,7 +66,7 @@ final class ConvertedCopy {
         if (old.serverId() != 0 && old.serverId() != program.serverId()) {
             throw new IOException("the log belongs to another server");
         } else if (clusterId == null) {
-            if (!OldFolder.groups(disk, old).isEmpty()) {
+            if (!old.allGroups(disk).isEmpty()) {
                 throw new IOException("the folder has replicas, but its file 'cluster' is missing");
             }
             return;
@@ -75,7 +75,7 @@ final class ConvertedCopy {
                 disk, OldFolder.LOG + "/" + FOLDER, OPTIONS, clusterId, program.serverId(), Runnable::run);
         try (log) {
             ConvertedCopy copy = new ConvertedCopy(disk, program, old, log);
-            for (long group : OldFolder.groups(disk, old)) {
+            for (long group : old.allGroups(disk)) {
                 copy.writeGroup(group);
             }
         }

@@ -9,6 +9,7 @@ import io.raftkv.raft.log.Disk;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
+import java.util.SortedSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -79,6 +80,32 @@ public final class FolderConversion {
             }
             return new Library(program, Long.parseUnsignedLong(fields.group(1), 16), fields.group(2));
         });
+    }
+
+    /**
+     * Reads the log and the newest snapshots, and changes nothing.
+     *
+     * @return the number of groups
+     * @throws LogException if the folder is damaged, in use, or partly converted
+     */
+    @SuppressWarnings("try") // The lock is only kept, not used.
+    public static int verify(Disk disk, OldFolder kind) throws IOException {
+        try (Closeable lock = disk.lock(OldFolder.LOG_LOCK)) {
+            if (kind.isConverting(disk)) {
+                throw kind.refusal(disk);
+            }
+            OldLog log = OldLog.read(disk);
+            SortedSet<Long> groups = log.allGroups(disk);
+            for (long group : groups) {
+                try (OldSnapshot snapshot = OldSnapshot.newest(disk, group)) {
+                    log.tail(group, snapshot == null ? null : snapshot.meta());
+                    if (snapshot != null) {
+                        snapshot.readToEnd();
+                    }
+                }
+            }
+            return groups.size();
+        }
     }
 
     private void run(OldProgram.Reader reader) throws IOException {

@@ -4,13 +4,10 @@ import io.raftkv.raft.Bytes;
 import io.raftkv.raft.log.Disk;
 import io.raftkv.raft.log.Disk.DiskFile;
 import io.raftkv.raft.log.LogException;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedSet;
-import java.util.TreeSet;
 
 /**
  * The kinds of folders of the first format. Each has its own file for the id of the server.
@@ -71,40 +68,6 @@ public enum OldFolder {
                 -1,
                 "the folder belongs to " + owner + " of release 2e5ee30, and has not been converted",
                 "start " + owner + " of this release with it, which converts it");
-    }
-
-    /**
-     * Reads the log and the newest snapshots, and changes nothing.
-     *
-     * @return the number of groups
-     * @throws LogException if the folder is damaged, in use, or partly converted
-     */
-    @SuppressWarnings("try") // The lock is only kept, not used.
-    public int verify(Disk disk) throws IOException {
-        try (Closeable lock = disk.lock(LOG_LOCK)) {
-            if (isConverting(disk)) {
-                throw refusal(disk);
-            }
-            OldLog log = OldLog.read(disk);
-            SortedSet<Long> groups = groups(disk, log);
-            for (long group : groups) {
-                try (OldSnapshot snapshot = OldSnapshot.newest(disk, group)) {
-                    log.tail(group, snapshot == null ? null : snapshot.meta());
-                    if (snapshot != null) {
-                        snapshot.readToEnd();
-                    }
-                }
-            }
-            return groups.size();
-        }
-    }
-
-    /** Returns the groups with any trace in the folder. */
-    static SortedSet<Long> groups(Disk disk, OldLog log) throws IOException {
-        SortedSet<Long> groups = new TreeSet<>(log.groups().keySet());
-        groups.addAll(log.tombstones().keySet());
-        groupFolders(disk).forEach(name -> groups.add(Long.parseUnsignedLong(name, 16)));
-        return groups;
     }
 
     static List<String> groupFolders(Disk disk) throws IOException {

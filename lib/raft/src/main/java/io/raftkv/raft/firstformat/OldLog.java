@@ -14,7 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -116,6 +118,14 @@ final class OldLog {
 
     SortedMap<Long, Group> groups() {
         return groups;
+    }
+
+    /** Returns the groups with any trace in the log or among the snapshots. */
+    SortedSet<Long> allGroups(Disk disk) throws IOException {
+        SortedSet<Long> all = new TreeSet<>(groups.keySet());
+        all.addAll(tombstones.keySet());
+        OldFolder.groupFolders(disk).forEach(name -> all.add(Long.parseUnsignedLong(name, 16)));
+        return all;
     }
 
     /** Returns the highest dropped incarnation, by group. */
