@@ -10,6 +10,8 @@ import japicmp.cmp.JarArchiveComparatorOptions;
 import japicmp.config.Options;
 import japicmp.model.AccessModifier;
 import japicmp.model.JApiClass;
+import japicmp.model.JApiCompatibilityChangeType;
+import japicmp.model.JApiSemanticVersionLevel;
 import japicmp.output.stdout.StdoutOutputGenerator;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -61,6 +63,9 @@ class ReleasedApiIT {
         options.setClassPathMode(JarArchiveComparatorOptions.ClassPathMode.TWO_SEPARATE_CLASSPATHS);
         options.setOldClassPath(classPath(Jars.released(commit)));
         options.setNewClassPath(classPath(Jars.own(Build.PRESENT)));
+        // A class that implements an abstract method behaves as before if the method gets a default.
+        options.addOverrideCompatibilityChange(new JarArchiveComparatorOptions.OverrideCompatibilityChange(
+                JApiCompatibilityChangeType.METHOD_ABSTRACT_NOW_DEFAULT, true, true, JApiSemanticVersionLevel.MINOR));
         options.getIgnoreMissingClasses()
                 .setIgnoreMissingClassRegularExpression(List.of(Pattern.compile("(?!io\\.raftkv\\.).*")));
         List<JApiClass> compared = new JarArchiveComparator(options)
