@@ -6,13 +6,17 @@ import io.raftkv.config.HostPort;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.ReplicaStatus;
 import io.raftkv.protocol.ShardMap;
+import io.raftkv.protocol.ShardRouting;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -27,6 +31,9 @@ import picocli.CommandLine.Parameters;
  * missing 127.0.0.1:7011                     servers that have run, but whose data folders are missing
  * ready 16 shards on 6 servers
  * </pre>
+ *
+ * <p>With {@code --shards}, the lines are those of release 2e5ee30: {@code leader}, {@code joined}, and {@code ready} with the leader of
+ * each shard.
  */
 @Command(name = "setup", description = "For start scripts: start a cluster and wait until it serves.")
 final class SetupCommand implements Callable<Integer> {
@@ -37,6 +44,12 @@ final class SetupCommand implements Callable<Integer> {
 
     @Option(names = "--for", paramLabel = "TIME", description = "The longest time to wait. Default: 60s.")
     private String longest = "60s";
+
+    @Option(
+            names = "--shards",
+            paramLabel = "N",
+            description = "Require this number of shards and exactly these groups, and join the missing ones.")
+    private @Nullable Integer shards;
 
     @Option(names = "--have", paramLabel = "ADDRESS,...", description = "Servers whose data folders exist.")
     private String have = "";
@@ -66,6 +79,9 @@ final class SetupCommand implements Callable<Integer> {
     private int setUp(ClusterWaiter waiting) {
         step("leader " + waiting.forLeader().leader());
         ShardMap map = session.coordinator().query();
+        if (shards != null) {
+            return setUpExactly(waiting, map, shards);
+        }
         boolean isNew = map.groups().isEmpty();
         if (isNew && !groups.isEmpty()) {
             session.coordinator().join(ShardMapCommands.groups(groups));
@@ -78,6 +94,32 @@ final class SetupCommand implements Callable<Integer> {
             return ExitCode.OK;
         }
         step("ready " + serving(waiting, started, isNew));
+        return ExitCode.OK;
+    }
+
+    /** For scripts that know all servers, and start them after the line {@code joined}. */
+    private int setUpExactly(ClusterWaiter waiting, ShardMap map, int wantedShards) {
+        if (map.shards() != wantedShards) {
+            throw new IllegalStateException("this cluster has " + map.shards() + " shards and not " + wantedShards
+                    + "; their number is fixed when a cluster is created: use --shards " + map.shards());
+        }
+        SortedMap<Integer, List<String>> wanted = ShardMapCommands.groups(groups);
+        SortedMap<Integer, List<String>> missing = new TreeMap<>(wanted);
+        map.groups().forEach((gid, servers) -> {
+            if (!servers.equals(missing.remove(gid))) {
+                throw new IllegalStateException("this cluster has group " + gid + " with the servers " + servers
+                        + "; name all of its groups as they are");
+            }
+        });
+        if (!missing.isEmpty()) {
+            session.coordinator().join(missing);
+        }
+        step("joined");
+        if (!wanted.isEmpty()) {
+            waiting.forShards((view, shard) ->
+                    !shard.serves() ? view.state(shard) : view.isRegistered(shard) ? "" : "not registered");
+        }
+        step("ready " + session.coordinator().slots(ShardRouting.SERVICE));
         return ExitCode.OK;
     }
 

@@ -1,5 +1,6 @@
 package io.raftkv.cli.log;
 
+import io.raftkv.raft.firstformat.OldFolder;
 import io.raftkv.raft.log.FileDisk;
 import io.raftkv.raft.log.LogException;
 import io.raftkv.raft.log.LogInspection;
@@ -60,6 +61,16 @@ record StoppedFolder(
      * @throws IllegalArgumentException if the folder does not exist or is not a data folder
      */
     static FileDisk disk(Path folder) throws IOException {
+        FileDisk disk = anyDisk(folder);
+        Optional<OldFolder> old = OldFolder.of(disk);
+        if (old.isPresent()) {
+            throw old.get().refusal(disk);
+        }
+        return disk;
+    }
+
+    /** Like {@link #disk}, but also accepts a folder of the first format. */
+    static FileDisk anyDisk(Path folder) throws IOException {
         if (!Files.isDirectory(folder.resolve("log"))) {
             throw new IllegalArgumentException(
                     folder + " is not the data folder of a server: it has no sub-folder log");

@@ -1,11 +1,16 @@
 package io.raftkv.cli.log;
 
 import io.raftkv.cli.ExitCode;
+import io.raftkv.raft.firstformat.FolderConversion;
+import io.raftkv.raft.firstformat.OldFolder;
+import io.raftkv.raft.log.FileDisk;
+import io.raftkv.raft.log.LogException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -21,9 +26,29 @@ final class VerifyCommand extends DataFolderCommand {
 
     @Override
     int run() throws IOException {
+        FileDisk disk = StoppedFolder.anyDisk(folder);
+        Optional<OldFolder> old = OldFolder.of(disk);
+        if (old.isPresent()) {
+            return verifyOld(old.get(), disk);
+        }
         StoppedFolder found = StoppedFolder.read(folder);
-        List<String> damages = found.damages();
-        Map<String, Object> values = values(found);
+        return report(values(found), found.damages());
+    }
+
+    private int verifyOld(OldFolder kind, FileDisk disk) throws IOException {
+        Map<String, Object> values = new LinkedHashMap<>(Map.of("release", "2e5ee30"));
+        try {
+            values.put("groups", FolderConversion.verify(disk, kind));
+        } catch (LogException e) {
+            if (!e.isDamage()) {
+                throw e;
+            }
+            return report(values, List.of(String.valueOf(e.getMessage())));
+        }
+        return report(values, List.of());
+    }
+
+    private int report(Map<String, Object> values, List<String> damages) {
         if (json()) {
             values.put("damages", damages);
             print(values);

@@ -22,6 +22,7 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -36,6 +37,9 @@ import org.jspecify.annotations.Nullable;
 final class LocalCluster implements AutoCloseable {
     /** The part of the heap for all servers, which share one process. */
     private static final int MEMORY_PERCENT = 70;
+
+    /** Files that a data folder may hold before its first use. */
+    private static final Set<String> HARMLESS = Set.of("certs", "password", "lost+found");
 
     private final Deque<AutoCloseable> running = new ArrayDeque<>();
     private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
@@ -85,6 +89,7 @@ final class LocalCluster implements AutoCloseable {
         LocalCluster cluster = new LocalCluster(plan);
         try {
             Path data = plan.data() != null ? plan.data() : cluster.temporaryFolder();
+            cluster.checkFolder(data);
             String name = "dev-" + (plan.data() != null ? data.getFileName() : UUID.randomUUID());
             cluster.secrets = plan.isSecure() ? ClusterSecrets.in(data) : null;
             cluster.startCoordinators(data, name);
@@ -138,6 +143,25 @@ final class LocalCluster implements AutoCloseable {
     /** Closes a client of the cluster before the nodes. */
     void closeFirst(AutoCloseable client) {
         running.push(client);
+    }
+
+    /** Refuses a folder with other content than this cluster: a new cluster in it would look like a loss of all data. */
+    private void checkFolder(Path data) throws IOException {
+        String first = "coordinator-" + coordinators.get(0).port();
+        if (!Files.isDirectory(data)) {
+            return;
+        }
+        List<String> names;
+        try (Stream<Path> files = Files.list(data)) {
+            names = files.map(file -> file.getFileName().toString())
+                    .filter(name -> !HARMLESS.contains(name))
+                    .sorted()
+                    .toList();
+        }
+        if (!names.isEmpty() && !names.contains(first)) {
+            throw new IllegalArgumentException(data + " holds " + names.get(0) + " and no " + first
+                    + "; use the --coordinator-port of the cluster in it, or an empty folder");
+        }
     }
 
     private Path temporaryFolder() throws IOException {
