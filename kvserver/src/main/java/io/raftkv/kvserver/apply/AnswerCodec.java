@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.apply;
 
+import io.raftkv.kvserver.firstformat.OldReply;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.ResultCodec;
 import io.raftkv.resp.RespValue;
@@ -19,6 +20,9 @@ public final class AnswerCodec implements ResultCodec {
 
     @Override
     public Bytes encode(Object answer) {
+        if (answer instanceof OldReply old) {
+            return old.encoded();
+        }
         return answer == RespValue.ok() ? OK : Bytes.wrap(((RespValue) answer).toBytes());
     }
 
@@ -29,6 +33,9 @@ public final class AnswerCodec implements ResultCodec {
 
     @Override
     public Object decode(Bytes encoded) {
+        if (OldReply.isOne(encoded)) {
+            return new OldReply(encoded).toReply();
+        }
         return encoded.equals(OK) ? RespValue.ok() : RespValue.ofBytes(encoded.toArray());
     }
 }

@@ -20,7 +20,9 @@ final class LoggedCommand {
     /** The first number of the commands that only servers create. */
     static final int FIRST_INTERNAL = 240;
 
+    /** This number belongs to {@link io.raftkv.kvserver.firstformat.OldWrite}. */
     static final int LAST_INTERNAL = 255;
+
     static final int TIME = 240;
     static final int NO_MEMORY = 241;
     static final int EXPIRE = 242;

@@ -6,6 +6,7 @@ import io.raftkv.kvserver.apply.Observers;
 import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.PageEngine;
+import io.raftkv.kvserver.firstformat.OldWrite;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.DurableState;
@@ -147,7 +148,7 @@ public final class ShardStateMachine implements StateMachine {
         if (stored != null) {
             stored.beginCommand();
         }
-        return log.apply(entry, command, engine);
+        return OldWrite.isOne(command) ? OldWrite.apply(command, engine) : log.apply(entry, command, engine);
     }
 
     @Override
