@@ -338,6 +338,56 @@ else
     data=$temporary
 fi
 
+# Release 2e5ee30 numbered the folders of the nodes from 0, and needed the ports as options. The nodes convert their own folders. The
+# list of coordinators gets its name last, so that the next start completes a renaming that was interrupted.
+rename_numbered_folders() {
+    list=$data/coordinator-ports.renaming
+    if [ ! -s "$list" ]; then
+        set -- "$data"/coordinator-[0-4]
+        # shellcheck disable=SC2046 # The ports are words.
+        check_ports --coordinator-port $(count "$coordinator_port" $#)
+        { count "$coordinator_port" $# >"$list.new" && sync && mv "$list.new" "$list" && sync; } || fail "cannot write to $data"
+    fi
+    say "$data has a cluster of release 2e5ee30, which is converted"
+    number=0
+    while read -r port; do
+        rename "$data/coordinator-$number" "$data/coordinator-$port"
+        number=$((number + 1))
+    done <"$list"
+    for folder in "$data"/server-[0-9] "$data"/server-[0-9][0-9] "$data"/server-[0-9][0-9][0-9]; do
+        [ -f "$folder/server-id" ] || continue
+        # A server that has joined the cluster has stored its address.
+        id=$(head -n 1 "$folder/server-id")
+        port=$(sed -n "s/^server .*:\([0-9]*\) $id\$/\1/p" "$folder/cluster" 2>/dev/null)
+        rename "$folder" "$data/server-${port:-$((server_port + ${folder##*-}))}"
+    done
+    { sync && mv "$list" "$data/coordinator-ports"; } || fail "cannot write to $data"
+}
+
+rename() { # from, to
+    if [ -d "$1" ] && [ "$1" != "$2" ]; then
+        { [ ! -e "$2" ] && mv "$1" "$2"; } || fail "cannot rename $1 to $2"
+    fi
+}
+
+# A new cluster in a folder with other content would look like a loss of all data.
+check_empty() {
+    for file in "$data"/* "$data"/.[!.]*; do
+        case ${file##*/} in
+            cluster-name | coordinator-ports.new | logs | certs | password | lost+found) ;;
+            *) [ ! -e "$file" ] || fail "$data holds ${file##*/} and no cluster of this script; choose an empty folder with --data" ;;
+        esac
+    done
+}
+
+if [ ! -s "$data/coordinator-ports" ]; then
+    if [ -s "$data/coordinator-ports.renaming" ] || [ -f "$data/coordinator-0/node" ]; then
+        rename_numbered_folders
+    else
+        check_empty
+    fi
+fi
+
 # A node is where its folder says: coordinator-PORT, server-PORT. The list of coordinators is written before they start, so
 # that a start that was interrupted is completed by the next one.
 existing=0

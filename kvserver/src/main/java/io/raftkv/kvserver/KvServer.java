@@ -19,10 +19,12 @@ import io.raftkv.kvserver.cluster.CoordinatorLink;
 import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.firstformat.OldKvServer;
 import io.raftkv.kvserver.service.KvHandler;
 import io.raftkv.kvserver.shard.ServerMemory;
 import io.raftkv.net.SocketIo;
 import io.raftkv.protocol.FeatureLevel;
+import io.raftkv.raft.log.FileDisk;
 import io.raftkv.raft.server.ServerFolder;
 import io.raftkv.raft.transport.netty.NettyTransport;
 import io.raftkv.resp.RespServer;
@@ -123,6 +125,7 @@ public final class KvServer implements AutoCloseable {
         ReplicaManager.raftOptions(config);
         ClientConfig coordinator = clientConfig(config);
         ProcessSecurity security = ProcessSecurity.open(config.tls(), config.password(), config.insecure());
+        OldKvServer.convert(new FileDisk(config.data()), PROGRAM);
         ServerFolder folder = ServerFolder.open(config.data(), PROGRAM);
         KvServer server = new KvServer(config, coordinator, security, folder);
         try {

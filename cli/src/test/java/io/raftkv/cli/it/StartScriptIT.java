@@ -2,7 +2,9 @@ package io.raftkv.cli.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftkv.cli.it.released.Zip;
 import io.raftkv.testkit.FreePorts;
+import io.raftkv.testkit.Releases;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -58,6 +60,35 @@ class StartScriptIT {
         } finally {
             end(second);
         }
+    }
+
+    /** The folder has a coordinator with a slot, and a server that has not joined yet. */
+    @Test
+    void continuesTheClusterOfTheFirstRelease() throws Exception {
+        Zip.unpack(Releases.file(Releases.FIRST, "start-script.zip"), data());
+        Process script =
+                start("--coordinator-port=" + port, "--server-port=" + (port + 1), "--groups=1", "--replicas=1");
+        try {
+            assertThat(raftkv("ctl", "slots", "--service=order").out()).contains("42");
+            assertThat(raftkv("shell", "PUT", "hello", "world").code()).isZero();
+        } finally {
+            end(script);
+        }
+        assertThat(data().resolve("server-" + (port + 1)).resolve("identity")).exists();
+        assertThat(data()).isDirectoryNotContaining("glob:**/{server,coordinator}-0");
+    }
+
+    @Test
+    void refusesAFolderWithOtherContent() throws Exception {
+        Files.createDirectories(data().resolve("orders"));
+        Process script = launch("--coordinator-port=" + port, "--server-port=" + (port + 1));
+        try {
+            assertThat(script.waitFor()).isEqualTo(1);
+        } finally {
+            end(script);
+        }
+        assertThat(folder.resolve("messages")).content().contains("holds orders and no cluster of this script");
+        assertThat(data().toFile().list()).containsExactly("orders");
     }
 
     /** The server needs longer than the patience of the script to listen, but works all the time. */
@@ -117,8 +148,12 @@ class StartScriptIT {
         return process;
     }
 
+    private Path data() {
+        return folder.resolve("data");
+    }
+
     private Process launch(String... options) throws IOException {
-        List<String> command = new ArrayList<>(List.of(SCRIPT.toString(), "--no-shell", "--data", folder.toString()));
+        List<String> command = new ArrayList<>(List.of(SCRIPT.toString(), "--no-shell", "--data", data().toString()));
         command.addAll(List.of(options));
         command.addAll(List.of("--plain-port=0", "--admin-port=0"));
         ProcessBuilder builder = new ProcessBuilder(command)

@@ -12,6 +12,9 @@ public final class Releases {
     /** For {@code @MethodSource}: a test runs once for each commit. */
     public static final String EACH = "io.raftkv.testkit.Releases#commits";
 
+    /** The release with the first format. It has records of its own kind, so {@link #commits} leaves it out. */
+    public static final String FIRST = "2e5ee30";
+
     private Releases() {}
 
     /** Returns the released commits, the oldest first. */

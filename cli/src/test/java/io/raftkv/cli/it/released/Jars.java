@@ -50,15 +50,32 @@ final class Jars {
 
     /** Runs the {@code main} of a test class with the libraries of a release, in a process of its own. Returns its output. */
     static String run(String commit, Class<?> program, String... arguments) throws IOException, InterruptedException {
-        String classPath = Stream.of(released(commit), foreign(), List.of(Path.of("target", "test-classes")))
-                .flatMap(List::stream)
-                .map(Path::toString)
-                .collect(Collectors.joining(File.pathSeparator));
+        return run(
+                Stream.concat(released(commit).stream(), Stream.of(Path.of("target", "test-classes")))
+                        .toList(),
+                program.getName(),
+                arguments);
+    }
+
+    /**
+     * Runs a program with these jars and the present libraries of others, and returns its output.
+     *
+     * @param program a class, or a source file
+     */
+    static String run(List<Path> own, String program, String... arguments) throws IOException, InterruptedException {
+
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        List<String> command = new ArrayList<>(List.of(java, "-XX:TieredStopAtLevel=1", "-cp", classPath));
-        command.add(program.getName());
+        List<String> command = new ArrayList<>(List.of(java, "-XX:TieredStopAtLevel=1", "-cp", classPath(own)));
+        command.add(program);
         command.addAll(List.of(arguments));
         return Build.output(Path.of("").toAbsolutePath(), command);
+    }
+
+    /** Returns the class path with these jars and the present libraries of others. */
+    static String classPath(List<Path> own) throws IOException {
+        return Stream.concat(own.stream(), foreign().stream())
+                .map(Path::toString)
+                .collect(Collectors.joining(File.pathSeparator));
     }
 
     private static List<Path> in(Path folder) throws IOException {

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Opens what each release has stored, and compares it with what the release itself has read from it. */
 class ReleasedDataIT {
@@ -65,6 +66,7 @@ class ReleasedDataIT {
 
     @ParameterizedTest
     @MethodSource(Releases.EACH)
+    @ValueSource(strings = Releases.FIRST)
     void foldersOfTheLibraryOpenWhole(String commit) throws Exception {
         int last = JournalProgram.COMMANDS;
         String text =

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /** Packs folders. Git would lose empty folders, and logs consist mostly of zeros. */
-final class Zip {
+public final class Zip {
     private Zip() {}
 
     static void pack(Path folder, Path file) throws IOException {
@@ -19,7 +19,7 @@ final class Zip {
     }
 
     /** Returns {@code folder}. */
-    static Path unpack(Path file, Path folder) throws IOException {
+    public static Path unpack(Path file, Path folder) throws IOException {
         try (FileSystem zip = FileSystems.newFileSystem(file)) {
             copy(zip.getPath("/"), folder);
         }
