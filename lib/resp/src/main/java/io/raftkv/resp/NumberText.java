@@ -5,7 +5,7 @@ import java.math.MathContext;
 import java.math.RoundingMode;
 
 /**
- * Writes numbers with a fraction as Redis does, which uses the formats of C. The result of {@link Double#toString} has other digits, and
+ * Writes numbers with a fraction as Redis does, which uses {@link ShortDigits} and the formats of C. The result of {@link Double#toString} has other digits, and
  * differs between versions of Java.
  *
  * <p>Threads: any.
@@ -29,6 +29,29 @@ public final class NumberText {
     }
 
     private NumberText() {}
+
+    /** Returns a number with as few digits as Redis writes in a reply. */
+    public static String shortest(double value) {
+        if (!Double.isFinite(value) || value == 0) {
+            return of(value);
+        } else if (value == (long) value && Math.abs(value) <= 0x1p62) {
+            return Long.toString((long) value);
+        }
+        ShortDigits number = ShortDigits.of(Math.abs(value));
+        String digits = Long.toString(number.digits());
+        int last = number.exponent();
+        int first = last + digits.length() - 1;
+        String sign = value < 0 ? "-" : "";
+        if (last >= 0 ? last < 8 : last > -7 || Math.abs(first) < 4) {
+            return sign + BigDecimal.valueOf(number.digits(), -last).toPlainString();
+        }
+        return sign
+                + digits.charAt(0)
+                + (digits.length() > 1 ? "." : "")
+                + digits.substring(1)
+                + (first < 0 ? "e" : "e+")
+                + first;
+    }
 
     /** Returns a number with up to 17 digits, as the format {@code %.17g} of C. */
     public static String of(double value) {

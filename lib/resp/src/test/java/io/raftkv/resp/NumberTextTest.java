@@ -50,4 +50,25 @@ class NumberTextTest {
         assertThat(NumberText.fixed(181, 6)).isEqualTo("181.000000");
         assertThat(NumberText.fixed(13.361389338970184, 17)).isEqualTo("13.36138933897018433");
     }
+
+    /** The texts are those of Redis 8 and Valkey 9. */
+    @Test
+    void theShortestTextIsThatOfRedis() {
+        for (String text :
+                "19.99 -0.7 5e-324 1e-7 0.000001 1.234e-4 1234567890123.5 4611686018427387904 9223372036854776000 1e+21 1.7976931348623157e+308"
+                        .split(" ", 0)) {
+            assertThat(NumberText.shortest(Double.parseDouble(text))).isEqualTo(text);
+        }
+        assertThat(NumberText.shortest(1e23)).isEqualTo("99999999999999990000000");
+    }
+
+    @Test
+    void theShortestTextIsReadAsTheSameNumber() {
+        new Random(1)
+                .longs(100_000)
+                .mapToDouble(Double::longBitsToDouble)
+                .filter(Double::isFinite)
+                .forEach(value -> assertThat(Double.parseDouble(NumberText.shortest(value)))
+                        .isEqualTo(value));
+    }
 }
