@@ -14,6 +14,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: one at a time.
  */
 public final class Args {
+
+    /** The feature level from which commands behave as in Redis 8 and Valkey 9. */
+    public static final int CURRENT_LEVEL = 4;
+
     private final byte[][] args;
     private final int level;
     private final long seed;
@@ -51,6 +55,11 @@ public final class Args {
 
     public int level() {
         return level;
+    }
+
+    /** Returns whether the command must have the result that it had before {@link #CURRENT_LEVEL}, which is that of Redis 7.0. */
+    public boolean isEarly() {
+        return level < CURRENT_LEVEL;
     }
 
     /** Returns the arguments of a read whose reply may take so much memory. */

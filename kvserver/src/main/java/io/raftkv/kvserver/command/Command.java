@@ -7,6 +7,7 @@ import io.raftkv.kvserver.engine.TooManyStepsException;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.engine.WrongTypeException;
+import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.Glob;
@@ -51,11 +52,23 @@ public final class Command {
      */
     @FunctionalInterface
     public interface Ready {
+        long NEVER = Long.MAX_VALUE;
+
         /**
          * @throws WrongTypeException if a key has another type. A command that has just arrived then replies with the error. A command that
          *     waits already continues to wait, as in Redis
          */
         boolean test(View view, Args args) throws CommandException;
+
+        /** Returns after how many ms a command that is not ready may become so without a change of its keys, or {@link #NEVER}. */
+        default long readyInMs(View view, Args args) throws CommandException {
+            return NEVER;
+        }
+
+        /** Returns whether a command that is not ready must be executed once before it waits. */
+        default boolean hasEffectInVain(View view, Args args) throws CommandException {
+            return false;
+        }
     }
 
     /** Returns how long a blocking command waits at most. */
@@ -92,7 +105,7 @@ public final class Command {
     }
 
     /**
-     * Lets a command wait until it can return something. Executed in vain, the command changes nothing and returns null. When the time is
+     * Lets a command wait until it can return something. Executed in vain, the command takes nothing and returns null. When the time is
      * over, the client gets the null array.
      *
      * @param hasDestination whether the command waits for its first key only, because the other keys are destinations
@@ -267,7 +280,7 @@ public final class Command {
     /** Returns whether an argument of this blocking command means the present state, such as the last id of a stream. */
     public boolean meansPresentState(byte[][] args) {
         try {
-            return presentState().isIn(new Args(args, level));
+            return presentState().isIn(new Args(args, FeatureLevel.own()));
         } catch (CommandException e) {
             return false; // The command will return this error.
         }
@@ -350,7 +363,7 @@ public final class Command {
         if (spec.finder() == null || args.length < Math.abs(spec.arity())) {
             return Errors.wrongArguments(spec.name());
         }
-        RespValue reply = run(new PageEngine().begin(0, 0, 0), new Args(args, level));
+        RespValue reply = run(new PageEngine().begin(0, 0, 0), new Args(args, FeatureLevel.own()));
         return reply.isError() ? reply.errorMessage() : Errors.wrongArguments(spec.name());
     }
 

@@ -35,6 +35,10 @@ public final class FloatingNumber {
     /** Digits after the point in {@link #bytes}. */
     private static final int FRACTION_DIGITS = 17;
 
+    /** The highest finite number. */
+    public static final FloatingNumber MAX =
+            new FloatingNumber(BigInteger.ONE.shiftLeft(PRECISION).subtract(BigInteger.ONE), END_EXPONENT - PRECISION);
+
     private static final BigInteger FRACTION = BigInteger.TEN.pow(FRACTION_DIGITS);
 
     // Possessive, so that a match takes linear time.
@@ -89,7 +93,7 @@ public final class FloatingNumber {
         if (hexadecimal.matches()) {
             return parse(text, hexadecimal, 16);
         }
-        return INFINITE.matcher(text).matches() ? INFINITY : null;
+        return INFINITE.matcher(text).matches() ? text.startsWith("-") ? INFINITY.negate() : INFINITY : null;
     }
 
     /** @param parts integer, fraction and exponent; missing ones are null or empty */
@@ -162,16 +166,30 @@ public final class FloatingNumber {
 
     /** @throws CommandException if the sum is infinite or not defined */
     public FloatingNumber plus(FloatingNumber other) throws CommandException {
-        if (!isInfinite() && !other.isInfinite()) {
-            int lowest = Math.min(exponent, other.exponent);
-            BigInteger sum =
-                    mantissa.shiftLeft(exponent - lowest).add(other.mantissa.shiftLeft(other.exponent - lowest));
-            FloatingNumber rounded = round(sum, BigInteger.ONE, lowest);
-            if (!rounded.isInfinite()) {
-                return rounded;
-            }
+        FloatingNumber sum = isInfinite() || other.isInfinite() ? INFINITY : sum(other);
+        if (sum.isInfinite()) {
+            throw new CommandException(INFINITE_SUM);
         }
-        throw new CommandException(INFINITE_SUM);
+        return sum;
+    }
+
+    /** Returns the sum of two finite numbers, which may be infinite. */
+    public FloatingNumber sum(FloatingNumber other) {
+        int lowest = Math.min(exponent, other.exponent);
+        BigInteger sum = mantissa.shiftLeft(exponent - lowest).add(other.mantissa.shiftLeft(other.exponent - lowest));
+        FloatingNumber rounded = round(sum, BigInteger.ONE, lowest);
+        return rounded.isInfinite() && sum.signum() < 0 ? rounded.negate() : rounded;
+    }
+
+    public FloatingNumber negate() {
+        return new FloatingNumber(mantissa.negate(), exponent);
+    }
+
+    public boolean isAbove(FloatingNumber other) {
+        if (isInfinite() || other.isInfinite()) {
+            return (isInfinite() ? mantissa.signum() : 0) > (other.isInfinite() ? other.mantissa.signum() : 0);
+        }
+        return sum(other.negate()).mantissa.signum() > 0;
     }
 
     /** Returns the number as text, rounded to 17 digits after the point. The number must not be infinite. */

@@ -7,6 +7,7 @@ import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.CommandSpec;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,9 +30,9 @@ public final class KeyEvents {
         /** Called only if the command has changed a key. */
         void report(KeyEvents events, byte[][] args);
 
-        /** Returns a number about the data before the command, for {@link KeyEvents#before}. */
-        default long before(View view, byte[][] args) {
-            return 0;
+        /** Returns the reporter for one execution. It may remember something about the data before the command. */
+        default Reporter prepare(View before, byte[][] args) {
+            return this;
         }
     }
 
@@ -39,20 +40,18 @@ public final class KeyEvents {
     /** The keys whose event {@code new} is still due. */
     private final Set<Key> created;
 
-    private final long before;
     private final View after;
     private final Receiver receiver;
 
     /**
      * @param changed the keys that the command has changed, created or removed
      * @param absent those of its keys that did not exist before
-     * @param before the result of {@link Reporter#before}
      * @param after the data after the command
      */
-    public KeyEvents(Set<Key> changed, Set<Key> absent, long before, View after, Receiver receiver) {
+    public KeyEvents(Set<Key> changed, Set<Key> absent, View after, Receiver receiver) {
         this.changed = changed;
         this.created = new TreeSet<>(absent);
-        this.before = before;
+
         this.after = after;
         this.receiver = receiver;
     }
@@ -63,6 +62,21 @@ public final class KeyEvents {
         return (events, args) -> events.changed.forEach(key -> events.changed(event, key));
     }
 
+    /** Returns a reporter that creates another one for each execution, from the data before the command. */
+    public static Reporter prepared(BiFunction<View, byte[][], Reporter> preparation) {
+        return new Reporter() {
+            @Override
+            public Reporter prepare(View before, byte[][] args) {
+                return preparation.apply(before, args);
+            }
+
+            @Override
+            public void report(KeyEvents events, byte[][] args) {
+                throw new IllegalStateException("the reporter was not prepared");
+            }
+        };
+    }
+
     /** Returns the same reporter for a command that deletes its destination first, so that it is always new. */
     public static Reporter replacing(String name) {
         Reporter reporter = ofRow(name);
@@ -70,10 +84,6 @@ public final class KeyEvents {
             events.created.addAll(events.changed);
             reporter.report(events, args);
         };
-    }
-
-    public long before() {
-        return before;
     }
 
     public View after() {
@@ -109,6 +119,13 @@ public final class KeyEvents {
             created(key);
         }
         receiver.event(type, event, Key.of(key));
+    }
+
+    /** Reports that a key was deleted, unless it was absent before too. */
+    public void deleted(byte[] key) {
+        if (!created.contains(Key.of(key))) {
+            receiver.event('g', "del", Key.of(key));
+        }
     }
 
     /** Reports that a key is new. */

@@ -29,6 +29,11 @@ public final class PlainDatabases {
         return database + 1;
     }
 
+    /** Returns the number to which the rights of users refer. The keys of cluster clients count as database 0. */
+    public static int forRights(int inEngine) {
+        return Math.max(0, forClients(inEngine));
+    }
+
     /** Returns the number by which clients name a database of the engine. */
     public static int forClients(int inEngine) {
         return inEngine - 1;

@@ -30,7 +30,17 @@ public final class ScanRequest implements KeyWalk {
     /** A reply of this size ends early; keys are up to 64 KiB. */
     public static final int MAX_REPLY_BYTES = 4 * 1024 * 1024;
 
+    /** The cursors of SCAN leave out so many low bits of a position. So they fit into a {@code double}, as Lua and JavaScript need. */
+    private static final int DROPPED_BITS = 9;
+
     private final long cursor;
+
+    /** 0 if cursors are whole positions. */
+    private int droppedBits;
+
+    /** The position of the last key that was looked at. */
+    private long last;
+
     private int budget = DEFAULT_COUNT;
     private @Nullable Glob pattern;
     private @Nullable String type;
@@ -42,11 +52,20 @@ public final class ScanRequest implements KeyWalk {
 
     private ScanRequest(long cursor) {
         this.cursor = cursor;
+        this.last = cursor;
     }
 
-    /** Reads {@code SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]}. */
-    public static ScanRequest parse(byte[][] args) throws CommandException {
-        ScanRequest scan = new ScanRequest(cursor(args[1], Position.END));
+    /**
+     * Reads {@code SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]}.
+     *
+     * @param hasWholePositions whether the cursors are those of RKV.SCAN, which SCAN has before {@link Args#CURRENT_LEVEL} too
+     */
+    public static ScanRequest parse(byte[][] args, boolean hasWholePositions) throws CommandException {
+        long cursor = cursor(args[1], Position.END);
+        int dropped = hasWholePositions ? 0 : DROPPED_BITS;
+        // A longer cursor is from before the upgrade.
+        ScanRequest scan = new ScanRequest(cursor < Position.END >>> dropped ? cursor << dropped : cursor);
+        scan.droppedBits = dropped;
         scan.options(args, 2, true);
         return scan;
     }
@@ -106,10 +125,16 @@ public final class ScanRequest implements KeyWalk {
             budget -= step;
             at = view.scan(at, to, step, key -> visit(view, key));
         }
+        long named = at >>> droppedBits << droppedBits;
+        if (named != at && named <= last && undecided < 0) { // The next cursor could not lie between these keys.
+            at = named + (1L << droppedBits);
+            view.scan(last + 1, at, Integer.MAX_VALUE, key -> visit(view, key));
+        }
         return undecided < 0 ? at : undecided;
     }
 
     private void visit(View view, Key key) {
+        last = key.position();
         if (matches(key.position(), key.bytes()) && (type == null || hasType(view.type(key)))) {
             view.allocate(key.bytes().length);
             add(key.bytes());
@@ -202,7 +227,7 @@ public final class ScanRequest implements KeyWalk {
 
     @Override
     public RespValue answer(long next) {
-        return reply(next == Position.END ? 0 : next);
+        return reply(next == Position.END ? 0 : next >>> droppedBits);
     }
 
     /** Returns whether the pattern takes too many steps for a single key. The same cursor would not get further. */

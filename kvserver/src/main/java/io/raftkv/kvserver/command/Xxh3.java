@@ -3,10 +3,11 @@ package io.raftkv.kvserver.command;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
+import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
- * The 64-bit hash XXH3 by Yann Collet, without a seed, as its <a
+ * The hash XXH3 by Yann Collet, with 64 or 128 bits and without a seed, as its <a
  * href="https://github.com/Cyan4973/xxHash/blob/dev/doc/xxhash_spec.md">specification</a> describes it. Redis calls it the digest of a
  * string.
  *
@@ -55,8 +56,12 @@ public final class Xxh3 {
 
     /** Returns the exclusive or of both halves of the product, which has 128 bits. */
     private static long fold(long a, long b) {
-        long high = Math.multiplyHigh(a, b) + (a >> 63 & b) + (b >> 63 & a); // As unsigned numbers.
-        return a * b ^ high;
+        return a * b ^ high(a, b);
+    }
+
+    /** Returns the high half of the product of two unsigned numbers. */
+    private static long high(long a, long b) {
+        return Math.multiplyHigh(a, b) + (a >> 63 & b) + (b >> 63 & a);
     }
 
     private static long avalanche(long value) {
@@ -115,6 +120,10 @@ public final class Xxh3 {
     }
 
     private static long ofLarge(byte[] input) {
+        return merge(sumsOf(input), 11, input.length * PRIME64_1);
+    }
+
+    private static long[] sumsOf(byte[] input) {
         long[] sums = {PRIME32_3, PRIME64_1, PRIME64_2, PRIME64_3, PRIME64_4, PRIME32_2, PRIME64_5, PRIME32_1};
         int last = (input.length - 1) / STRIPE_BYTES;
         for (int stripe = 0; stripe < last; stripe++) {
@@ -125,9 +134,13 @@ public final class Xxh3 {
             }
         }
         accumulate(sums, input, input.length - STRIPE_BYTES, SECRET.length - 71);
-        long result = input.length * PRIME64_1;
+        return sums;
+    }
+
+    private static long merge(long[] sums, int secretFrom, long start) {
+        long result = start;
         for (int i = 0; i < LANES; i += 2) {
-            int secretAt = 11 + i * Long.BYTES;
+            int secretAt = secretFrom + i * Long.BYTES;
             result += fold(sums[i] ^ u64(SECRET, secretAt), sums[i + 1] ^ u64(SECRET, secretAt + 8));
         }
         return avalanche(result);
@@ -147,5 +160,61 @@ public final class Xxh3 {
             long secret = u64(SECRET, SECRET.length - STRIPE_BYTES + i * Long.BYTES);
             sums[i] = (sums[i] ^ sums[i] >>> 47 ^ secret) * PRIME32_1;
         }
+    }
+
+    /** Returns the low and the high half of the hash with 128 bits, for an input of at least 4 bytes. */
+    public static long[] hash128(byte[] input) {
+        int length = input.length;
+        if (length > 240) {
+            long[] sums = sumsOf(input);
+            return new long[] {
+                merge(sums, 11, length * PRIME64_1), merge(sums, SECRET.length - 75, ~(length * PRIME64_2))
+            };
+        }
+        return length > 16 ? wideOfMedium(input) : length > 8 ? wideOfSmall(input) : wideOfTiny(input);
+    }
+
+    private static long[] wideOfTiny(byte[] input) {
+        long x = u64(SECRET, 16) ^ u64(SECRET, 24) ^ (u32(input, 0) | u32(input, input.length - 4) << 32);
+        long factor = PRIME64_1 + ((long) input.length << 2);
+        long high = high(x, factor) + (x * factor << 1);
+        long low = x * factor ^ high >>> 3;
+        low = (low ^ low >>> 35) * PRIME_MX2;
+        return new long[] {low ^ low >>> 28, avalanche(high)};
+    }
+
+    private static long[] wideOfSmall(byte[] input) {
+        long last = u64(input, input.length - 8);
+        long first = u64(SECRET, 32) ^ u64(SECRET, 40) ^ u64(input, 0) ^ last;
+        long second = u64(SECRET, 48) ^ u64(SECRET, 56) ^ last;
+        long high = high(first, PRIME64_1) + second + (second & 0xffffffffL) * (PRIME32_2 - 1);
+        long low = first * PRIME64_1 + ((long) (input.length - 1) << 54) ^ Long.reverseBytes(high);
+        return new long[] {avalanche(low * PRIME64_2), avalanche(high(low, PRIME64_2) + high * PRIME64_2)};
+    }
+
+    private static long[] wideOfMedium(byte[] input) {
+        int length = input.length;
+        long[] sums = {length * PRIME64_1, 0};
+        if (length <= 128) {
+            for (int i = (length - 1) / 32; i >= 0; i--) {
+                mixTwo(sums, input, 16 * i, length - 16 * i - 16, 32 * i);
+            }
+        } else {
+            for (int i = 0; i < 4; i++) {
+                mixTwo(sums, input, 32 * i, 32 * i + 16, 32 * i);
+            }
+            Arrays.setAll(sums, i -> avalanche(sums[i]));
+            for (int i = 4; i < length / 32; i++) {
+                mixTwo(sums, input, 32 * i, 32 * i + 16, 32 * (i - 4) + 3);
+            }
+            mixTwo(sums, input, length - 16, length - 32, 103);
+        }
+        long high = sums[0] * PRIME64_1 + sums[1] * PRIME64_4 + length * PRIME64_2;
+        return new long[] {avalanche(sums[0] + sums[1]), -avalanche(high)};
+    }
+
+    private static void mixTwo(long[] sums, byte[] input, int first, int second, int secretAt) {
+        sums[0] = sums[0] + mix(input, first, secretAt) ^ u64(input, second) + u64(input, second + 8);
+        sums[1] = sums[1] + mix(input, second, secretAt + 16) ^ u64(input, first) + u64(input, first + 8);
     }
 }

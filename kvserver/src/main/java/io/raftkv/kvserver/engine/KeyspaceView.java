@@ -22,6 +22,7 @@ class KeyspaceView implements View {
 
     private boolean aheadOfLog;
 
+    private @Nullable Key counted;
     private long lookups;
     private long hits;
 
@@ -72,10 +73,14 @@ class KeyspaceView implements View {
     }
 
     /** Finds a key that has not expired. */
+    @SuppressWarnings("ReferenceEquality") // An equal key is another argument, and counts again.
     final boolean findLive(Key key) {
         boolean found = find(key) && !hasExpired();
-        lookups++;
-        hits += found ? 1 : 0;
+        if (key != counted) { // A command may look for the type of an argument, and then for its value.
+            counted = key;
+            lookups++;
+            hits += found ? 1 : 0;
+        }
         return found;
     }
 

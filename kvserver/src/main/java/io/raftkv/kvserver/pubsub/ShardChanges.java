@@ -39,8 +39,8 @@ final class ShardChanges implements CommandLog.Observer {
     /** Those of them that the command replaces before they are removed. They need their event now. */
     private final Set<Key> expired = new LinkedHashSet<>();
 
-    /** See {@link KeyEvents.Reporter#before}. */
-    private long before;
+    /** Of the present command; null if events were off when it began. */
+    private KeyEvents.@Nullable Reporter reporter;
 
     /** Invalidations that are sent after the reply to the write. */
     private final List<Invalidation> due = new ArrayList<>();
@@ -168,7 +168,7 @@ final class ShardChanges implements CommandLog.Observer {
     public void executing(int database, Command command, byte[][] args, long timeMs) {
         absent.clear();
         expired.clear();
-        before = events.isOn() ? command.events().before(group.engine().readAll(database, timeMs), args) : 0;
+        reporter = events.isOn() ? command.events().prepare(group.engine().readAll(database, timeMs), args) : null;
         if (!events.isOn('n') && !events.isOn('x')) {
             return;
         }
@@ -185,11 +185,11 @@ final class ShardChanges implements CommandLog.Observer {
 
     @Override
     public void executed(int database, Command command, byte[][] args, Set<Key> changed) {
-        if (events.isOn() && !changed.isEmpty() && isNew()) {
+        if (reporter != null && !changed.isEmpty() && isNew()) {
             expired.stream().filter(changed::contains).forEach(key -> publish(database, 'x', "expired", key));
             View after = group.engine().readAll(database, group.engine().lastTimeMs());
             KeyEvents.Receiver receiver = (type, event, key) -> publish(database, type, event, key);
-            command.events().report(new KeyEvents(changed, absent, before, after, receiver), args);
+            reporter.report(new KeyEvents(changed, absent, after, receiver), args);
         }
         if (!changed.isEmpty() && hasReaders()) {
             Set<Key> keys = new LinkedHashSet<>(changed);

@@ -5,6 +5,7 @@ import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.apply.CommandEncoder.Queued;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.script.ScriptRights;
+import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.metrics.LoopStatistics;
 import io.raftkv.kvserver.metrics.MeasuredClient;
 import io.raftkv.kvserver.plain.PlainClient;
@@ -21,6 +22,7 @@ import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -120,14 +122,43 @@ public final class ClientState implements MeasuredClient {
      * @return the reply for this command
      */
     Reply waits(Command command, byte[][] args, Reply reply) {
-        blocking = new Queued(0, command, args);
+        blocking = new Queued(database, command, args);
+        Reply result = command.isWrite() ? reply : uncached(command, args, reply);
         return new ForwardedReply(reply) {
             @Override
             public void send(RespValue value) {
                 blocking = null;
-                reply.send(value);
+                result.send(value);
             }
         };
+    }
+
+    /** Returns the database of the next command, which may be a part of a transaction. */
+    public int nextDatabase() {
+        return transaction == null ? database : transaction.database;
+    }
+
+    /** Returns the reply for a command whose reads no shard notes, such as a script. A client with a cache then drops the keys at once. */
+    public Reply uncached(Command command, byte[][] args, Reply reply) {
+        TrackedClient cache = tracked;
+        if (cache == null || !cache.mayKeep()) {
+            return reply;
+        }
+        List<Key> keys = Arrays.stream(command.spec().keys(args))
+                .mapToObj(place -> Key.of(args[place]))
+                .distinct()
+                .toList();
+        return keys.isEmpty()
+                ? reply
+                : new ForwardedReply(reply) {
+                    @Override
+                    public void send(RespValue value) {
+                        reply.inOrder(() -> {
+                            reply.send(value);
+                            cache.invalidate(keys);
+                        });
+                    }
+                };
     }
 
     /** Returns whether a user has the right to what the client still receives because of its earlier commands. */
@@ -135,7 +166,7 @@ public final class ClientState implements MeasuredClient {
         return mayReceiveAll(user)
                 && (!isMonitor || user.maySend(MONITOR))
                 && (tracked == null || tracked.options() == null || user.maySend(TRACKING))
-                && (blocking == null || ScriptRights.isAllowed(blocking.command(), blocking.args(), user));
+                && (blocking == null || ScriptRights.isAllowed(blocking, user));
     }
 
     /** Returns whether a user may receive all messages to which the client has subscribed. */
@@ -199,6 +230,12 @@ public final class ClientState implements MeasuredClient {
     /** Adds a message to the transaction. */
     public void queue(Transaction current, boolean isInShard, byte[][] args) {
         current.messages.add(new Transaction.Message(current.size(), isInShard, args));
+        count(current, args);
+    }
+
+    /** Adds a command that this server executes itself. */
+    public void queueLocal(Transaction current, byte[][] args) {
+        current.locals.add(new Transaction.Local(current.size() + current.locals.size(), args));
         count(current, args);
     }
 

@@ -17,6 +17,7 @@ import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.pubsub.ChangeNotifier;
 import io.raftkv.kvserver.pubsub.TrackedClient;
+import io.raftkv.kvserver.shard.AbsentKeys;
 import io.raftkv.kvserver.shard.BlockingCall;
 import io.raftkv.kvserver.shard.ShardDirectory;
 import io.raftkv.kvserver.shard.ShardGroup;
@@ -139,7 +140,12 @@ public final class ClusterRoute implements Route {
         ShardRead versions = view -> {
             // The list belongs to the loop of the connection, which runs no command until the reply is sent.
             client.watched.subList(before, client.watched.size()).clear(); // The read may be repeated.
-            keys.forEach(key -> client.watched.add(new Watched(0, key, view.version(key))));
+            ShardGroup shard = table.groupOf(keys.get(0).hashSlot());
+            for (Key key : keys) {
+                long version = view.version(key);
+                client.watched.add(new Watched(
+                        0, key, shard == null ? version : shard.absentKeys().ticket(0, key, version)));
+            }
             return RespValue.ok();
         };
         shards.inOrder(ShardTask.read(keys.toArray(Key[]::new), versions), reply)
@@ -178,7 +184,8 @@ public final class ClusterRoute implements Route {
                         keys,
                         size,
                         needsMemory,
-                        () -> CommandEncoder.transaction(level, watched, commands, limits)),
+                        () -> CommandEncoder.transaction(
+                                level, AbsentKeys.versions(table.groupOf(slot), watched), commands, limits)),
                 result);
     }
 

@@ -3,6 +3,7 @@ package io.raftkv.kvserver.route;
 import io.raftkv.config.DatabaseLayout;
 import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.apply.CommandEncoder.Queued;
+import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.Command;
@@ -16,6 +17,7 @@ import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.plain.LeaderLink;
 import io.raftkv.kvserver.plain.ShardWork;
 import io.raftkv.kvserver.pubsub.PlainCache;
+import io.raftkv.kvserver.shard.AbsentKeys;
 import io.raftkv.kvserver.shard.BlockingCall;
 import io.raftkv.kvserver.shard.Delivery;
 import io.raftkv.kvserver.shard.SessionToken;
@@ -28,6 +30,7 @@ import io.raftkv.raft.Bytes;
 import io.raftkv.raft.session.SessionCommand;
 import io.raftkv.raft.session.SessionLimits;
 import io.raftkv.resp.CommandSpec;
+import io.raftkv.resp.ForwardedReply;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
@@ -97,9 +100,9 @@ public final class LocalLeader implements LeaderLink.Leader {
                 if (cache != null) {
                     batch = cache.observed(shard, keysRead(read.commands()), batch);
                 }
-                shards.submit(ShardTask.readShard(slot, database, batch), reply);
+                shards.submit(ShardTask.readShard(slot, database, batch), withTickets(shard, read.commands(), reply));
             } else if (work instanceof ShardWork.Write write) {
-                write(shard, slot, write, reply);
+                write(shard, slot, write, withTickets(shard, write.commands(), reply));
             } else if (work instanceof ShardWork.Exec exec) {
                 write(shard, slot, exec, reply);
             } else if (work instanceof ShardWork.Fix fix) {
@@ -124,6 +127,34 @@ public final class LocalLeader implements LeaderLink.Leader {
         }
     }
 
+    /** Returns a reply with the tickets of {@link AbsentKeys}. A client waits for its WATCH, so that is the last of its commands. */
+    private Reply withTickets(int shard, List<Queued> commands, Reply reply) {
+        Queued watch = commands.isEmpty() ? null : commands.get(commands.size() - 1);
+        ShardGroup group = watch == null || watch.command() != DataCommands.versions() ? null : table.group(shard);
+        if (watch == null || group == null) {
+            return reply;
+        }
+        return new ForwardedReply(reply) {
+            @Override
+            public void send(RespValue value) {
+                if (!(value instanceof RespValue.Array replies
+                        && replies.items().size() == commands.size()
+                        && replies.items().get(commands.size() - 1) instanceof RespValue.Array versions)) {
+                    reply.send(value);
+                    return;
+                }
+                List<RespValue> tickets = new ArrayList<>();
+                for (RespValue version : versions.items()) {
+                    Key key = Key.of(watch.args()[1 + tickets.size()]);
+                    tickets.add(RespValue.integer(group.absentKeys().ticket(watch.database(), key, version.asLong())));
+                }
+                List<RespValue> all = new ArrayList<>(replies.items());
+                all.set(all.size() - 1, RespValue.array(tickets));
+                reply.send(RespValue.array(all));
+            }
+        };
+    }
+
     private void write(int shard, int slot, ShardWork.Write write, Reply reply) throws CommandException {
         List<Queued> commands = write.commands();
         int level = check(commands);
@@ -142,7 +173,13 @@ public final class LocalLeader implements LeaderLink.Leader {
         long session = sessionOf(shard, exec.session());
         long sequence = checked(exec.sequence());
         ShardWrite.Encoder encoder = () -> CommandEncoder.transactionOnce(
-                level, isInOneDatabase(), exec.watched(), commands, limits, session, sequence);
+                level,
+                isInOneDatabase(),
+                AbsentKeys.versions(table.group(shard), exec.watched()),
+                commands,
+                limits,
+                session,
+                sequence);
         RequestSize size = RequestSize.of(exec.watched(), commands);
         submit(slot, size, session, sequence, needsMemory(commands), encoder, reply);
     }

@@ -21,6 +21,9 @@ public final class Transaction {
     public final List<Queued> commands = new ArrayList<>();
     /** The messages of PUBLISH and SPUBLISH, which are sent when the transaction was executed. */
     public final List<Message> messages = new ArrayList<>();
+    /** The commands on the server or the connection. They have no part in the log entry, and {@link #size} does not count them. */
+    public final List<Local> locals = new ArrayList<>();
+
     /** The size of all commands and messages, also of those that were refused. */
     public RequestSize total = RequestSize.EMPTY;
     /** Approximate memory of {@link #commands} and {@link #messages}. */
@@ -80,13 +83,13 @@ public final class Transaction {
     }
 
     /**
-     * Returns the keys of commands that only read. The client must not keep their values: the shard does not note which client has read them
+     * Returns the keys of scripts, and of commands that only read. The client must not keep their values: the shard does not note which client has read them
      * in a transaction.
      */
     List<Key> keysRead() {
         List<Key> keys = new ArrayList<>();
         for (CommandEncoder.Queued queued : commands) {
-            if (!queued.command().isWrite()) {
+            if (!queued.command().isWrite() || queued.command().isScript()) {
                 for (int place : queued.command().spec().keys(queued.args())) {
                     keys.add(Key.of(queued.args()[place]));
                 }
@@ -107,4 +110,8 @@ public final class Transaction {
             return KvCommands.get(isInShard ? "spublish" : "publish");
         }
     }
+
+    /** @param place of its reply among all replies */
+    @SuppressWarnings("ArrayRecordComponent") // Never compared.
+    public record Local(int place, byte[][] args) {}
 }

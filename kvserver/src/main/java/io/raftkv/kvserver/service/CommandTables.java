@@ -20,6 +20,7 @@ import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.CommandTable;
+import io.raftkv.resp.Reply;
 import java.util.List;
 import java.util.Objects;
 
@@ -63,6 +64,7 @@ final class CommandTables {
         addPlain(plain.commands, databases);
         addCluster(cluster.commands, databases);
         for (Port port : List.of(cluster, plain)) {
+            ServerCommands.explainMissing(port.commands);
             port.commands.describe(KvCommands::withHints);
             statistics.observe(port.commands);
             port.commands.guard(gate::of);
@@ -85,6 +87,7 @@ final class CommandTables {
         Handlers.add(rows, "script", new ScriptCommand(shards.table, all));
         Handlers.add(rows, "function", new FunctionCommand(shards.table, all));
         new ServerCommands(shards.table).register(rows);
+        new DurabilityCommands(shards.table).register(rows);
         tools.register(rows, isCluster, on(route, DataCommands.get("memory")));
         messages.commands().register(rows);
         TransactionCommands transactions = new TransactionCommands(rows, route, shards, statistics);
@@ -99,7 +102,8 @@ final class CommandTables {
             CommandHandler unrestricted = on(route, script);
             rows.register(script.spec(), (connection, args, reply) -> {
                 byte[][] logged = ScriptRights.addTo(args, ClientState.userOf(connection));
-                (logged == args ? unrestricted : restricted).command(connection, logged, reply);
+                Reply result = ClientState.of(connection).uncached(script, args, reply);
+                (logged == args ? unrestricted : restricted).command(connection, logged, result);
             });
         }
     }
@@ -119,10 +123,11 @@ final class CommandTables {
     }
 
     private void addCluster(CommandTable rows, DatabaseSelection databases) {
-        ScanCommands scans = new ScanCommands(shards.table);
+        ScanCommands scans = new ScanCommands(shards.table, shards.levels);
         Handlers.add(rows, "scan", scans::scan);
         Handlers.add(rows, "keys", scans::keys);
         Handlers.add(rows, "rkv.scan", scans::clusterScan);
+        Handlers.add(rows, "clusterscan", Handlers.checked(new ClusterScanCommand(shards.table)));
         Handlers.add(rows, "randomkey", new RandomKeyCommand(shards.table));
         FlushCommand flush = new FlushCommand(new AllShards(shards, leader, false));
         Handlers.add(rows, "flushall", flush);
@@ -141,6 +146,8 @@ final class CommandTables {
         Handlers.add(rows, "select", Handlers.checked(databases::select));
         Handlers.add(rows, "flushall", Handlers.checked(databases::flushAll));
         CommandHandler noCluster = (connection, args, reply) -> reply.error(NO_CLUSTER);
+        Handlers.add(rows, "asking", noCluster);
+        Handlers.add(rows, "clusterscan", noCluster);
         Handlers.add(rows, "readonly", noCluster);
         Handlers.add(rows, "readwrite", noCluster);
         CommandSpec row = KvCommands.get("cluster");

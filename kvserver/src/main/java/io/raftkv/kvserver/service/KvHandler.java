@@ -60,6 +60,8 @@ public final class KvHandler implements RespHandler {
         sizes = new SizeGate(shards.levels);
         gate = new UserGate(access);
         gate.transactions(connection -> ClientState.of(connection).transaction != null);
+        gate.databases(connection ->
+                PlainDatabases.forRights(ClientState.of(connection).nextDatabase()));
         gate.onChange(KvHandler::rightsChanged);
         table.memory().count(queuedBytes::sum);
         activity = new ServerActivity(statistics, table.memory());
@@ -159,6 +161,8 @@ public final class KvHandler implements RespHandler {
                 return;
             } else if (command.name().equals("exec") && !transaction.isBroken) {
                 transaction.forEach((database, name, queued) -> monitors.queuedBy(connection, database, queued));
+                transaction.locals.forEach(local ->
+                        monitors.queuedBy(connection, ClientState.of(connection).nextDatabase(), local.args()));
             }
         }
         monitors.received(connection, command, args);

@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.service;
 
 import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.KeyWalk;
 import io.raftkv.kvserver.command.ScanRequest;
@@ -8,6 +9,7 @@ import io.raftkv.kvserver.command.key.KeysRequest;
 import io.raftkv.kvserver.engine.Position;
 import io.raftkv.kvserver.engine.TooManyStepsException;
 import io.raftkv.kvserver.route.ClientState;
+import io.raftkv.kvserver.route.UpgradeGate;
 import io.raftkv.kvserver.shard.Delivery;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.ShardRead;
@@ -30,14 +32,16 @@ final class ScanCommands {
             "ERR the scan has reached too many keys with the same hash, which must be returned together");
 
     private final ShardTable table;
+    private final UpgradeGate levels;
 
-    ScanCommands(ShardTable table) {
+    ScanCommands(ShardTable table, UpgradeGate levels) {
         this.table = table;
+        this.levels = levels;
     }
 
     void scan(RespConnection connection, byte[][] args, Reply reply) {
         try {
-            ScanRequest request = ScanRequest.parse(args);
+            ScanRequest request = ScanRequest.parse(args, levels.level() < Args.CURRENT_LEVEL);
             ClientState.orderOf(connection)
                     .barrier(reply::nil, done -> new Scan(request, reply, done).from(request.cursor()));
         } catch (CommandException e) {
@@ -61,7 +65,7 @@ final class ScanCommands {
 
     void clusterScan(RespConnection connection, byte[][] args, Reply reply) {
         try {
-            ScanRequest request = ScanRequest.parse(args);
+            ScanRequest request = ScanRequest.parse(args, true);
             int hashSlot = Position.hashSlotOf(request.cursor());
             ShardRead page = view -> {
                 int shard = KeySlot.shardOf(hashSlot, table.shards());

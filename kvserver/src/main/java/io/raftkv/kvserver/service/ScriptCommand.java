@@ -2,6 +2,7 @@ package io.raftkv.kvserver.service;
 
 import io.netty.channel.EventLoop;
 import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.command.script.Script;
 import io.raftkv.kvserver.route.AllShards;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.shard.ShardGroup;
@@ -42,6 +43,12 @@ final class ScriptCommand implements CommandHandler {
                 }
             }
             case "exists" -> exists(connection, args, reply);
+            case "show" ->
+                ClientState.orderOf(connection)
+                        .barrier(
+                                reply::nil,
+                                done -> show(
+                                        new ArrayList<>(table.groups()), CommandSpec.lowerCase(args[2]), reply, done));
             case "kill" -> reply.send(NOT_BUSY); // A script ends at its limit of steps.
             default -> reply.error("ERR SCRIPT DEBUG is not supported; test scripts with a Redis server");
         }
@@ -82,6 +89,26 @@ final class ScriptCommand implements CommandHandler {
                 }
             }
             loop.execute(() -> search(shards, digests, found, loop, end));
+        });
+    }
+
+    /** Looks in one replica after the other, because EVAL stores a script only in the shard of its keys. */
+    private static void show(List<ShardGroup> shards, String digest, Reply reply, Runnable done) {
+        if (shards.isEmpty()) {
+            reply.error("NOSCRIPT No matching script.");
+            done.run();
+            return;
+        }
+        shards.remove(shards.size() - 1).readScripts(scripts -> {
+            Script script = scripts.find(digest);
+            reply.connection().eventLoop().execute(() -> {
+                if (script == null) {
+                    show(shards, digest, reply, done);
+                } else {
+                    reply.bulk(script.text());
+                    done.run();
+                }
+            });
         });
     }
 }

@@ -2,12 +2,9 @@ package io.raftkv.kvserver.service;
 
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.cluster.Topology;
-import io.raftkv.kvserver.command.CommandException;
-import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.metrics.ProcessFacts;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.Handlers;
-import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.RedisNames;
 import io.raftkv.protocol.ShardMap;
 import io.raftkv.protocol.ShardRouting;
@@ -37,28 +34,39 @@ final class ServerCommands {
             String refusal = "ERR " + name.toUpperCase(Locale.ROOT) + " is not allowed in cluster mode";
             Handlers.add(rows, name, (connection, args, reply) -> reply.error(refusal));
         }
+        Handlers.add(rows, "asking", (connection, args, reply) -> reply.ok()); // No server replies ASK.
         Handlers.add(rows, "readonly", (connection, args, reply) -> reply.ok());
         Handlers.add(rows, "readwrite", (connection, args, reply) -> reply.ok());
     }
 
-    /** Adds the commands of both ports. */
-    void register(CommandTable rows) {
+    /** Lets the errors say why commands of Redis are missing. All other commands must be in the table. */
+    static void explainMissing(CommandTable rows) {
+        String page = "; docs/compatibility.md lists the differences from Redis";
+        String absent = "it is a command of Redis that RaftKV " + ProcessFacts.version() + " does not support" + page;
+        rows.explain(RedisNames.all(), absent);
+        rows.explain(RedisNames.MODULES, absent);
+        rows.explainSubcommands(RedisNames.SUBCOMMANDS, absent);
+        rows.explainSubcommands(
+                RedisNames.SUBCOMMANDS.stream()
+                        .filter(name -> name.startsWith("cluster|"))
+                        .toList(),
+                "the coordinator places the shards; use raftkv ctl" + page);
+        rows.explain(List.of("debug"), "it can stop or damage a server" + page);
         rows.explain(
-                RedisNames.all(),
-                "it is a command of Redis that RaftKV " + ProcessFacts.version()
-                        + " does not support; docs/commands.md lists the supported commands");
-        rows.explain(List.of("debug"), "it can stop or damage a server");
-        rows.explain(
-                List.of("save", "bgsave", "bgrewriteaof", "lastsave"),
-                "it is not needed, because a write is on the disks of a majority before its reply; 'raftkv backup' copies the"
-                        + " data");
+                List.of("save", "bgrewriteaof"),
+                "it is not needed, because a write is on the disks of a majority before its reply; 'raftkv backup' copies the data"
+                        + page);
         rows.explain(
                 List.of("psync", "sync", "replconf"),
-                "other programs cannot replicate the data; 'raftkv export' writes an RDB file");
-        rows.explain(List.of("shutdown"), "stop the process of the server instead");
+                "other programs cannot replicate the data; 'raftkv export' writes an RDB file" + page);
+        rows.explain(List.of("shutdown"), "stop the process of the server instead" + page);
+    }
+
+    /** Adds the commands of both ports. */
+    void register(CommandTable rows) {
         Handlers.add(
                 rows, "rkv.version", (connection, args, reply) -> reply.send(RespValue.bulk(ProcessFacts.version())));
-        Handlers.add(rows, "wait", this::await);
+
         Handlers.add(rows, "time", (connection, args, reply) -> reply.send(time()));
     }
 
@@ -67,30 +75,6 @@ final class ServerCommands {
             reply.integer(table.led().stream()
                     .mapToLong(group -> group.engine().size(0))
                     .sum());
-            done.run();
-        });
-    }
-
-    /** Waits only for the earlier writes of this connection: a write has a reply when it is durable on a majority. */
-    private void await(RespConnection connection, byte[][] args, Reply reply) {
-        try {
-            Decimal.parse(args[1]);
-            if (!Decimal.isInteger(args[2])) {
-                throw new CommandException("ERR timeout is not an integer or out of range");
-            } else if (args[2][0] == '-') {
-                throw new CommandException("ERR timeout is negative");
-            }
-        } catch (CommandException e) {
-            reply.send(e.reply());
-            return;
-        }
-        ClientState.orderOf(connection).barrier(reply::nil, done -> {
-            int others = Integer.MAX_VALUE;
-            for (ShardGroup group : table.groups()) {
-                others = Math.min(
-                        others, group.group().status().configuration().voters().size() / 2);
-            }
-            reply.integer(others == Integer.MAX_VALUE ? 0 : others);
             done.run();
         });
     }

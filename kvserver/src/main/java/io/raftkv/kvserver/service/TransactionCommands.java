@@ -26,7 +26,9 @@ import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * Executes MULTI, EXEC, DISCARD, WATCH and UNWATCH. EXEC proposes all commands as one
@@ -142,6 +144,11 @@ final class TransactionCommands {
                 if (!transaction.isBroken) {
                     client.queue(transaction, isInShard, args);
                 }
+            } else if (LocalCommands.accepts(subcommand(args), route.find(name) != null)) {
+                checkSize(args, transaction);
+                if (!transaction.isBroken) {
+                    client.queueLocal(transaction, args);
+                }
             } else {
                 byte[][] logged = ScriptRights.addTo(args, ClientState.userOf(connection));
                 Queued queued = check(logged == args ? name : CommandSpec.lowerCase(logged[0]), logged, transaction);
@@ -171,17 +178,18 @@ final class TransactionCommands {
         Transaction transaction = client.transaction;
         if (transaction != null) {
             transaction.isBroken |= !transaction.commands.stream()
-                            .allMatch(queued -> ScriptRights.isAllowed(queued.command(), queued.args(), user))
+                            .allMatch(queued -> ScriptRights.isAllowed(queued, user))
                     || !transaction.messages.stream()
-                            .allMatch(message -> user.check(message.command(), message.args()) == null);
+                            .allMatch(
+                                    message -> user.check(message.command(), message.args(), User.NO_DATABASE) == null);
         }
     }
 
     private Queued check(String name, byte[][] args, Transaction transaction) throws CommandException {
         Command command = route.find(name);
         if (command == null) {
-            throw new CommandException(
-                    "ERR '" + name + "' cannot be used in a transaction, because it is not a command on keys");
+            throw new CommandException("ERR '" + subcommand(args).name()
+                    + "' cannot be used in a transaction; docs/compatibility.md lists the differences from Redis");
         } else if (shards.table.memory().state() != MemoryState.FREE) {
             throw new CommandException(
                     CommandLog.NO_MEMORY_REPLY.errorMessage()); // As in Redis, also if it needs none.
@@ -190,6 +198,11 @@ final class TransactionCommands {
         Queued queued = route.queue(transaction, command, args);
         checkSize(args, transaction);
         return queued;
+    }
+
+    /** Returns the command or subcommand of a request without mistakes. */
+    private CommandSpec subcommand(byte[][] args) {
+        return Objects.requireNonNull(rows.find(args));
     }
 
     private void checkSize(byte[][] args, Transaction transaction) throws CommandException {
@@ -207,10 +220,17 @@ final class TransactionCommands {
         client.reset();
         Reply counted =
                 transaction.total.isAboveFirstLimits() ? client.countUntil(reply, transaction.heapBytes) : reply;
-        try {
-            route.exec(client, transaction, watched, countingCommands(transaction, counted));
-        } catch (CommandException e) {
-            counted.send(e.reply());
+        Consumer<Reply> entry = result -> {
+            try {
+                route.exec(client, transaction, watched, countingCommands(transaction, result));
+            } catch (CommandException e) {
+                result.send(e.reply());
+            }
+        };
+        if (transaction.locals.isEmpty() || transaction.isBroken) {
+            entry.accept(counted);
+        } else {
+            new LocalCommands(rows, transaction.locals, counted).around(entry);
         }
     }
 

@@ -7,6 +7,7 @@ import io.raftkv.kvserver.engine.View;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,8 +30,10 @@ import java.util.function.Consumer;
 final class BlockedRequests implements CommandLog.Observer {
     /** A longer time has no limit. */
     private static final long MAX_TIMEOUT_MS = TimeUnit.DAYS.toMillis(36_500);
+
+    private static final long LEAST_ALARM_MS = 10;
     /** Changes of a stream that are frequent, and have nothing for other consumers. */
-    private static final Set<String> BY_CONSUMERS = Set.of("xack", "xautoclaim", "xclaim", "xreadgroup");
+    private static final Set<String> BY_CONSUMERS = Set.of("xack", "xackdel", "xautoclaim", "xclaim", "xreadgroup");
 
     private final RaftGroup group;
     private final ShardStateMachine state;
@@ -107,6 +110,7 @@ final class BlockedRequests implements CommandLog.Observer {
         }
         call.isWaiting = true;
         size.incrementAndGet();
+        setAlarm(call);
         if (isLimited) {
             call.timer = group.loop().schedule(call.deadlineNanos - now, () -> {
                 remove(request, call);
@@ -114,6 +118,18 @@ final class BlockedRequests implements CommandLog.Observer {
             });
         }
         return true;
+    }
+
+    /** Lets the time at which a command may become ready count as a change of its keys. */
+    private void setAlarm(BlockingCall call) {
+        long ms = call.readyInMs(view(call.database()));
+        if (ms < MAX_TIMEOUT_MS) {
+            call.alarm = group.loop().schedule(TimeUnit.MILLISECONDS.toNanos(Math.max(ms, LEAST_ALARM_MS)), () -> {
+                changes++;
+                Arrays.stream(call.keys()).forEach(key -> mark(Objects.requireNonNull(lines.get(key))));
+                setAlarm(call);
+            });
+        }
     }
 
     /** Ends a request whose time is over. A request that always had others before it gets its only chance now. */
@@ -161,6 +177,10 @@ final class BlockedRequests implements CommandLog.Observer {
         if (call.timer != null) {
             call.timer.cancel();
             call.timer = null;
+        }
+        if (call.alarm != null) {
+            call.alarm.cancel();
+            call.alarm = null;
         }
         for (DatabaseKey key : call.keys()) {
             KeyLine line = lines.get(key);

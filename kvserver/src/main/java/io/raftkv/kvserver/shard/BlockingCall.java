@@ -3,6 +3,7 @@ package io.raftkv.kvserver.shard;
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.engine.DamagedPageException;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.TooManyStepsException;
 import io.raftkv.kvserver.engine.View;
@@ -61,6 +62,9 @@ public final class BlockingCall implements ShardRead {
     boolean hasDeadline;
 
     EventLoop.@Nullable Scheduled timer;
+
+    /** Looks at the keys again when time alone may have made the command ready. */
+    EventLoop.@Nullable Scheduled alarm;
     /** The key from which this command is taking something, or null. */
     @Nullable
     DatabaseKey takesFrom;
@@ -165,6 +169,24 @@ public final class BlockingCall implements ShardRead {
                     command.spec().name(),
                     e);
             return true;
+        }
+    }
+
+    /** See {@link Command.Ready#readyInMs}. */
+    long readyInMs(View view) {
+        try {
+            return blocking.ready().readyInMs(view, new Args(args, level));
+        } catch (CommandException | WrongTypeException | TooManyStepsException | DamagedPageException e) {
+            return Command.Ready.NEVER; // The same error makes the command ready.
+        }
+    }
+
+    /** See {@link Command.Ready#hasEffectInVain}. */
+    boolean hasEffectInVain(View view) {
+        try {
+            return blocking.ready().hasEffectInVain(view, new Args(args, level)) && !isReady(view, false);
+        } catch (CommandException | WrongTypeException | TooManyStepsException | DamagedPageException e) {
+            return false; // The same error makes the command ready.
         }
     }
 

@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 public final class ShardGroup {
     private final RaftGroup group;
     private final ShardStateMachine state;
+    private final AbsentKeys absentKeys = new AbsentKeys();
     private final SessionMachine sessions;
     private final ShardService service;
     private final KeyExpiry keyExpiry;
@@ -71,6 +72,7 @@ public final class ShardGroup {
         EventLoop dataLoop = state.executor();
         this.group = dataLoop == null ? raft : new ShardLoopGroup(raft, dataLoop);
         this.state = state;
+        state.observers().add(absentKeys);
         this.sessions = sessions;
         this.service = new ShardService(group, state, sessions, directory);
         this.keyExpiry = new KeyExpiry(group, state);
@@ -153,6 +155,11 @@ public final class ShardGroup {
     /** Returns the receivers of the changes of later entries. */
     public Observers observers() {
         return state.observers();
+    }
+
+    /** Threads: any. */
+    public AbsentKeys absentKeys() {
+        return absentKeys;
     }
 
     /** Sets the receiver of messages and refusals of scripts. */

@@ -110,6 +110,8 @@ final class ShardService {
                 && !blocked.hasEarlier(call)
                 && call.isReady(blocked.view(call.database()), false)) {
             execute(request); // Mostly successful. If not, its result is as good as a linearizable read.
+        } else if (call.end() == null && call.hasEffectInVain(blocked.view(call.database()))) {
+            execute(request);
         } else {
             lookFor(request, call);
         }

@@ -13,37 +13,19 @@ import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.CommandHandler;
-import io.raftkv.resp.CommandTable;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import io.raftkv.resp.SubcommandTable;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Executes CLUSTER, by which the clients of Redis Cluster find the servers of their keys. Threads: any. */
 final class ClusterCommands {
-    private static final Set<String> CHANGES = Set.of(
-            "MEET",
-            "FORGET",
-            "SETSLOT",
-            "FAILOVER",
-            "REPLICATE",
-            "ADDSLOTS",
-            "ADDSLOTSRANGE",
-            "DELSLOTS",
-            "DELSLOTSRANGE",
-            "FLUSHSLOTS",
-            "RESET",
-            "BUMPEPOCH",
-            "SAVECONFIG",
-            "SET-CONFIG-EPOCH");
+
     private static final int MAX_KEYS = 10_000;
 
     private final ShardTable table;
@@ -65,23 +47,16 @@ final class ClusterCommands {
                 .on(
                         "myid",
                         (connection, args, reply) -> reply.send(RespValue.bulk(Topology.nodeIdOf(table.serverId()))))
+                .on(
+                        "myshardid",
+                        (connection, args, reply) -> reply.send(RespValue.bulk(Topology.nodeIdOf(table.serverId()))))
                 .on("links", none)
                 .on("replicas", none)
                 .on("slaves", none)
                 .on("keyslot", (connection, args, reply) -> reply.integer(KeySlot.of(args[2])))
                 .on("countkeysinslot", Handlers.checked(this::count))
                 .on("getkeysinslot", Handlers.checked(this::keys))
-                .on("slot-stats", new SlotStatistics(table, statistics)::command)
-                .otherwise(ClusterCommands::unknown);
-    }
-
-    private static String unknown(byte[][] args) {
-        String name = new String(args[1], StandardCharsets.UTF_8).toUpperCase(Locale.ROOT);
-        if (CHANGES.contains(name)) {
-            return "ERR CLUSTER " + name
-                    + " is not supported, because the coordinator places the shards; use raftkv ctl";
-        }
-        return CommandTable.unknownSubcommand(args);
+                .on("slot-stats", new SlotStatistics(table, statistics)::command);
     }
 
     /** Returns the replies for the current topology. They are cached, because all clients ask at once after a change. */

@@ -13,6 +13,7 @@ import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.raft.GroupStatus;
 import io.raftkv.resp.CommandHandler;
+import io.raftkv.resp.RedisVersion;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
@@ -74,6 +75,7 @@ final class InfoCommand implements CommandHandler {
                 .line("async_loading", 0)
                 .line("rdb_changes_since_last_save", 0) // Every write is durable before its reply.
                 .line("rdb_bgsave_in_progress", 0)
+                .line("rdb_last_save_time", System.currentTimeMillis() / 1_000)
                 .line("rdb_last_bgsave_status", "ok")
                 .line("aof_enabled", 1)
                 .line("aof_rewrite_in_progress", 0)
@@ -131,7 +133,7 @@ final class InfoCommand implements CommandHandler {
 
     private void server(Text text) {
         long seconds = (System.nanoTime() - startNanos) / 1_000_000_000L;
-        text.line("redis_version", "7.0.15")
+        text.line("redis_version", RedisVersion.TEXT)
                 .line("raftkv_version", ProcessFacts.version())
                 .line("redis_mode", isCluster ? "cluster" : "standalone")
                 .line(

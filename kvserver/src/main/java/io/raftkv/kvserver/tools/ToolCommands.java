@@ -151,8 +151,9 @@ public final class ToolCommands {
                 fields.set("db", PlainDatabases.forClients(client.database));
             }
             if (client.transaction != null) {
-                fields.flag('x').set("multi", client.transaction.size());
+                fields.flag('x').set("multi", client.transaction.size() + client.transaction.locals.size());
             }
+            fields.set("watch", client.watched.size());
             ClientMessages.describe(client, fields);
             if (client.order.isBlocked() || pause.holds(connection)) {
                 fields.flag('b');

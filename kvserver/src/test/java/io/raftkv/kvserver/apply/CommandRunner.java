@@ -16,11 +16,16 @@ public final class CommandRunner {
     public static final long TIME_MS = 1_000_000;
 
     public final Engine engine = new PageEngine();
+    /** The feature level of the next commands. */
+    public int level = 2;
+
+    public long timeMs = TIME_MS;
+
     private long index;
 
     /** Begins a command of the log. */
     public Tx begin() {
-        return engine.begin(0, ++index, TIME_MS);
+        return engine.begin(0, ++index, timeMs);
     }
 
     /** Executes a write as an entry of the log, or a read on the loop. */
@@ -33,9 +38,9 @@ public final class CommandRunner {
     public RespValue run(byte[]... args) {
         Command command = DataCommands.get(new String(args[0], StandardCharsets.ISO_8859_1));
         if (!command.isWrite()) {
-            return command.run(engine.read(0, TIME_MS), new Args(args, 2));
+            return command.run(engine.read(0, timeMs), new Args(args, level));
         }
-        RespValue reply = command.run(begin(), new Args(args, 2, index));
+        RespValue reply = command.run(begin(), new Args(args, level, index));
         engine.end();
         return reply;
     }
@@ -45,10 +50,10 @@ public final class CommandRunner {
         byte[][] args = Stream.of(words)
                 .map(word -> word.getBytes(StandardCharsets.ISO_8859_1))
                 .toArray(byte[][]::new);
-        View view = engine.read(0, TIME_MS);
+        View view = engine.read(0, timeMs);
         long left = -1;
         try {
-            DataCommands.get(words[0]).run(view, new Args(args, 2));
+            DataCommands.get(words[0]).run(view, new Args(args, level));
             while (true) {
                 left++;
                 view.step(1);

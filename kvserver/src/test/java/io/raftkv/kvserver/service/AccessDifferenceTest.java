@@ -21,6 +21,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compares users and their rights with those of redis-server. */
+/** Compares users and their rights with those of Redis. */
 @Tag("full")
 class AccessDifferenceTest {
     private static final Pattern WORD = Pattern.compile("\"([^\"]*)\"|\\S+");
@@ -240,12 +241,18 @@ class AccessDifferenceTest {
             }
         }
 
-        /** Redis 7.0 returns the rules for commands in the order of its hash table. */
+        /** Redis drops rules that later ones replace, and so has another order. */
         private static String withoutOrder(String reply) {
-            String text = reply.replaceAll("\"id\", :\\d+", "");
+            String text = reply.replaceAll("\"id\", :\\d+|\"version\", \"[^\"]*\"|\"modules\".*", "");
             return text.contains("-@all")
                     ? Stream.of(text.split("[ ,\"\\]]+")).sorted().toList().toString()
                     : text;
+        }
+
+        private static List<String> namesOfFields(RawReply entry) {
+            return IntStream.range(0, entry.items().size() / 2)
+                    .mapToObj(i -> entry.items().get(2 * i).text())
+                    .toList();
         }
 
         /** Returns the entries of ACL LOG without times, and without the descriptions of clients. */
@@ -253,7 +260,7 @@ class AccessDifferenceTest {
             return reply.isError() || reply.items().isEmpty()
                     ? reply.toString()
                     : reply.items().stream()
-                            .map(entry -> entry.items().subList(0, 10).toString())
+                            .map(entry -> entry.items().subList(0, 10) + " " + namesOfFields(entry))
                             .collect(Collectors.joining("\n"));
         }
     }
@@ -310,7 +317,7 @@ class AccessDifferenceTest {
     /** Asks both servers whether random users may execute random commands. So it compares keys, categories, patterns and selectors. */
     @Test
     void randomUsersHaveTheRightsOfRedis() throws IOException {
-        CommandGrammar grammar = new CommandGrammar(RedisDifferenceTest.resource("/redis-commands.txt"));
+        CommandGrammar grammar = new CommandGrammar(RedisDifferenceTest.redisGrammar());
         Map<String, List<Form>> forms = new LinkedHashMap<>(grammar.forms());
         Map<String, String> differences = new LinkedHashMap<>();
         try (RawClient ofRedis = new RawClient("redis", redis.port, 2);

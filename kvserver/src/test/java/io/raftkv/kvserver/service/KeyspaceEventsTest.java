@@ -8,7 +8,6 @@ import io.raftkv.kvserver.service.CommandGrammar.Generated;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.CommandSpec;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -25,8 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
 class KeyspaceEventsTest {
     private static final int COMMANDS = 1_500;
     private static final int MAX_DIFFERENCES = 20;
-    /** Redis also reports an LTRIM that removes nothing, and consumers that are created because they are missing. */
-    private static final Set<String> SILENT = Set.of("LTRIM", "XREADGROUP", "XCLAIM", "XAUTOCLAIM");
+    /** Redis also reports an LTRIM that removes nothing. */
+    private static final Set<String> SILENT = Set.of("LTRIM");
 
     @TempDir
     Path folder;
@@ -87,10 +86,7 @@ class KeyspaceEventsTest {
 
     @Test
     void eventsAreThoseOfRedis() throws Exception {
-        CommandGrammar grammar;
-        try (var in = KeyspaceEventsTest.class.getResourceAsStream("/redis-commands.txt")) {
-            grammar = new CommandGrammar(new String(in.readAllBytes(), StandardCharsets.UTF_8));
-        }
+        CommandGrammar grammar = new CommandGrammar(RedisDifferenceTest.redisGrammar());
         try (RedisProcess redisServer = new RedisProcess(folder);
                 FakeServer server = new FakeServer(1, new Limits(1024, 8 << 20));
                 Observed redis = new Observed("redis", redisServer.port);

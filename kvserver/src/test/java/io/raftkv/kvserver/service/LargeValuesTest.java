@@ -40,10 +40,20 @@ import org.junit.jupiter.api.io.TempDir;
 @ExtendWith(UntrackedBuffers.class)
 class LargeValuesTest {
     /** Their work does not depend on data, or they fail on a large value. */
-    private static final Set<String> ALWAYS_SMALL =
-            Set.of("incr", "decr", "incrby", "decrby", "incrbyfloat", "time", "watch", "unwatch", "spublish");
+    private static final Set<String> ALWAYS_SMALL = Set.of(
+            "incr",
+            "decr",
+            "incrby",
+            "decrby",
+            "incrbyfloat",
+            "increx",
+            "xidmprecord",
+            "time",
+            "watch",
+            "unwatch",
+            "spublish");
 
-    private static final Set<String> NOT_IN_REDIS = Set.of("delex", "digest", "rkv.bigkeys");
+    private static final Set<String> NOT_IN_REDIS = Set.of("delex", "delifeq", "digest", "rkv.bigkeys");
 
     private static final int CACHE_BYTES = 32 << 20;
 

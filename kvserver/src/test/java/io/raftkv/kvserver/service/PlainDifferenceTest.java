@@ -39,7 +39,7 @@ class PlainDifferenceTest extends RedisDifferenceTest {
     /** SCRIPT EXISTS describes the replica of the server itself, and the follower has none. */
     @Override
     String grammar() {
-        return resource("/redis-commands.txt").replace("{1}", "").replaceAll("(?m)^(CLUSTER|SCRIPT EXISTS).*", "")
+        return redisGrammar().replace("{1}", "").replaceAll("(?m)^(CLUSTER|SCRIPT EXISTS).*", "")
                 + resource("/plain-commands.txt");
     }
 }

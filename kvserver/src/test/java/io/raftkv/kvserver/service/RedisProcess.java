@@ -1,27 +1,32 @@
 package io.raftkv.kvserver.service;
 
 import io.raftkv.kvserver.FreePorts;
-import io.raftkv.testkit.Tools;
+import io.raftkv.testkit.Peer;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** A redis-server. As a cluster of its own, it refuses commands on several hash slots as RaftKV does. */
+/** A Redis or a Valkey. As a cluster of its own, it refuses commands on several hash slots as RaftKV does. */
 final class RedisProcess implements AutoCloseable {
     final int port = FreePorts.next();
     private final Process process;
 
-    /** Starts a cluster, or skips the test if this machine has no redis-server 7. */
+    /** Starts a cluster of Redis 8. */
     RedisProcess(Path folder) throws Exception {
         this(folder, true);
     }
 
-    /** Starts a server. */
+    /** Starts a Redis 8. */
     RedisProcess(Path folder, boolean isCluster) throws Exception {
-        Tools.requireRedis();
+        this(Peer.REDIS_8, folder, isCluster);
+    }
+
+    RedisProcess(Peer peer, Path parent, boolean isCluster) throws Exception {
+        Path folder = Files.createTempDirectory(parent, "server");
         List<String> command = List.of(
-                "redis-server",
+                peer.program(),
                 "--port",
                 Integer.toString(port),
                 "--cluster-port",

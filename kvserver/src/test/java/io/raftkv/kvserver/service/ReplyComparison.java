@@ -58,7 +58,7 @@ final class ReplyComparison {
                     redis,
                     raftkv,
                     Long.parseLong(form.marks().getOrDefault("times", "0")),
-                    Integer.parseInt(form.marks().getOrDefault("ignored", "-1")));
+                    List.of(form.marks().getOrDefault("ignored", "").split(",", 0)));
         } else if (form.is("random")) {
             return haveSameShape(redis, raftkv);
         } else if (form.is("page")
@@ -70,8 +70,8 @@ final class ReplyComparison {
         return (form.is("unordered") || form.is("pairs")) && haveSameItems(redis, raftkv, form.is("pairs"));
     }
 
-    /** Compares everything but times, and but the number at index {@code ignored} in each row. */
-    private static boolean haveSameRows(RawReply redis, RawReply raftkv, long timesMs, int ignored) {
+    /** Compares everything but times, and but the numbers at the indexes {@code ignored} in each row. */
+    private static boolean haveSameRows(RawReply redis, RawReply raftkv, long timesMs, List<String> ignored) {
         if (redis.items().isEmpty() || redis.items().size() != raftkv.items().size()) {
             return redis.equals(raftkv);
         }
@@ -79,7 +79,10 @@ final class ReplyComparison {
             RawReply first = redis.items().get(i);
             RawReply second = raftkv.items().get(i);
             boolean areNumbers = first.type() == ':' && second.type() == ':';
-            if (!(areNumbers && (i == ignored || areTimes(first, second, timesMs)))
+            boolean isIgnored = ignored.contains(Integer.toString(i))
+                    && !first.text().equals("-1")
+                    && !second.text().equals("-1");
+            if (!(areNumbers && (isIgnored || areTimes(first, second, timesMs)))
                     && !haveSameRows(first, second, timesMs, ignored)) {
                 return false;
             }

@@ -65,7 +65,7 @@ class ToolCommandsTest {
         assertThat(info("commandstats", "cmdstat_config|get")).startsWith("calls=1,");
         assertThat(info("errorstats", "errorstat_ERR")).isEqualTo("count=2");
         assertThat(info("errorstats", "errorstat_WRONGTYPE")).isEqualTo("count=1");
-        assertThat(info("stats", "keyspace_hits")).isEqualTo("4");
+        assertThat(info("stats", "keyspace_hits")).isEqualTo("3");
         assertThat(info("stats", "keyspace_misses")).isEqualTo("2");
         assertThat(info("latencystats", "latency_percentiles_usec_get"))
                 .matches("p50=\\d+.000,p99=\\d+.000,p99.9=\\d+.000");

@@ -17,11 +17,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compares with redis-server what tools and client libraries ask for. */
+/** Compares with Redis what tools and client libraries ask for. */
 @Tag("full")
 class ToolsDifferenceTest {
     /** Commands that RaftKV executes on all shards, whatever server receives them. So clients need not ask all servers. */
     private static final Set<String> ON_ALL_SHARDS = Set.of(
+            "acl|deluser",
+            "acl|save",
+            "acl|setuser",
             "flushall",
             "flushdb",
             "function|delete",
@@ -59,11 +62,15 @@ class ToolsDifferenceTest {
         Map<String, String> expected = descriptions(ofRedis);
         Map<String, String> actual = descriptions(own);
         actual.keySet().removeIf(name -> !expected.containsKey(name) || ON_ALL_SHARDS.contains(name));
+        // Subscriptions have their own limit of memory, and WAIT replies at once.
+        expected.replaceAll((name, text) ->
+                name.matches("[ps]?subscribe|wait(aof)?") ? text.replaceFirst("\\[(denyoom |blocking)", "[") : text);
         assertThat(actual).hasSizeGreaterThan(100);
         actual.entrySet().removeIf(row -> row.getValue().equals(expected.get(row.getKey())));
-        Map<String, String> wanted = new TreeMap<>(expected);
-        wanted.keySet().retainAll(actual.keySet());
-        assertThat(actual).isEqualTo(wanted);
+        assertThat(actual.keySet().stream()
+                        .map(name -> "\n" + name + "\n< " + expected.get(name) + "\n> " + actual.get(name))
+                        .collect(Collectors.joining()))
+                .isEmpty();
     }
 
     private static Map<String, String> descriptions(RawClient client) throws IOException {
@@ -155,7 +162,6 @@ class ToolsDifferenceTest {
                 MEMORY foo
                 MEMORY MALLOC-STATS 1
                 MEMORY PURGE
-                MODULE LIST
                 MONITOR x
                 COMMAND GETKEYSANDFLAGS get a
                 COMMAND GETKEYSANDFLAGS mget a b

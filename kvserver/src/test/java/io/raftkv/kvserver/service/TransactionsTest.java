@@ -114,7 +114,7 @@ class TransactionsTest {
 
     @Test
     void aRefusedCommandAbortsTheTransaction() throws Exception {
-        for (String refused : List.of("NOSUCH k", "GET", "INFO", "MGET k other", "WATCH k")) {
+        for (String refused : List.of("NOSUCH k", "GET", "MONITOR", "MGET k other", "WATCH k")) {
             RespValue exec = pipeline("MULTI", "SET k 1", refused, "EXEC").get(3);
             if (refused.startsWith("WATCH")) {
                 assertThat(exec).as(refused).isEqualTo(RespValue.array(RespValue.ok()));

@@ -105,14 +105,14 @@ class UserRightsTest {
             String session = client.call("RKV.SESSION", "OPEN", "{a}x").text();
             assertThat(client.call("RKV.ONCE", "{a}x", session, "1", "1", "DEL", "{a}x")
                             .text())
-                    .isEqualTo("NOPERM this user has no permissions to run the 'del' command");
+                    .isEqualTo("NOPERM User u has no permissions to run the 'del' command");
             assertThat(client.call("RKV.ONCE", "{a}x", session, "1", "1", "SET", "b", "1")
                             .text())
                     .startsWith("NOPERM");
             String script = "return redis.call('del', KEYS[1])";
             assertThat(client.call("RKV.ONCE", "a", session(client, "a"), "1", "1", "EVAL", script, "1", "a")
                             .text())
-                    .contains("can't run this command");
+                    .contains("has no permissions to run the 'del' command");
             assertThat(client.call("RKV.ONCE", "a", session(client, "a"), "1", "1", "SET", "a", "1")
                             .text())
                     .isEqualTo("OK");

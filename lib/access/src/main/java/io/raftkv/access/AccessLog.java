@@ -32,13 +32,17 @@ public final class AccessLog {
 
     private final Deque<Entry> entries = new ArrayDeque<>();
     private int maxLength = 128; // As in Redis.
+    private long nextId;
 
     private static final class Entry {
         final String reason;
         final Context context;
         final byte[] object;
         final String user;
+        long id;
         long count;
+        long createdMs;
+        long updatedMs;
         long nanos;
         String client = "";
 
@@ -83,7 +87,11 @@ public final class AccessLog {
         entry.nanos = System.nanoTime();
         Entry latest = removeLike(entry);
         latest.nanos = entry.nanos;
-        latest.count++;
+        latest.updatedMs = System.currentTimeMillis();
+        if (latest.count++ == 0) {
+            latest.id = nextId++;
+            latest.createdMs = latest.updatedMs;
+        }
         latest.client = client;
         entries.addFirst(latest);
         shorten();
@@ -136,6 +144,9 @@ public final class AccessLog {
                                 "age-seconds",
                                 new RespValue.DoubleValue(TimeUnit.NANOSECONDS.toMillis(now - entry.nanos) / 1_000.0))
                         .add("client-info", entry.client)
+                        .add("entry-id", entry.id)
+                        .add("timestamp-created", entry.createdMs)
+                        .add("timestamp-last-updated", entry.updatedMs)
                         .toReply())
                 .toList();
     }

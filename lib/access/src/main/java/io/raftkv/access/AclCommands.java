@@ -54,7 +54,10 @@ public final class AclCommands {
                 .on("dryrun", this::dryRun)
                 .on("genpass", this::newPassword)
                 .on("getuser", this::user)
-                .on("list", (connection, args, reply) -> reply.send(each(user -> "user " + user.line())))
+                .on(
+                        "list",
+                        (connection, args, reply) ->
+                                reply.send(each(user -> "user " + user.shown().line())))
                 .on("load", (connection, args, reply) -> reply.error(NO_FILE))
                 .on("log", this::log)
                 .on("save", (connection, args, reply) -> reply.error(NO_FILE))
@@ -158,8 +161,9 @@ public final class AclCommands {
         Fields fields = new Fields()
                 .add(
                         "flags",
-                        new RespValue.SetValue(
-                                user.settings().stream().map(RespValue::bulk).toList()))
+                        new RespValue.SetValue(user.shown().settings().stream()
+                                .map(RespValue::bulk)
+                                .toList()))
                 .add("passwords", bulks(user.hashes()));
         describe(user.selectors().get(0), fields);
         List<RespValue> others = user.selectors().stream()
@@ -170,9 +174,13 @@ public final class AclCommands {
     }
 
     private static Fields describe(Selector selector, Fields fields) {
-        return fields.add("commands", selector.commands().toString())
+        fields.add("commands", selector.commands().toString())
                 .add("keys", selector.keyRules())
                 .add("channels", selector.channelRules());
+        if (!selector.databaseRules().isEmpty()) {
+            fields.add("databases", selector.databaseRules());
+        }
+        return fields;
     }
 
     private void dryRun(RespConnection connection, byte[][] args, Reply reply) {
@@ -187,11 +195,11 @@ public final class AclCommands {
         } else if (!command.accepts(request.length)) {
             reply.error(CommandTable.wrongArity(command.name()));
         } else {
-            MissingRight missing = user.check(command, request);
+            MissingRight missing = user.check(command, request, gate.databaseOf(connection));
             reply.send(
                     missing == null
                             ? RespValue.ok()
-                            : RespValue.bulk(missing.dryRun().getBytes(StandardCharsets.ISO_8859_1)));
+                            : RespValue.bulk(missing.dryRun(user.name()).getBytes(StandardCharsets.ISO_8859_1)));
         }
     }
 

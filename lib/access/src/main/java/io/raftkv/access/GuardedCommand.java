@@ -35,6 +35,7 @@ final class GuardedCommand {
     private final KeyNeeds needs;
     private final boolean hasKeys;
     private final Channels channels;
+    private final DatabaseNeeds databases;
 
     GuardedCommand(int number, CommandSpec spec, Set<String> categories) {
         this.number = number;
@@ -47,6 +48,7 @@ final class GuardedCommand {
         hasKeys = (spec.finder() != null || spec.firstKey() > 0)
                 && spec.details().keySpecs().stream()
                         .noneMatch(keys -> keys.flags().contains("not_key"));
+        databases = new DatabaseNeeds(spec.name(), categories, hasKeys);
         channels = switch (spec.name()) {
             case "publish", "spublish" -> Channels.FIRST;
             case "subscribe", "ssubscribe" -> Channels.ALL;
@@ -66,6 +68,10 @@ final class GuardedCommand {
     /** Returns the categories, without their {@code @}. */
     Set<String> categories() {
         return categories;
+    }
+
+    DatabaseNeeds databases() {
+        return databases;
     }
 
     /** Returns whether clients may send the command before they have authenticated. */

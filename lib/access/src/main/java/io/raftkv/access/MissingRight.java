@@ -12,25 +12,18 @@ import java.nio.charset.StandardCharsets;
 public record MissingRight(Reason reason, int position, byte[] object) {
     /** What a user has no right to, in the order of their importance. */
     public enum Reason {
-        COMMAND("this user has no permissions to run the '%s' command", "run this command or subcommand"),
-        ALL_KEYS(
-                "the '%s' command returns any keys, so its user needs the right to read all of them: %%R~*",
-                "read all keys"),
-        KEY(
-                "this user has no permissions to access one of the keys used as arguments",
-                "access at least one of the keys mentioned in the command arguments"),
-        CHANNEL(
-                "this user has no permissions to access one of the channels used as arguments",
-                "publish to the channel mentioned in the command"),
-        SORT_BY("BY option of SORT denied due to insufficient ACL permissions.", ""),
-        SORT_GET("GET option of SORT denied due to insufficient ACL permissions.", "");
+        COMMAND("User %2$s has no permissions to run the '%1$s' command"),
+        DATABASE("No permissions to access database"),
+        ALL_KEYS("the '%s' command returns any keys, so its user needs the right to read all of them: %%R~*"),
+        KEY("No permissions to access a key"),
+        CHANNEL("No permissions to access a channel"),
+        SORT_BY("BY option of SORT denied due to insufficient ACL permissions."),
+        SORT_GET("GET option of SORT denied due to insufficient ACL permissions.");
 
         private final String text;
-        private final String inScript;
 
-        Reason(String text, String inScript) {
+        Reason(String text) {
             this.text = text;
-            this.inScript = inScript;
         }
 
         /** Returns whether the patterns of SORT are refused, which Redis treats as an error of the command itself. */
@@ -40,31 +33,31 @@ public record MissingRight(Reason reason, int position, byte[] object) {
     }
 
     /** Returns the error text that the client gets. */
-    public String error() {
-        return reason.isOfSort() ? "ERR " + reason.text : "NOPERM " + String.format(reason.text, text());
+    public String error(String user) {
+        return (reason.isOfSort() ? "ERR " : "NOPERM ") + String.format(reason.text, text(), user);
     }
 
     /** Returns the error text that a script gets. */
-    public String scriptError() {
-        return "ERR " + (reason.isOfSort() ? reason.text : "The user executing the script can't " + reason.inScript);
+    public String scriptError(String user) {
+        return (reason.isOfSort() ? "ERR " : "ERR ACL failure in script: ") + String.format(reason.text, text(), user);
     }
 
     /** Returns the reply of ACL DRYRUN, in ISO 8859-1, because a key may have any bytes. */
-    String dryRun() {
+    String dryRun(String user) {
+        String refused = "User " + new String(user.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1)
+                + " has no permissions to ";
         return switch (reason) {
-            case COMMAND -> "This user has no permissions to run the '" + text() + "' command";
-            case ALL_KEYS -> "This user may not read all keys, as the '" + text() + "' command needs";
-            case KEY -> "This user has no permissions to access the '" + text() + "' key";
-            case CHANNEL -> "This user has no permissions to access the '" + text() + "' channel";
+            case COMMAND -> refused + "run the '" + text() + "' command";
+            case DATABASE -> refused + "access database" + (position == 0 ? "" : " " + text());
+            case ALL_KEYS -> refused + "read all keys, as the '" + text() + "' command needs";
+            case KEY -> refused + "access the '" + text() + "' key";
+            case CHANNEL -> refused + "access the '" + text() + "' channel";
             case SORT_BY, SORT_GET -> reason.text;
         };
     }
 
-    /** Returns the text before the first NUL byte, as Redis does. */
     private String text() {
-        String text = new String(object, StandardCharsets.ISO_8859_1);
-        int end = text.indexOf(0);
-        return end < 0 ? text : text.substring(0, end);
+        return new String(object, StandardCharsets.ISO_8859_1);
     }
 
     /** Returns whether this is a better reason than that of another selector. */

@@ -1,11 +1,13 @@
 package io.raftkv.access;
 
 import java.util.List;
+import java.util.SortedSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Some commands that a user may execute with some keys and channels. Each user has one selector, and may have others in parentheses.
+ * Some commands that a user may execute with some keys, channels and databases. Each user has one selector, and may have others in parentheses.
  *
  * <p>Threads: immutable.
  */
@@ -17,12 +19,21 @@ final class Selector {
     private final List<TextPattern> channels;
     private final boolean readsAllKeys;
 
+    /** Null for all databases. */
+    private final @Nullable SortedSet<Integer> databases;
+
     /**
      * @param keys null means all keys
      * @param channels null means all channels
+     * @param databases null means all databases
      */
-    Selector(AllowedCommands commands, @Nullable List<KeyPattern> keys, @Nullable List<TextPattern> channels) {
+    Selector(
+            AllowedCommands commands,
+            @Nullable List<KeyPattern> keys,
+            @Nullable List<TextPattern> channels,
+            @Nullable SortedSet<Integer> databases) {
         this.commands = commands;
+        this.databases = databases;
         this.hasAllKeys = keys == null;
         this.keys = keys == null ? List.of() : List.copyOf(keys);
         this.hasAllChannels = channels == null;
@@ -35,16 +46,17 @@ final class Selector {
 
     /** Returns whether this selector allows everything. */
     boolean isUnrestricted() {
-        return hasAllKeys && hasAllChannels && commands.areAll();
+        return hasAllKeys && hasAllChannels && databases == null && commands.areAll();
     }
 
     /** Returns why this selector does not allow a request, or null. */
     @Nullable
-    MissingRight check(GuardedCommand command, byte[][] args) {
+    MissingRight check(GuardedCommand command, byte[][] args, int database) {
         if (!command.isFree() && !commands.allow(command, args)) {
             return command.missingRight();
         }
-        MissingRight missing = hasAllKeys ? null : command.checkKeys(this, args);
+        MissingRight missing = databases == null ? null : command.databases().check(databases, database, args);
+        missing = missing != null || hasAllKeys ? missing : command.checkKeys(this, args);
         return missing != null || hasAllChannels ? missing : command.checkChannels(this, args);
     }
 
@@ -98,9 +110,20 @@ final class Selector {
                 : channels.stream().map(channel -> "&" + channel).collect(Collectors.joining(" "));
     }
 
+    /** Returns the rule for databases, as Valkey writes it. It is empty for all databases, so that Redis and earlier releases can read it. */
+    String databaseRules() {
+        if (databases == null) {
+            return "";
+        }
+        return databases.isEmpty()
+                ? "resetdbs"
+                : databases.stream().map(String::valueOf).collect(Collectors.joining(",", "db=", ""));
+    }
+
     /** Returns an editor with the rules of this selector. */
     SelectorRules edit() {
-        return new SelectorRules(commands.rules(), hasAllKeys ? null : keys, hasAllChannels ? null : channels);
+        return new SelectorRules(
+                commands.rules(), hasAllKeys ? null : keys, hasAllChannels ? null : channels, databases);
     }
 
     /** Returns all rules, in the form of ACL LIST. */
@@ -116,6 +139,8 @@ final class Selector {
 
     private String line(String commandRules) {
         String channelWords = hasAllChannels ? "&*" : ("resetchannels " + channelRules()).strip();
-        return (keyRules() + " " + channelWords + " " + commandRules).strip();
+        return Stream.of(keyRules(), channelWords, databaseRules(), commandRules)
+                .filter(rules -> !rules.isEmpty())
+                .collect(Collectors.joining(" "));
     }
 }

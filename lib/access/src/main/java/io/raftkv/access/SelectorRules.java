@@ -5,6 +5,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,12 +29,20 @@ final class SelectorRules {
     /** The patterns; null for all channels. */
     private @Nullable List<String> channels = new ArrayList<>();
 
+    /** Null for all databases. Replaced, never changed. */
+    private @Nullable SortedSet<Integer> databases;
+
     /** Creates the rules of a selector that allows nothing. */
     SelectorRules() {
-        this(List.of("-@all"), List.of(), List.of());
+        this(List.of("-@all"), List.of(), List.of(), null);
     }
 
-    SelectorRules(List<String> commands, @Nullable List<KeyPattern> keys, @Nullable List<TextPattern> channels) {
+    SelectorRules(
+            List<String> commands,
+            @Nullable List<KeyPattern> keys,
+            @Nullable List<TextPattern> channels,
+            @Nullable SortedSet<Integer> databases) {
+        this.databases = databases;
         this.commands = new CommandRules(commands);
         if (keys == null) {
             this.keys = null;
@@ -59,6 +69,8 @@ final class SelectorRules {
             case "resetkeys" -> keys = new LinkedHashMap<>();
             case "allchannels", "&*" -> channels = null;
             case "resetchannels" -> channels = new ArrayList<>();
+            case "alldbs" -> databases = null;
+            case "resetdbs" -> databases = new TreeSet<>();
             case "allcommands" -> commands.reset("+@all");
             case "nocommands" -> commands.reset("-@all");
             default -> {
@@ -67,10 +79,26 @@ final class SelectorRules {
                     case '%' -> addKey(rule);
                     case '&' -> addChannel(rule.substring(1));
                     case '+', '-' -> commands.add(rule, keepsUnknown);
-                    default -> SYNTAX;
+                    default -> setDatabases(rule);
                 };
             }
         }
+        return null;
+    }
+
+    /** Applies a rule such as {@code db=0,3}, which replaces the earlier ones. */
+    private @Nullable String setDatabases(String rule) {
+        if (!rule.toLowerCase(Locale.ROOT).startsWith("db=")) {
+            return SYNTAX;
+        }
+        SortedSet<Integer> named = new TreeSet<>();
+        for (String number : rule.substring("db=".length()).split(",", -1)) {
+            if (!number.matches("\\d{1,9}")) {
+                return SYNTAX;
+            }
+            named.add(Integer.parseInt(number));
+        }
+        databases = named;
         return null;
     }
 
@@ -164,6 +192,6 @@ final class SelectorRules {
         List<TextPattern> channelPatterns = channels == null
                 ? null
                 : channels.stream().map(TextPattern::new).toList();
-        return new Selector(commands.build(), keyPatterns, channelPatterns);
+        return new Selector(commands.build(), keyPatterns, channelPatterns, databases);
     }
 }

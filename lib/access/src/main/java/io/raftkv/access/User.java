@@ -15,7 +15,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A user with passwords and rights, as in Redis 7.
+ * A user with passwords and rights, as in Redis. The rights to databases are those of Valkey.
  *
  * <pre>{@code
  * User alice = User.named("alice").with(List.of("on", ">secret", "~app:*", "+@read"));
@@ -31,6 +31,12 @@ public final class User implements ConnectionUser {
 
     /** The user of clients that do not authenticate, until an administrator changes it: it may do everything. */
     public static final User DEFAULT = parse("default on nopass ~* &* +@all");
+
+    /** In place of the selected database, if the request does not come from a connection that has one. */
+    public static final int NO_DATABASE = -1;
+
+    /** The first feature level whose servers read rules for databases. */
+    private static final int DATABASES_LEVEL = 4;
 
     /** The rules of all users are in the memory of each server. */
     private static final int MAX_LINE_CHARS = 64 * 1024;
@@ -182,6 +188,21 @@ public final class User implements ConnectionUser {
         return line.toString();
     }
 
+    /** Returns the feature level that all servers need to read {@link #line}. */
+    public int level() {
+        return selectors.stream().allMatch(selector -> selector.databaseRules().isEmpty())
+                ? UserLines.LEVEL
+                : DATABASES_LEVEL;
+    }
+
+    /** Returns this user as ACL LIST and GETUSER show it. Redis names the default for payloads there. */
+    User shown() {
+        return settings.sanitizes != null
+                ? this
+                : new User(
+                        name, created, new Settings(settings.isOn, settings.needsNoPassword, true), hashes, selectors);
+    }
+
     /** Returns whether a client may authenticate as this user. */
     public boolean isOn() {
         return settings.isOn;
@@ -214,23 +235,25 @@ public final class User implements ConnectionUser {
      * Returns why this user may not execute a request, or null.
      *
      * @param args the name and the arguments
+     * @param database the selected one, as clients name it, or {@link #NO_DATABASE}
      */
-    public @Nullable MissingRight check(CommandSpec command, byte[][] args) {
+    public @Nullable MissingRight check(CommandSpec command, byte[][] args, int database) {
         if (isUnrestricted) {
             return null;
         }
         CommandSpec subcommand = command.find(args);
-        return check(CommandCatalog.instance().of(subcommand == null ? command : subcommand), args);
+        return check(CommandCatalog.instance().of(subcommand == null ? command : subcommand), args, database);
     }
 
     /** Returns whether the user may send a command that has neither keys nor channels. */
     public boolean maySend(CommandSpec command) {
-        return isUnrestricted || check(command, new byte[][] {command.name().getBytes(StandardCharsets.UTF_8)}) == null;
+        return isUnrestricted
+                || check(command, new byte[][] {command.name().getBytes(StandardCharsets.UTF_8)}, NO_DATABASE) == null;
     }
 
     /** Like the other {@code check}, without a look-up. */
     @Nullable
-    MissingRight check(GuardedCommand command, byte[][] args) {
+    MissingRight check(GuardedCommand command, byte[][] args, int database) {
         if (isUnrestricted) {
             return null;
         } else if (command.isInternal()) {
@@ -238,7 +261,7 @@ public final class User implements ConnectionUser {
         }
         MissingRight relevant = null;
         for (Selector selector : selectors) {
-            MissingRight missing = selector.check(command, args);
+            MissingRight missing = selector.check(command, args, database);
             if (missing == null) {
                 return null;
             } else if (relevant == null || missing.isMoreRelevantThan(relevant)) {

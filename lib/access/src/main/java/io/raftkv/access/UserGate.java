@@ -16,6 +16,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +52,7 @@ public final class UserGate implements Authenticator {
     private final Set<RespConnection> deletingOwnUser = ConcurrentHashMap.newKeySet();
 
     private Predicate<RespConnection> isInTransaction = connection -> false;
+    private ToIntFunction<RespConnection> database = connection -> User.NO_DATABASE;
     private Consumer<RespConnection> onChange = connection -> {};
     private @Nullable ConnectionCommands descriptions;
 
@@ -73,6 +75,15 @@ public final class UserGate implements Authenticator {
     /** Sets the test whether a client has begun a transaction. ACL LOG shows the result. */
     public void transactions(Predicate<RespConnection> newIsInTransaction) {
         isInTransaction = newIsInTransaction;
+    }
+
+    /** Sets what finds the database in which the next command of a client runs. */
+    public void databases(ToIntFunction<RespConnection> selected) {
+        database = selected;
+    }
+
+    int databaseOf(RespConnection connection) {
+        return database.applyAsInt(connection);
     }
 
     /** Sets what is called when the rules of a connection's user have changed, on the loop of the connection. */
@@ -184,13 +195,14 @@ public final class UserGate implements Authenticator {
                     ? refusal(connection, now, command, args)
                     : isKeptOut(connection) ? DENIED : NOT_AUTHENTICATED;
         }
-        MissingRight missing =
-                command.isInternal() && control.hasPeerKey() ? command.missingRight() : user.check(command, args);
+        MissingRight missing = command.isInternal() && control.hasPeerKey()
+                ? command.missingRight()
+                : user.check(command, args, databaseOf(connection));
         if (missing == null) {
             return null;
         }
         control.log().refused(user.name(), missing, context(connection), describe(connection));
-        return missing.error();
+        return missing.error(user.name());
     }
 
     /**

@@ -62,12 +62,12 @@ class EveryCommandTest {
     @ParameterizedTest
     @MethodSource("all")
     void needsTheCommand(CommandSpec command) {
-        MissingRight missing = user("on", "nopass", "allkeys", "allchannels").check(command, request(command));
+        MissingRight missing = user("on", "nopass", "allkeys", "allchannels").check(command, request(command), 0);
         if (FREE.contains(command.name())) {
             assertThat(missing).isNull();
         } else {
             assertThat(missing).isNotNull();
-            assertThat(missing.error()).startsWith("NOPERM").contains("'" + command.name() + "'");
+            assertThat(missing.error("u")).startsWith("NOPERM").contains("'" + command.name() + "'");
         }
     }
 
@@ -77,8 +77,8 @@ class EveryCommandTest {
         if (hasKeys(command)) {
             byte[][] request = request(command);
             assertThat(command.keys(request)).isNotEmpty();
-            assertThat(user("+@all", "~other").check(command, request)).isNotNull();
-            assertThat(user("+@all", "~1").check(command, request)).isNull();
+            assertThat(user("+@all", "~other").check(command, request, 0)).isNotNull();
+            assertThat(user("+@all", "~1").check(command, request, 0)).isNull();
         }
     }
 
@@ -86,7 +86,8 @@ class EveryCommandTest {
     @MethodSource("all")
     void aWriteNeedsTheRightToWrite(CommandSpec command) {
         if (hasKeys(command) && command.flags().contains("write") && !READING_WRITES.contains(command.name())) {
-            assertThat(user("+@all", "%R~*").check(command, request(command))).isNotNull();
+            assertThat(user("+@all", "%R~*").check(command, request(command), 0))
+                    .isNotNull();
         }
     }
 
@@ -97,7 +98,8 @@ class EveryCommandTest {
         boolean looksOnly = command.details().keySpecs().stream()
                 .noneMatch(keys -> keys.flags().contains("access"));
         if (hasKeys(command) && command.flags().contains("readonly") && !looksOnly) {
-            assertThat(user("+@all", "%W~*").check(command, request(command))).isNotNull();
+            assertThat(user("+@all", "%W~*").check(command, request(command), 0))
+                    .isNotNull();
         }
     }
 
@@ -114,7 +116,7 @@ class EveryCommandTest {
                     .map(word -> word.getBytes(StandardCharsets.US_ASCII))
                     .toArray(byte[][]::new);
             CommandSpec command = KvCommands.withHints(KvCommands.get(request.split(" ")[0]));
-            assertThat(user("+@all", "%R~a", "~b").check(command, args))
+            assertThat(user("+@all", "%R~a", "~b").check(command, args, 0))
                     .as(request)
                     .isNotNull();
         }

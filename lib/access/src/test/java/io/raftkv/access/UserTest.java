@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** Rules and lines are those of redis-server 7.0.15. */
+/** Rules and lines are those of Redis. */
 class UserTest {
     private static final String HASH = "2d711642b726b04401627ca9fbac32f5c8530fb1903cc4db02258717921a4881"; // of x
 
@@ -31,8 +31,8 @@ class UserTest {
                 .toArray(byte[][]::new);
         CommandSpec command =
                 Objects.requireNonNull(KvCommands.get(request.split(" ")[0]).find(args));
-        MissingRight missing = user.check(command, args);
-        return missing == null ? "OK" : missing.dryRun();
+        MissingRight missing = user.check(command, args, 0);
+        return missing == null ? "OK" : missing.dryRun("u");
     }
 
     @Test
@@ -40,7 +40,7 @@ class UserTest {
         assertThat(line()).isEqualTo("u off resetchannels -@all");
         assertThat(user().accepts(new byte[0])).isFalse();
         assertThat(check(user("on", "nopass"), "ping"))
-                .isEqualTo("This user has no permissions to run the 'ping' command");
+                .isEqualTo("User u has no permissions to run the 'ping' command");
     }
 
     @Test
@@ -154,7 +154,7 @@ class UserTest {
     @Test
     void readAndWriteRightsAreSeparate() {
         User user = user("+@all", "%R~r*", "%W~w*", "~both");
-        String noKey = "This user has no permissions to access the '%s' key";
+        String noKey = "User u has no permissions to access the '%s' key";
         assertThat(check(user, "get r1")).isEqualTo("OK");
         assertThat(check(user, "get w1")).isEqualTo(noKey.formatted("w1"));
         assertThat(check(user, "exists w1")).isEqualTo("OK");
@@ -187,7 +187,8 @@ class UserTest {
     @Test
     void commandsThatReturnAnyKeysNeedAllKeys() {
         for (String command : List.of("rkv.hotkeys", "rkv.bigkeys 10", "rkv.backup open 1 keys")) {
-            assertThat(check(user("+@all", "~a", "%W~*"), command)).startsWith("This user may not read all keys");
+            assertThat(check(user("+@all", "~a", "%W~*"), command))
+                    .startsWith("User u has no permissions to read all keys");
             assertThat(check(user("+@all", "%R~*"), command)).isEqualTo("OK");
         }
     }
@@ -197,13 +198,13 @@ class UserTest {
         User user = user("+get", "~a", "(+set %W~b &x)", "(+publish &c*)", "(+psubscribe +subscribe &d*)");
         assertThat(check(user, "get a")).isEqualTo("OK");
         assertThat(check(user, "set b 1")).isEqualTo("OK");
-        assertThat(check(user, "set a 1")).isEqualTo("This user has no permissions to access the 'a' key");
-        assertThat(check(user, "del a")).isEqualTo("This user has no permissions to run the 'del' command");
+        assertThat(check(user, "set a 1")).isEqualTo("User u has no permissions to access the 'a' key");
+        assertThat(check(user, "del a")).isEqualTo("User u has no permissions to run the 'del' command");
         assertThat(check(user, "publish c1 m")).isEqualTo("OK");
-        assertThat(check(user, "publish d1 m")).isEqualTo("This user has no permissions to access the 'd1' channel");
+        assertThat(check(user, "publish d1 m")).isEqualTo("User u has no permissions to access the 'd1' channel");
         assertThat(check(user, "subscribe d1 d2")).isEqualTo("OK");
         assertThat(check(user, "psubscribe d*")).isEqualTo("OK");
-        assertThat(check(user, "psubscribe d1*")).isEqualTo("This user has no permissions to access the 'd1*' channel");
+        assertThat(check(user, "psubscribe d1*")).isEqualTo("User u has no permissions to access the 'd1*' channel");
     }
 
     @Test
@@ -213,15 +214,15 @@ class UserTest {
         assertThat(check(user, "select 1")).isNotEqualTo("OK");
         assertThat(check(user, "config get x")).isEqualTo("OK");
         assertThat(check(user, "config set x y"))
-                .isEqualTo("This user has no permissions to run the 'config|set' command");
+                .isEqualTo("User u has no permissions to run the 'config|set' command");
     }
 
     @Test
     void aRightToKeysGivesNoRightToShards() {
         CommandSpec moveShard = Objects.requireNonNull(CoordinatorCommands.find("shard.move"));
         byte[][] args = {{'m'}, {'1'}, {'2'}};
-        assertThat(user("+@keyspace", "+@read", "+@write", "~*").check(moveShard, args))
+        assertThat(user("+@keyspace", "+@read", "+@write", "~*").check(moveShard, args, 0))
                 .isNotNull();
-        assertThat(user("+@cluster").check(moveShard, args)).isNull();
+        assertThat(user("+@cluster").check(moveShard, args, 0)).isNull();
     }
 }

@@ -45,12 +45,17 @@ final class CommandRows {
 
         /** As many keys as the argument at {@code count} says, which follow this argument. */
         static Keys counted(int count) {
-            return new Keys(0, 0, 0, args -> countedKeys(args, count, new int[0]));
+            return new Keys(0, 0, 0, args -> countedKeys(args, count, 1, new int[0]));
+        }
+
+        /** As many keys as the first argument says, each followed by its value. */
+        static Keys countedPairs() {
+            return new Keys(0, 0, 0, args -> countedKeys(args, 1, 2, new int[0]));
         }
 
         /** A destination, and as many keys as the argument behind it says. */
         static Keys storedCounted() {
-            return new Keys(1, 1, 1, args -> countedKeys(args, 2, new int[] {1}));
+            return new Keys(1, 1, 1, args -> countedKeys(args, 2, 1, new int[] {1}));
         }
 
         /** The first half of the arguments behind the option {@code STREAMS}. */
@@ -61,7 +66,7 @@ final class CommandRows {
         private static int[] streamKeys(byte[][] args) {
             int first = 1;
             while (first < args.length && !is(args[first], "streams")) {
-                if (is(args[first], "block") || is(args[first], "count")) {
+                if (is(args[first], "block") || is(args[first], "count") || is(args[first], "claim")) {
                     first += 2;
                 } else if (is(args[first], "group")) {
                     first += 3;
@@ -77,14 +82,14 @@ final class CommandRows {
                     .toArray();
         }
 
-        private static int[] countedKeys(byte[][] args, int count, int[] before) {
+        private static int[] countedKeys(byte[][] args, int count, int step, int[] before) {
             long keys = count < args.length ? number(args[count]) : 0;
-            if (keys < 1 || keys > args.length - count - 1) {
+            if (keys < 1 || keys * step > args.length - count - 1) {
                 return new int[0]; // The command itself replies with the error.
             }
             int[] places = Arrays.copyOf(before, before.length + (int) keys);
             for (int i = 0; i < keys; i++) {
-                places[before.length + i] = count + 1 + i;
+                places[before.length + i] = count + 1 + i * step;
             }
             return places;
         }

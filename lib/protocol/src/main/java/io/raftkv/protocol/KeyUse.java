@@ -30,6 +30,8 @@ record KeyUse(List<String> flags, @Nullable KeySpec place) {
     /** Removes a part of the value. */
     static final KeyUse REMOVE = of("RW", "delete");
 
+    static final KeyUse REMOVE_BY_OPTIONS = of("RW", "delete", "variable_flags");
+    static final KeyUse UPDATE_AND_REMOVE = of("RW", "update", "delete");
     static final KeyUse INSERT = of("RW", "insert");
     static final KeyUse UPDATE = of("RW", "update");
     /** Removes the key. */
@@ -64,6 +66,11 @@ record KeyUse(List<String> flags, @Nullable KeySpec place) {
     /** Of as many arguments as the one at {@code index} says. */
     KeyUse counted(int index) {
         return placed(null, index, new Find(true, 0, 1, 0));
+    }
+
+    /** Like {@link #counted}, if a value follows each key. */
+    KeyUse countedPairs(int index) {
+        return placed(null, index, new Find(true, 0, 2, 0));
     }
 
     /** Of the argument behind a word, which stands at {@code from} or later. */

@@ -86,7 +86,7 @@ public final class KvCommands {
     }
 
     /** Returns how a command differs from that of Redis, or an empty text. */
-    static String differenceOf(String name) {
+    public static String differenceOf(String name) {
         return Objects.requireNonNull(WHOLE_ROWS.get(name), name).difference();
     }
 

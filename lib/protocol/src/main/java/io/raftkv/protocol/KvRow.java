@@ -9,7 +9,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that is known about a command without executing it. The hints are equal to those of Redis 7.0.
+ * All that is known about a command without executing it. The hints are equal to those of Redis 8.
  *
  * @param uses what happens to the keys; empty if all are only read
  * @param event for each changed key; null if there is none, or if the arguments decide

@@ -61,25 +61,18 @@ final class ListRows {
                 .uses(TAKE.at(1), INSERT.at(2))
                 .write("lmpop", -4, Keys.counted(1), "Removes and returns elements of the first list.", "movablekeys")
                 .uses(TAKE.counted(1))
-                .write("blpop", -3, Keys.ALL_BUT_LAST, "As LPOP; waits for an element.", "noscript", "blocking")
+                .write("blpop", -3, Keys.ALL_BUT_LAST, "As LPOP; waits for an element.", "blocking")
                 .uses(TAKE)
                 .event('l', "lpop")
                 .differs("Of several keys with elements, the first one counts, whatever key has changed first.")
-                .write("brpop", -3, Keys.ALL_BUT_LAST, "As RPOP; waits for an element.", "noscript", "blocking")
+                .write("brpop", -3, Keys.ALL_BUT_LAST, "As RPOP; waits for an element.", "blocking")
                 .uses(TAKE)
                 .event('l', "rpop")
                 .differs("Of several keys with elements, the first one counts, whatever key has changed first.")
-                .write(
-                        "brpoplpush",
-                        4,
-                        Keys.TWO,
-                        "As RPOPLPUSH; waits for an element.",
-                        "denyoom",
-                        "noscript",
-                        "blocking")
+                .write("brpoplpush", 4, Keys.TWO, "As RPOPLPUSH; waits for an element.", "denyoom", "blocking")
                 .uses(TAKE.at(1), INSERT.at(2))
                 .differs("Of several keys with elements, the first one counts, whatever key has changed first.")
-                .write("blmove", 6, Keys.TWO, "As LMOVE; waits for an element.", "denyoom", "noscript", "blocking")
+                .write("blmove", 6, Keys.TWO, "As LMOVE; waits for an element.", "denyoom", "blocking")
                 .uses(TAKE.at(1), INSERT.at(2))
                 .differs("Of several keys with elements, the first one counts, whatever key has changed first.")
                 .write("blmpop", -5, Keys.counted(2), "As LMPOP; waits for an element.", "blocking", "movablekeys")

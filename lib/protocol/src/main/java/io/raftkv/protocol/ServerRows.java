@@ -39,6 +39,10 @@ final class ServerRows {
                         "`PAUSE` pauses neither `CLIENT` nor `CONFIG`, so that `UNPAUSE` always works. At the plain port, `LIST`, `KILL` and `UNBLOCK` cover the plain clients of all servers. `PAUSE` and `TRACKING REDIRECT` concern the clients of one server.")
                 .amend("client|info")
                 .tips("nondeterministic_output")
+                .amend("client|setname")
+                .tips("request_policy:all_nodes", "response_policy:all_succeeded")
+                .amend("client|setinfo")
+                .tips("request_policy:all_nodes", "response_policy:all_succeeded")
                 .amend("client|list")
                 .tips("nondeterministic_output")
                 .amend("command")
@@ -81,6 +85,24 @@ final class ServerRows {
                 .categories("@admin", "@dangerous")
                 .keyless("sentinel", -2, "Names this server as the master, at the port without cluster support.", ADMIN)
                 .differs("Works only at the port for clients without cluster support.")
+                .keyless(
+                        "bgsave",
+                        -1,
+                        "Writes snapshots of the replicas of this server.",
+                        "admin",
+                        "noscript",
+                        "no_async_loading")
+                .differs("Writes no RDB file; `raftkv export` does. Acknowledged writes are durable without it.")
+                .keyless(
+                        "lastsave",
+                        1,
+                        "Returns the time up to which all writes are on disk.",
+                        "loading",
+                        "stale",
+                        "fast")
+                .tips("nondeterministic_output")
+                .categories("@admin", "@dangerous")
+                .differs("Returns the present time, because each write is durable before its reply.")
                 .keyless("lolwut", -1, "Draws a picture, and returns the release.", "readonly", "fast")
                 .keyless("time", 1, "Returns the time of this server.", "loading", "stale", "fast")
                 .tips("nondeterministic_output")
@@ -97,7 +119,7 @@ final class ServerRows {
     private static List<KvRow> generic() {
         return new CommandRows("generic")
                 .keyless("scan", -2, "Returns a page of the keys that this server leads.", "readonly")
-                .tips("nondeterministic_output", "request_policy:special")
+                .tips("nondeterministic_output", "request_policy:special", "response_policy:special")
                 .differs(
                         "At the cluster port, covers the shards that this server leads, as a node of a Redis cluster does.")
                 .keyless("keys", 2, "Returns the keys that match a pattern and that this server leads.", "readonly")
@@ -106,16 +128,29 @@ final class ServerRows {
                 .differs(
                         "At the cluster port, covers the shards that this server leads, as a node of a Redis cluster does.")
                 .keyless("randomkey", 1, "Returns a random key that this server leads.", "readonly")
-                .tips("request_policy:all_shards", "nondeterministic_output")
+                .tips("request_policy:all_shards", "response_policy:special", "nondeterministic_output")
                 .differs(
                         "At the cluster port, covers the shards that this server leads, as a node of a Redis cluster does.")
                 .onKeys("move", 3, Keys.FIRST, "Moves a key to another database.", "write", "fast")
                 .uses(READ_AND_UPDATE)
                 .differs(
                         "Works at the port for clients without cluster support. Others get an error, as in a Redis cluster.")
-                .keyless("wait", 3, "Returns how many other servers have stored the writes.", "noscript")
+                .keyless("waitaof", 4, "Returns how many disks have the writes.")
                 .tips("request_policy:all_shards", "response_policy:agg_min")
-                .categories("@connection")
+                .categories("@connection", "@blocking")
+                .differs(
+                        "Returns at once, because a write has its reply only after a majority has stored it. The first number counts one disk of this majority.")
+                .onKeys(
+                        "clusterscan",
+                        -2,
+                        Keys.FIRST,
+                        "Returns a page of the keys of the cluster. The cursor selects the server.",
+                        "readonly")
+                .uses(KeyUse.NO_KEY)
+                .tips("nondeterministic_output", "request_policy:special", "response_policy:special")
+                .keyless("wait", 3, "Returns how many other servers have stored the writes.")
+                .tips("request_policy:all_shards", "response_policy:agg_min")
+                .categories("@connection", "@blocking")
                 .differs("Returns at once, because a write has its reply only after a majority has stored it.")
                 .all();
     }
@@ -135,10 +170,10 @@ final class ServerRows {
         return new CommandRows("transactions")
                 .keyless("multi", 1, "Begins a transaction.", FIRST)
                 .differs(
-                        "Besides commands on keys, only `PING`, `ECHO`, `TIME`, `UNWATCH`, `PUBLISH` and `SPUBLISH` can be queued.")
+                        "Commands on the server or the connection [run after the others](compatibility.md#transactions), and some are refused.")
                 .keyless("exec", 1, "Executes the queued commands of a transaction.", EXEC)
                 .differs(
-                        "The commands are one log entry. A watched key that was absent at `WATCH` and is absent now counts as unchanged.")
+                        "A watched key that has come and gone counts as unchanged if the leader has changed meanwhile.")
                 .keyless("discard", 1, "Drops the queued commands.", FIRST)
                 .onKeys("watch", -2, Keys.ALL, "Lets EXEC fail if a key changes before.", FIRST)
                 .uses(LOOK)
@@ -149,14 +184,15 @@ final class ServerRows {
     private static List<KvRow> cluster() {
         return new CommandRows("cluster")
                 .keyless("cluster", -2, "Returns the state of shards and servers.")
-                .differs(
-                        "Every server is a master with the hash slots that it leads. There are no replicas. `SLOT-STATS` comes from Redis 8.2.")
+                .differs("Every server is a master with the hash slots that it leads. There are no replicas.")
                 .keyless("routing", 2, "Returns the shard map and the leaders of the shards.", "stale")
                 .categories("@connection")
                 .keyless(
                         "readonly", 1, "Does nothing, because the leader serves all reads.", "loading", "stale", "fast")
                 .categories("@connection")
                 .differs("Has no effect, because the leader serves all reads.")
+                .keyless("asking", 1, "Does nothing, because no server replies ASK.", "fast")
+                .categories("@connection")
                 .keyless(
                         "readwrite",
                         1,

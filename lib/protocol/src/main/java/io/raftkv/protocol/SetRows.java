@@ -6,7 +6,6 @@ import static io.raftkv.protocol.KeyUse.OVERWRITE;
 import static io.raftkv.protocol.KeyUse.READ;
 import static io.raftkv.protocol.KeyUse.REMOVE;
 import static io.raftkv.protocol.KeyUse.TAKE;
-import static io.raftkv.protocol.KeyUse.UPDATE;
 
 import io.raftkv.protocol.CommandRows.Keys;
 import java.util.List;
@@ -61,7 +60,7 @@ final class SetRows {
                 .uses(OVERWRITE.at(1), READ.from(2))
                 .eventIfKept('s', "sunionstore")
                 .write("sinterstore", -3, Keys.ALL, "Stores the intersection of sets.", "denyoom")
-                .uses(UPDATE.at(1), READ.from(2))
+                .uses(OVERWRITE.at(1), READ.from(2))
                 .eventIfKept('s', "sinterstore")
                 .write("sdiffstore", -3, Keys.ALL, "Stores the difference of sets.", "denyoom")
                 .uses(OVERWRITE.at(1), READ.from(2))

@@ -40,8 +40,8 @@ final class SortedSetRows {
                 .uses(LOOK)
                 .read("zscore", 3, "Returns the score of a member.", "fast")
                 .read("zmscore", -3, "Returns the scores of members.", "fast")
-                .read("zrank", 3, "Returns the rank of a member, from the lowest score.", "fast")
-                .read("zrevrank", 3, "Returns the rank of a member, from the highest score.", "fast")
+                .read("zrank", -3, "Returns the rank of a member, from the lowest score.", "fast")
+                .read("zrevrank", -3, "Returns the rank of a member, from the highest score.", "fast")
                 .read("zrandmember", -2, "Returns random members.")
                 .tips("nondeterministic_output")
                 .read("zscan", -3, "Returns a page of the members and their scores.")
@@ -85,25 +85,11 @@ final class SortedSetRows {
                         "Removes and returns members of the first set that has any.",
                         "movablekeys")
                 .uses(TAKE.counted(1))
-                .write(
-                        "bzpopmin",
-                        -3,
-                        Keys.ALL_BUT_LAST,
-                        "As ZPOPMIN; waits for a member.",
-                        "noscript",
-                        "blocking",
-                        "fast")
+                .write("bzpopmin", -3, Keys.ALL_BUT_LAST, "As ZPOPMIN; waits for a member.", "blocking", "fast")
                 .uses(TAKE)
                 .event('z', "zpopmin")
                 .differs("Of several keys with elements, the first one counts, whatever key has changed first.")
-                .write(
-                        "bzpopmax",
-                        -3,
-                        Keys.ALL_BUT_LAST,
-                        "As ZPOPMAX; waits for a member.",
-                        "noscript",
-                        "blocking",
-                        "fast")
+                .write("bzpopmax", -3, Keys.ALL_BUT_LAST, "As ZPOPMAX; waits for a member.", "blocking", "fast")
                 .uses(TAKE)
                 .event('z', "zpopmax")
                 .differs("Of several keys with elements, the first one counts, whatever key has changed first.")

@@ -6,7 +6,6 @@ import static io.raftkv.protocol.KeyUse.INSERT;
 import static io.raftkv.protocol.KeyUse.LOOK;
 import static io.raftkv.protocol.KeyUse.OVERWRITE;
 import static io.raftkv.protocol.KeyUse.READ_AND_UPDATE;
-import static io.raftkv.protocol.KeyUse.REMOVE;
 import static io.raftkv.protocol.KeyUse.TAKE;
 import static io.raftkv.protocol.KeyUse.UPDATE;
 
@@ -27,12 +26,10 @@ final class StringRows {
                 .read("getrange", 4, "Returns a part of the value of a key.")
                 .read("substr", 4, "Returns a part of the value of a key.")
                 .read("digest", 2, "Returns the hash of the value of a key, for IFDEQ and IFDNE.", "fast")
-                .differs("Comes from Redis 8.4.")
                 .read("lcs", -3, Keys.TWO, "Returns the longest common subsequence of two strings.")
                 .write("set", -3, "Sets the value of a key.", "denyoom")
                 .uses(BY_OPTIONS)
                 .event('$', "set")
-                .differs("The conditions `IFEQ`, `IFNE`, `IFDEQ` and `IFDNE` come from Redis 8.4.")
                 .write("setnx", 3, "Sets a key only if it does not exist.", "denyoom", "fast")
                 .uses(CREATE)
                 .event('$', "set")
@@ -51,8 +48,9 @@ final class StringRows {
                 .write("getex", -2, "Returns the value of a key, and changes its time to live.", "fast")
                 .uses(READ_AND_UPDATE)
                 .write("delex", -2, "Deletes a key if its value meets a condition.", "fast")
-                .uses(REMOVE)
-                .differs("Comes from Redis 8.4.")
+                .uses(KeyUse.REMOVE_BY_OPTIONS)
+                .write("delifeq", 3, "Deletes a key if it has a value.", "fast")
+                .uses(KeyUse.DELETE)
                 .write("append", 3, "Appends to the value of a key.", "denyoom", "fast")
                 .uses(INSERT)
                 .event('$', "append")
@@ -79,14 +77,24 @@ final class StringRows {
                         "fast")
                 .uses(READ_AND_UPDATE)
                 .event('$', "incrbyfloat")
+                .write("increx", -2, "Increments a number within bounds, and sets its time to live.", "denyoom", "fast")
+                .uses(READ_AND_UPDATE)
                 .write("mset", -3, Keys.PAIRS, "Sets several keys of one slot.", "denyoom")
                 .uses(OVERWRITE)
                 .event('$', "set")
                 .tips("request_policy:multi_shard", "response_policy:all_succeeded")
+                .write(
+                        "msetex",
+                        -4,
+                        Keys.countedPairs(),
+                        "Sets several keys of one slot, with a time to live.",
+                        "denyoom",
+                        "movablekeys")
+                .uses(OVERWRITE.countedPairs(1))
+                .tips("request_policy:multi_shard", "response_policy:all_succeeded")
                 .write("msetnx", -3, Keys.PAIRS, "Sets several keys of one slot if none exists.", "denyoom")
                 .uses(CREATE)
                 .event('$', "set")
-                .tips("request_policy:multi_shard", "response_policy:agg_min")
                 .all();
     }
 }

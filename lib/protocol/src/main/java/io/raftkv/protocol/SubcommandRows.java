@@ -143,7 +143,9 @@ final class SubcommandRows {
                         ADMIN)
                 .tips("request_policy:all_nodes", "response_policy:all_succeeded")
                 .subcommand("config|resetstat", 2, "", "Resets the statistics that INFO returns.", ADMIN)
+                .tips("request_policy:all_nodes", "response_policy:all_succeeded")
                 .subcommand("config|rewrite", 2, "", "Is refused: operators change the configuration file.", ADMIN)
+                .tips("request_policy:all_nodes", "response_policy:all_succeeded")
                 .all();
     }
 
@@ -171,7 +173,7 @@ final class SubcommandRows {
                 .subcommand("latency|history", 3, "<event>", "Returns the delays of an event.", ADMIN)
                 .tips("nondeterministic_output", "request_policy:all_nodes", "response_policy:special")
                 .subcommand("latency|reset", -2, "[<event> ...]", "Forgets the delays of events.", ADMIN)
-                .tips("request_policy:all_nodes", "response_policy:all_succeeded")
+                .tips("request_policy:all_nodes", "response_policy:agg_sum")
                 .subcommand("latency|graph", 3, "<event>", "Draws the delays of an event.", ADMIN)
                 .tips("nondeterministic_output", "request_policy:all_nodes", "response_policy:special")
                 .subcommand("latency|doctor", 2, "", "Explains the delays.", ADMIN)
@@ -234,6 +236,7 @@ final class SubcommandRows {
                         "Returns whether EVALSHA finds the scripts.",
                         "noscript")
                 .tips("request_policy:all_shards", "response_policy:agg_logical_and")
+                .subcommand("script|show", 3, "<sha1>", "Returns the text of a script.", "noscript", "stale")
                 .subcommand("script|flush", -2, "[ASYNC|SYNC]", "Deletes all scripts on all shards.", "noscript")
                 .subcommand(
                         "script|kill",
@@ -328,13 +331,27 @@ final class SubcommandRows {
                         "cluster|countkeysinslot", 3, "<slot>", "Returns the number of keys in a hash slot.", "stale")
                 .subcommand("cluster|getkeysinslot", 4, "<slot> <count>", "Returns keys in a hash slot.", "stale")
                 .tips("nondeterministic_output")
-                .subcommand("cluster|info", 2, "", "Returns whether all hash slots are served.", "stale")
+                .subcommand("cluster|info", 2, "", "Returns whether all hash slots are served.", "loading", "stale")
                 .tips("nondeterministic_output")
-                .subcommand("cluster|keyslot", 3, "<key>", "Returns the hash slot of a key.", "stale")
-                .subcommand("cluster|links", 2, "", "Returns an empty list.", "stale")
+                .subcommand("cluster|keyslot", 3, "<key>", "Returns the hash slot of a key.", "loading", "stale")
+                .subcommand("cluster|links", 2, "", "Returns an empty list.", "loading", "stale")
                 .tips("nondeterministic_output")
-                .subcommand("cluster|myid", 2, "", "Returns the id of this server.", "stale")
-                .subcommand("cluster|nodes", 2, "", "Returns the servers with their hash slots as text.", "stale")
+                .subcommand("cluster|myid", 2, "", "Returns the id of this server.", "loading", "stale")
+                .subcommand(
+                        "cluster|myshardid",
+                        2,
+                        "",
+                        "Returns the id of this server, because it is a master without replicas.",
+                        "loading",
+                        "stale")
+                .tips("nondeterministic_output")
+                .subcommand(
+                        "cluster|nodes",
+                        2,
+                        "",
+                        "Returns the servers with their hash slots as text.",
+                        "loading",
+                        "stale")
                 .tips("nondeterministic_output")
                 .subcommand(
                         "cluster|replicas",
@@ -342,13 +359,21 @@ final class SubcommandRows {
                         "<node-id>",
                         "Returns an empty list: each server is a master.",
                         "admin",
+                        "loading",
                         "stale")
                 .tips("nondeterministic_output")
-                .subcommand("cluster|shards", 2, "", "Returns the servers with the hash slots that they lead.", "stale")
+                .subcommand(
+                        "cluster|shards",
+                        2,
+                        "",
+                        "Returns the servers with the hash slots that they lead.",
+                        "loading",
+                        "stale")
                 .tips("nondeterministic_output")
-                .subcommand("cluster|slaves", 3, "<node-id>", "Returns an empty list.", "admin", "stale")
+                .subcommand("cluster|slaves", 3, "<node-id>", "Returns an empty list.", "admin", "loading", "stale")
                 .tips("nondeterministic_output")
-                .subcommand("cluster|slots", 2, "", "Returns ranges of hash slots with their leader.", "stale")
+                .subcommand(
+                        "cluster|slots", 2, "", "Returns ranges of hash slots with their leader.", "loading", "stale")
                 .tips("nondeterministic_output")
                 .subcommand(
                         "cluster|slot-stats",
@@ -357,6 +382,7 @@ final class SubcommandRows {
                         "Returns the load of the hash slots that this server leads.",
                         "stale",
                         "loading")
+                .tips("nondeterministic_output", "request_policy:all_shards")
                 .all();
     }
 }

@@ -64,9 +64,9 @@ class KvCommandsTest {
                 .collect(Collectors.joining("", """
                         # Commands
 
-                        Arguments, replies and errors are those of Redis 7.0. [compatibility.md](compatibility.md) explains what is
-                        different for all commands, and describes the commands that Redis does not have. `KvCommandsTest` generates this
-                        page.
+                        Arguments, replies and errors are those of Redis 8, with the additions of Valkey 9. [compatibility.md](compatibility.md)
+                        explains what is different for all commands, and [coverage.md](coverage.md) lists the absent ones.
+                        `KvCommandsTest` generates this page.
                         """, ""));
         Path file = Project.ROOT.resolve("docs/commands.md");
         if (Boolean.getBoolean("raftkv.rewrite")) {

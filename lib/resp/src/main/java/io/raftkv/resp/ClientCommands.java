@@ -2,13 +2,10 @@ package io.raftkv.resp;
 
 import io.raftkv.resp.ClientFilter.BadFilter;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -49,6 +46,12 @@ final class ClientCommands {
                 this::kill);
         add("reply", 3, "(ON|OFF|SKIP)", "Sends no replies, or none to the next command.", ClientCommands::replies);
         admin("no-evict", 3, "(ON|OFF)", "Has no effect: no connection is closed to free memory.", this::onOrOff);
+        add(
+                "capa",
+                -3,
+                "<capability> [<capability> ...]",
+                "Has no effect: this server uses no optional capability.",
+                (connection, args, reply) -> reply.ok());
         add("no-touch", 3, "(ON|OFF)", "Has no effect: reads do not change keys.", this::onOrOff);
     }
 
@@ -130,28 +133,18 @@ final class ClientCommands {
 
     private void list(RespConnection connection, byte[][] args, Reply reply) {
         try {
-            Set<Long> ids = new HashSet<>();
-            String type = null;
-            if (args.length > 3 && word(args[2]).equals("ID")) {
-                for (byte[] id : Arrays.copyOfRange(args, 3, args.length)) {
-                    ids.add(ClientFilter.positive(text(id), "ERR Invalid client ID"));
-                }
-            } else if (args.length == 4 && word(args[2]).equals("TYPE")) {
-                type = ClientFilter.type(text(args[3]));
-            } else if (args.length > 2) {
-                throw new BadFilter("ERR syntax error");
-            }
-            String wanted = type;
-            list(
-                    connection.peers().stream()
-                            .filter(isVisible)
-                            .filter(peer -> ids.isEmpty() || ids.contains(peer.id()))
-                            .toList(),
-                    fields -> wanted == null || wanted.equals(fields.type()),
-                    reply);
+            ClientFilter filter = ClientFilter.of(args, false, isUser);
+            list(candidates(filter, connection), filter::accepts, reply);
         } catch (BadFilter e) {
             reply.error(String.valueOf(e.getMessage()));
         }
+    }
+
+    private List<RespConnection> candidates(ClientFilter filter, RespConnection caller) {
+        return caller.peers().stream()
+                .filter(isVisible)
+                .filter(peer -> filter.mayAccept(peer, caller))
+                .toList();
     }
 
     private void list(Collection<RespConnection> connections, Predicate<ClientFields> filter, Reply reply) {
@@ -182,11 +175,14 @@ final class ClientCommands {
         try {
             boolean isOld = args.length == 3;
             ClientFilter filter = isOld
-                    ? ClientFilter.of(new byte[][] {ascii("ADDR"), args[2], ascii("SKIPME"), ascii("no")}, 0, isUser)
-                    : ClientFilter.of(args, 2, isUser);
+                    ? ClientFilter.of(
+                            new byte[][] {args[0], args[1], ascii("ADDR"), args[2], ascii("SKIPME"), ascii("no")},
+                            true,
+                            isUser)
+                    : ClientFilter.of(args, true, isUser);
             ClientSurvey.ask(
-                    caller.peers().stream().filter(isVisible).toList(),
-                    connection -> filter.accepts(connection, fields(connection), caller) ? connection : null,
+                    candidates(filter, caller),
+                    connection -> filter.accepts(fields(connection)) ? connection : null,
                     found -> killed(caller, found, isOld, reply));
         } catch (BadFilter e) {
             reply.error(String.valueOf(e.getMessage()));

@@ -2,7 +2,6 @@ package io.raftkv.resp;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The description of one client in CLIENT LIST. The server of the connection fills it, and the handler of the commands
@@ -28,11 +27,13 @@ public final class ClientFields {
         return this;
     }
 
-    /** Returns a field as text, or null. */
-    @Nullable
+    /** Returns a field as text, which is empty if there is no such field. */
     String get(String name) {
-        Object value = fields.get(name);
-        return value == null ? null : value.toString();
+        return fields.getOrDefault(name, "").toString();
+    }
+
+    String flags() {
+        return flags.isEmpty() ? "N" : flags.toString();
     }
 
     /** Returns the type of the client: {@code pubsub} if it has subscribed to something, else {@code normal}. */
@@ -42,7 +43,7 @@ public final class ClientFields {
 
     @Override
     public String toString() {
-        fields.put("flags", flags.isEmpty() ? "N" : flags.toString());
+        fields.put("flags", flags());
         StringBuilder line = new StringBuilder(256);
         fields.forEach((name, value) ->
                 line.append(line.isEmpty() ? "" : " ").append(name).append('=').append(value));

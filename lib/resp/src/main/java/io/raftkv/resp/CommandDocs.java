@@ -49,11 +49,11 @@ final class CommandDocs {
                 "[FILTERBY (PATTERN <pattern> | ACLCAT <category> | MODULE <name>)]",
                 "Returns the names of commands.",
                 this::names);
-        add(subcommands, "getkeys", -4, "<full-command>", "Returns the keys in a command.", this::keys);
+        add(subcommands, "getkeys", -3, "<full-command>", "Returns the keys in a command.", this::keys);
         add(
                 subcommands,
                 "getkeysandflags",
-                -4,
+                -3,
                 "<full-command>",
                 "Returns the keys in a command, and what the command does with them.",
                 this::keysAndFlags);

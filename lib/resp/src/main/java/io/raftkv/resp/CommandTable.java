@@ -49,6 +49,18 @@ public final class CommandTable implements RespHandler {
         return this;
     }
 
+    /** Like {@link #explain}, for names such as {@code cluster|meet}. Concerns only the commands that are in the table now. */
+    public void explainSubcommands(Iterable<String> names, String why) {
+        for (String name : names) {
+            int bar = name.indexOf('|');
+            CommandRow row = rows.get(name.substring(0, bar).getBytes(StandardCharsets.US_ASCII));
+            SubcommandTable subcommands = row == null ? null : row.subcommands();
+            if (subcommands != null) {
+                subcommands.explain(name.substring(bar + 1), why);
+            }
+        }
+    }
+
     /** Adds {@code HELLO}, {@code PING} and the other commands about the connection itself. */
     public CommandTable register(ConnectionCommands commands) {
         commands.rows().forEach(row -> register(row.spec(), row.handler()));
@@ -156,8 +168,14 @@ public final class CommandTable implements RespHandler {
      * explanation, but the text begins like that for an unknown command, because client libraries look for these words.
      */
     public String missing(byte[][] args) {
-        String why = unsupported.get(args[0]);
+        String name = CommandSpec.lowerCase(args[0]);
+        String why = explanation(name.substring(0, name.indexOf('.') + 1));
+        why = why == null ? explanation(name) : why;
         return why == null ? unknown(args) : "ERR unknown command '" + shown(args[0], SHOWN_CHARS) + "': " + why;
+    }
+
+    private @Nullable String explanation(String name) {
+        return unsupported.get(name.getBytes(StandardCharsets.ISO_8859_1));
     }
 
     /** Returns Redis's error text for an unknown command. Client libraries look for its first words. */
@@ -168,7 +186,8 @@ public final class CommandTable implements RespHandler {
                     .append(shown(args[i], SHOWN_CHARS - shown.length()))
                     .append("' ");
         }
-        return "ERR unknown command '" + shown(args[0], SHOWN_CHARS) + "', with args beginning with: " + shown;
+        return "ERR unknown command '" + shown(args[0], SHOWN_CHARS) + "'"
+                + (args.length == 1 ? "" : ", with args beginning with: " + shown);
     }
 
     /** Returns Redis's error text for a wrong number of arguments. */

@@ -28,7 +28,7 @@ public final class ConnectionCommands {
                     + " user. Are you sure your configuration is correct?";
 
     private static final String NOT_AUTHENTICATED =
-            "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass>"
+            "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass>"
                     + " option can be used to authenticate the client and select the RESP protocol version at the same time";
 
     private final CommandNameMap<CommandRow> rows = new CommandNameMap<>();
@@ -174,7 +174,7 @@ public final class ConnectionCommands {
     private RespValue greeting(RespConnection connection) {
         Map<String, RespValue> fields = new LinkedHashMap<>();
         fields.put("server", RespValue.bulk("redis")); // Some client libraries check this word.
-        fields.put("version", RespValue.bulk("7.0.15")); // The version whose commands and formats this server follows.
+        fields.put("version", RespValue.bulk(RedisVersion.TEXT));
         fields.put("proto", RespValue.integer(connection.protocol()));
         fields.put("id", RespValue.integer(connection.id()));
         fields.put("mode", RespValue.bulk("standalone"));

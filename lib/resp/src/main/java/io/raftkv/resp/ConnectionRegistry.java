@@ -14,7 +14,6 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
@@ -32,7 +31,7 @@ final class ConnectionRegistry implements OpenConnections {
     // The other protocol connects the servers of a cluster and sends its first byte at once, so it can connect even
     // when clients use all places.
     private static final int UNDECIDED_RESERVE = 64;
-    private static final int UNDECIDED_SECONDS = 60;
+
     private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final String FULL = "-ERR max number of clients reached\r\n";
 
@@ -98,7 +97,7 @@ final class ConnectionRegistry implements OpenConnections {
         return open.size();
     }
 
-    /** Accepts a new channel, on its loop. It is closed if it sends nothing for a minute. */
+    /** Accepts a new channel, on its loop. While it sends nothing, it is closed only to make room for others. */
     void accept(Channel channel, boolean isAtSecondPort) {
         SocketAddress from = channel.remoteAddress();
         undecided.add(from, channel);
@@ -111,11 +110,7 @@ final class ConnectionRegistry implements OpenConnections {
                 return;
             }
         }
-        Future<?> timeout = channel.eventLoop().schedule(() -> channel.close(), UNDECIDED_SECONDS, TimeUnit.SECONDS);
-        Runnable onDecided = () -> {
-            undecided.remove(from, channel);
-            timeout.cancel(false);
-        };
+        Runnable onDecided = () -> undecided.remove(from, channel);
         channel.closeFuture().addListener(closed -> onDecided.run());
         channel.pipeline()
                 .addLast(new ProtocolSniffer(

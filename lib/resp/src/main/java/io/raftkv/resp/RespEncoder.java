@@ -231,7 +231,8 @@ final class RespEncoder {
                 integer(v.value() ? 1 : 0);
             }
         } else if (value instanceof RespValue.DoubleValue v) {
-            lineOrBulk(',', NumberText.of(v.value()));
+            // Sessions store the exact form, whose bytes must be equal in all releases.
+            lineOrBulk(',', isExact ? NumberText.of(v.value()) : NumberText.shortest(v.value()));
         } else if (value instanceof RespValue.DecimalText v) {
             lineOrBulk(',', v.text());
         } else if (value instanceof RespValue.BigNumber v) {

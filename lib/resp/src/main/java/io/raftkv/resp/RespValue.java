@@ -213,7 +213,7 @@ public sealed interface RespValue {
         } else if (this instanceof Verbatim v) {
             return v.text();
         } else if (this instanceof DoubleValue v) {
-            return NumberText.of(v.value());
+            return NumberText.shortest(v.value());
         } else if (this instanceof DecimalText v) {
             return v.text();
         } else if (this instanceof BigNumber v) {

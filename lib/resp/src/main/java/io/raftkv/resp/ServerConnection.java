@@ -488,6 +488,7 @@ final class ServerConnection implements RespConnection {
                 .set("psub", 0)
                 .set("ssub", 0)
                 .set("multi", -1)
+                .set("watch", 0)
                 .set("oll", replies.count())
                 .set("omem", unread)
                 .set("tot-mem", replies.bytes() + unread)

@@ -70,7 +70,7 @@ class CommandTableTest {
                     command getkeys ping x => -ERR The command has no key arguments~
                     command getkeys nope x => -ERR Invalid command specified~
                     command getkeys get a b => -ERR Invalid number of arguments specified for command~
-                    command getkeys get => -ERR wrong number of arguments for 'command|getkeys' command~
+                    command getkeys get => -ERR Invalid number of arguments specified for command~
                     command count x => -ERR wrong number of arguments for 'command|count' command~
                     command getkeys => -ERR wrong number of arguments for 'command|getkeys' command~
                     command info get nope => *2~*10~$3~get~:2~*2~+fast~+readonly~:1~:1~:1~*2~+@fast~+@read~*0~*0~*0~$-1~
@@ -136,7 +136,7 @@ class CommandTableTest {
     @Test
     void helloChangesProtocolAndName() {
         assertThat(ask("hello 3 setname me"))
-                .isEqualTo("%7~$6~server~$5~redis~$7~version~$6~7.0.15~$5~proto~:3~$2~id~:7~$4~mode~$7~cluster~"
+                .isEqualTo("%7~$6~server~$5~redis~$7~version~$5~8.4.0~$5~proto~:3~$2~id~:7~$4~mode~$7~cluster~"
                         + "$4~role~$6~master~$7~modules~*0~");
         assertThat(ask("client getname")).isEqualTo("$2~me~");
         assertThat(ask("command docs get")).startsWith("%1~$3~get~%3~");

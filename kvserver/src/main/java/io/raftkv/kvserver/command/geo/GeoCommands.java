@@ -78,7 +78,8 @@ public final class GeoCommands {
 
     private static RespValue geopos(View view, Args args) {
         view.allocate((long) args.count() * GeoSearch.POSITION_BYTES);
-        return forMembers(view, args, RespValue.nullArray(), score -> GeoSearch.position(GeoPoint.ofScore(score)));
+        return forMembers(
+                view, args, RespValue.nullArray(), score -> GeoSearch.position(GeoPoint.ofScore(score), args));
     }
 
     private static RespValue forMembers(View view, Args args, RespValue absent, DoubleFunction<RespValue> present) {

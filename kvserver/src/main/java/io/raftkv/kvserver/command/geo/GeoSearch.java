@@ -3,6 +3,7 @@ package io.raftkv.kvserver.command.geo;
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Doubles;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.FloatingNumber;
@@ -46,6 +47,8 @@ final class GeoSearch {
     /** The memory of a position in a reply. */
     static final int POSITION_BYTES = 192;
 
+    private static final int CORNERS_PER_STEP = 16;
+
     private static final Comparator<Found> BY_DISTANCE = Comparator.comparingDouble(Found::distanceM);
 
     @SuppressWarnings("ArrayRecordComponent") // Never compared by equals.
@@ -60,6 +63,9 @@ final class GeoSearch {
 
     /** Null if the source is absent. */
     private @Nullable GeoPoint center;
+
+    /** Null if the area is a circle or a box. */
+    private @Nullable GeoPolygon polygon;
 
     private boolean isBox;
     private double widthM;
@@ -177,6 +183,21 @@ final class GeoSearch {
         heightM = height * unitM;
     }
 
+    /** Reads a number of corners and their positions. Returns the number of these arguments. */
+    private int polygon(int index) throws CommandException {
+        long corners = Decimal.parse(args.get(index), "ERR invalid number of vertices");
+        if (corners < 3 || corners > (args.count() - index - 1) / 2) {
+            throw new CommandException("ERR GEOSEARCH BYPOLYGON must have at least 3 vertices");
+        }
+        List<GeoPoint> points = new ArrayList<>();
+        for (int i = 0; i < corners; i++) {
+            points.add(position(args, index + 1 + 2 * i));
+        }
+        polygon = new GeoPolygon(points);
+        center = polygon.center();
+        return 1 + 2 * points.size();
+    }
+
     private void options(int first, boolean canStore) throws CommandException {
         String centerOption = "";
         String areaOption = "";
@@ -208,8 +229,15 @@ final class GeoSearch {
                 destination = args.key(++i);
             } else if (form == Form.OPTIONS && canStore && option.equals("STOREDIST")) {
                 storesDistance = true;
-            } else if (form != Form.OPTIONS) {
+            } else if (form != Form.OPTIONS || polygon != null) {
                 throw new CommandException(Errors.SYNTAX);
+            } else if (option.equals("BYPOLYGON")
+                    && more >= 2
+                    && (centerOption + areaOption).isEmpty()
+                    && !args.isEarly()) {
+                centerOption = option;
+                areaOption = option;
+                i += polygon(i + 1);
             } else if (option.equals("FROMMEMBER") && more >= 1 && !centerOption.equals("FROMLONLAT")) {
                 centerOption = option;
                 i++;
@@ -260,10 +288,23 @@ final class GeoSearch {
         return new GeoArea(Objects.requireNonNull(center), isBox, widthM, heightM);
     }
 
+    private List<GeoCell> cells() {
+        return polygon == null ? area().cells() : polygon.cells();
+    }
+
+    /** See {@link GeoArea#distance}. */
+    private double distance(GeoArea area, GeoPoint point) {
+        if (polygon == null) {
+            return area.distance(point);
+        }
+        view.step(polygon.corners().size() / CORNERS_PER_STEP);
+        return polygon.contains(point) ? area.center().distance(point) : -1;
+    }
+
     /** Returns an upper limit for the bytes of the reply. */
     private long replyBytes() {
         long bytes = 0;
-        for (GeoCell cell : set.isEmpty() ? List.<GeoCell>of() : area().cells()) {
+        for (GeoCell cell : set.isEmpty() ? List.<GeoCell>of() : cells()) {
             Range ranks = cell.in(set);
             bytes += set.bytes(ranks) + ranks.length() * OPTION_BYTES;
         }
@@ -277,10 +318,10 @@ final class GeoSearch {
         }
         GeoArea area = area();
         view.keepNoRows();
-        for (GeoCell cell : area.cells()) {
+        for (GeoCell cell : cells()) {
             for (SortedSet.Cursor at = set.members(cell.in(set), false); !isComplete(found) && at.next(); ) {
                 GeoPoint point = GeoPoint.ofScore(at.score());
-                double distance = area.distance(point);
+                double distance = distance(area, point);
                 if (distance >= 0) {
                     byte[] member = at.member();
                     view.allocate(FOUND_BYTES + member.length);
@@ -311,7 +352,7 @@ final class GeoSearch {
             }
             if (withPosition) {
                 view.allocate(POSITION_BYTES);
-                columns.add(position(found.point));
+                columns.add(position(found.point, args));
             }
             reply.add(columns.size() == 1 ? columns.get(0) : RespValue.array(columns));
         }
@@ -325,11 +366,14 @@ final class GeoSearch {
     }
 
     /** Returns a longitude and a latitude. */
-    static RespValue position(GeoPoint point) {
-        return RespValue.array(degrees(point.longitude()), degrees(point.latitude()));
+    static RespValue position(GeoPoint point, Args args) {
+        return args.isEarly()
+                ? RespValue.array(earlyDegrees(point.longitude()), earlyDegrees(point.latitude()))
+                : RespValue.array(
+                        new RespValue.DoubleValue(point.longitude()), new RespValue.DoubleValue(point.latitude()));
     }
 
-    private static RespValue degrees(double degrees) {
+    private static RespValue earlyDegrees(double degrees) {
         String text = NumberText.fixed(degrees, 17);
         int end = text.length();
         while (text.charAt(end - 1) == '0') {

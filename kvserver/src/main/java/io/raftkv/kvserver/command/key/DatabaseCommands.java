@@ -50,7 +50,7 @@ public final class DatabaseCommands {
     }
 
     private static RespValue scan(View view, Args args) throws CommandException {
-        ScanRequest request = ScanRequest.parse(args.all());
+        ScanRequest request = ScanRequest.parse(args.all(), args.isEarly());
         return walk(view, request, request.cursor());
     }
 

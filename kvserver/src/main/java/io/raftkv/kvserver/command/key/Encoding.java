@@ -4,8 +4,10 @@ import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Members;
 import io.raftkv.kvserver.command.zset.SortedSet;
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.engine.Rows;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
+import java.util.Objects;
 
 /** The names of the encodings that Redis would choose for values of the same size. RaftKV stores all values in its own way. */
 final class Encoding {
@@ -13,19 +15,23 @@ final class Encoding {
     private static final int MAX_PACKED_ROWS = 512;
     private static final int MAX_PACKED_SCORES = 128;
     private static final int MAX_PACKED_BYTES = 64;
+    private static final int MAX_PACKED_LIST_BYTES = 8 * 1024;
 
     private static final int MAX_SHARED_DIGITS = 4;
 
     private Encoding() {}
 
     /** Returns the name for the value of a key that exists. */
-    static String of(View view, Key key, Type type) {
+    static String of(View view, Key key, Type type, boolean isEarly) {
         return switch (type) {
             case STRING -> ofString(view, key);
             case HASH -> isPacked(Members.of(view, key, type)) ? "listpack" : "hashtable";
-            case SET -> isIntegers(Members.of(view, key, type)) ? "intset" : "hashtable";
+            case SET ->
+                isIntegers(Members.of(view, key, type))
+                        ? "intset"
+                        : !isEarly && isPackedSet(Members.of(view, key, type)) ? "listpack" : "hashtable";
             case ZSET -> isPacked(SortedSet.of(view, key)) ? "listpack" : "skiplist";
-            case LIST -> "quicklist";
+            case LIST -> !isEarly && isPackedList(view, key) ? "listpack" : "quicklist";
             case STREAM -> "stream";
         };
     }
@@ -60,6 +66,19 @@ final class Encoding {
             }
         }
         return true;
+    }
+
+    private static boolean isPackedSet(Members members) {
+        return members.size() <= MAX_PACKED_SCORES && isPacked(members);
+    }
+
+    private static boolean isPackedList(View view, Key key) {
+        Rows list = Objects.requireNonNull(view.rows(key, Type.LIST));
+        long bytes = 0;
+        for (Rows.Cursor at = list.at(0); bytes <= MAX_PACKED_LIST_BYTES && at.next(); ) {
+            bytes += at.length() + 2; // With the length before and behind the element.
+        }
+        return bytes <= MAX_PACKED_LIST_BYTES;
     }
 
     private static boolean isIntegers(Members members) {

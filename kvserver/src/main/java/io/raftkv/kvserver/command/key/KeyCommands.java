@@ -102,7 +102,10 @@ public final class KeyCommands {
             }
         }
         if (source == 0 && target > PlainDatabases.inEngine(0)) {
-            throw new CommandException("ERR Copying to another database is not allowed in cluster mode");
+            throw new CommandException(
+                    args.isEarly()
+                            ? "ERR Copying to another database is not allowed in cluster mode"
+                            : "ERR DB index is out of range");
         } else if (source == 0) {
             target = 0;
         }
@@ -179,7 +182,7 @@ public final class KeyCommands {
             return RespValue.nil();
         }
         return switch (args.option(1)) {
-            case "ENCODING" -> RespValue.bulk(Encoding.of(view, key, type));
+            case "ENCODING" -> RespValue.bulk(Encoding.of(view, key, type, args.isEarly()));
             case "REFCOUNT" -> RespValue.integer(Encoding.references(view, key, type));
             case "IDLETIME" -> RespValue.integer(0);
             case "FREQ" ->

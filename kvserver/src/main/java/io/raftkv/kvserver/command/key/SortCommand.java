@@ -131,11 +131,11 @@ public final class SortCommand {
                 if (SortPattern.isConstant(args.get(i))) {
                     command.sorts = false;
                 } else if (isInCluster) {
-                    throw new CommandException("ERR BY option of SORT denied in Cluster mode.");
+                    checkSlot(args, i, option);
                 }
             } else if (option.equals("GET") && left >= 1) {
                 if (isInCluster) {
-                    throw new CommandException("ERR GET option of SORT denied in Cluster mode.");
+                    checkSlot(args, i + 1, option);
                 }
                 command.gets.add(new SortPattern(args.get(++i)));
             } else {
@@ -211,5 +211,16 @@ public final class SortCommand {
             throw WrongTypeException.INSTANCE;
         }
         return elements;
+    }
+
+    /** Refuses a pattern that may name keys of another hash slot than the sorted one. */
+    private static void checkSlot(Args args, int pattern, String option) throws CommandException {
+        String denied = "ERR " + option + " option of SORT denied in Cluster mode";
+        if (args.isEarly()) {
+            throw new CommandException(denied + ".");
+        } else if (!args.is(pattern, "#")
+                && SortPattern.hashSlot(args.get(pattern)) != args.key(1).hashSlot()) {
+            throw new CommandException(denied + " when keys formed by the pattern may be in different slots.");
+        }
     }
 }

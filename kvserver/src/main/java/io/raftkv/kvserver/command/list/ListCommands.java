@@ -328,7 +328,7 @@ public final class ListCommands {
     }
 
     private static RespValue lrem(Tx tx, Args args) throws CommandException {
-        long count = args.integer(2);
+        long count = args.integer(2, args.isEarly() ? Long.MIN_VALUE : -Long.MAX_VALUE, Long.MAX_VALUE);
         Rows list = list(tx, args);
         if (list == null) {
             return RespValue.integer(0);

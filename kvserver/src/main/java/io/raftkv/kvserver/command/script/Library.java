@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.command.script;
 
+import io.raftkv.kvserver.command.Args;
 import io.raftkv.lua.LuaScript;
 import java.util.List;
 import java.util.Map;
@@ -63,7 +64,17 @@ public final class Library {
         }
         LuaScript script = Script.compile(shebang.code(text), "@user_function", "ERR Error compiling function: ");
         ScriptRun run = new ScriptRun(null);
-        Map<String, Function> functions = run.register(script);
+        Map<String, Function> functions;
+        try { // A snapshot has no level for a library. So each library that an early entry accepts must have the same
+            // functions at all levels.
+            functions = run.register(script, true);
+        } catch (ScriptException e) {
+            if (level < Args.CURRENT_LEVEL) {
+                throw e;
+            }
+            run = new ScriptRun(null);
+            functions = run.register(script, false);
+        }
         if (functions.isEmpty()) {
             throw new ScriptException("ERR No functions registered");
         }

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.command.script;
 
+import io.raftkv.kvserver.command.Args;
 import io.raftkv.lua.LuaCall;
 import io.raftkv.lua.LuaError;
 import io.raftkv.lua.LuaFunction;
@@ -7,6 +8,7 @@ import io.raftkv.lua.LuaGlobals;
 import io.raftkv.lua.LuaRun;
 import io.raftkv.lua.LuaString;
 import io.raftkv.lua.LuaTable;
+import io.raftkv.resp.RedisVersion;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -17,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The table {@code redis} of scripts: everything that scripts of Redis 7.0 find there.
+ * The table {@code redis} of scripts: everything that scripts of Redis find there. As in Valkey, its second name is {@code server}.
  *
  * <p>Threads: all; a run belongs to one thread.
  */
@@ -42,15 +44,26 @@ final class RedisLibrary {
     /** The objects for a registered function, or for one of its flags. */
     private static final int REGISTERED_BYTES = 200;
 
-    /** Such as Redis's: two digits for each part of 7.0.15. */
-    private static final int VERSION_NUMBER = 0x07000f;
+    /** {@code os.clock} counts steps, because all replicas must get the same result. */
+    private static final double STEPS_PER_SECOND = 1e8;
 
-    static final LuaGlobals FOR_SCRIPTS = globals(false);
-    static final LuaGlobals FOR_FUNCTIONS = globals(true);
+    private static final LuaGlobals FOR_SCRIPTS = globals(false, false);
+    private static final LuaGlobals FOR_FUNCTIONS = globals(true, false);
+    private static final LuaGlobals FOR_EARLY_SCRIPTS = globals(false, true);
+    private static final LuaGlobals FOR_EARLY_FUNCTIONS = globals(true, true);
 
     private RedisLibrary() {}
 
-    private static LuaGlobals globals(boolean forFunctions) {
+    /** @param isEarly see {@link Args#isEarly} */
+    static LuaGlobals forScripts(boolean isEarly) {
+        return isEarly ? FOR_EARLY_SCRIPTS : FOR_SCRIPTS;
+    }
+
+    static LuaGlobals forFunctions(boolean isEarly) {
+        return isEarly ? FOR_EARLY_FUNCTIONS : FOR_FUNCTIONS;
+    }
+
+    private static LuaGlobals globals(boolean forFunctions, boolean isEarly) {
         LuaGlobals globals = new LuaGlobals();
         LuaTable redis = globals.table();
         LuaTable commands = forFunctions ? globals.table() : redis;
@@ -71,13 +84,19 @@ final class RedisLibrary {
         List<String> targets = List.of("REPL_NONE", "REPL_AOF", "REPL_SLAVE", "REPL_ALL");
         targets.forEach(target -> redis.set(LuaString.of(target), (double) targets.indexOf(target)));
         redis.set(LuaString.of("REPL_REPLICA"), 2.0);
-        redis.set(LuaString.of("REDIS_VERSION"), LuaString.of("7.0.15"));
-        redis.set(LuaString.of("REDIS_VERSION_NUM"), (double) VERSION_NUMBER);
+        redis.set(LuaString.of("REDIS_VERSION"), LuaString.of(isEarly ? EarlyScripts.VERSION : RedisVersion.TEXT));
+        redis.set(LuaString.of("REDIS_VERSION_NUM"), (double)
+                (isEarly ? EarlyScripts.VERSION_NUMBER : RedisVersion.NUMBER));
         if (forFunctions) {
             set(redis, "register_function", RedisLibrary::registerFunction);
             LuaTable metatable = globals.table();
             set(metatable, "__index", call -> function(commands, call));
             redis.setMetatable(metatable);
+        }
+        if (!isEarly) {
+            LuaTable os = globals.table();
+            set(os, "clock", call -> call.run().steps() / STEPS_PER_SECOND);
+            globals.set("os", os).set("server", redis);
         }
         return globals.set("redis", redis)
                 .set("pcall", LuaFunction.of(RedisLibrary::protectedCall))
@@ -131,7 +150,7 @@ final class RedisLibrary {
             if (value instanceof LuaString text) {
                 args[i] = text.bytes();
             } else if (value instanceof Double number) {
-                args[i] = call.run().string(number).bytes();
+                args[i] = ScriptValues.text(call.run(), number).bytes();
             } else {
                 return null;
             }

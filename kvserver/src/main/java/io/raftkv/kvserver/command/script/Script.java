@@ -57,7 +57,7 @@ public final class Script {
         return digest;
     }
 
-    byte[] text() {
+    public byte[] text() {
         return text;
     }
 

@@ -37,6 +37,8 @@ public final class ScriptCommands {
     /** Each server could have its own limit, but all replicas must refuse the same keys. */
     private static final int MAX_KEY_BYTES = 1 << 16;
 
+    private static final RespValue NOT_ALLOWED = RespValue.error("ERR This Redis command is not allowed from script");
+
     private ScriptCommands() {}
 
     public static List<Command> rows() {
@@ -172,6 +174,9 @@ public final class ScriptCommands {
             }
             case "SCRIPT FLUSH" -> scripts.flush();
             case "FUNCTION LOAD" -> {
+                if (level >= Args.CURRENT_LEVEL) { // These errors come before those of the code.
+                    scripts.replaced(LibraryHead.check(last), args.length > 4);
+                }
                 return RespValue.bulk(scripts.loadLibrary(last, args.length > 4, level));
             }
             case "FUNCTION RESTORE" ->
@@ -210,13 +215,20 @@ public final class ScriptCommands {
 
         @Override
         public boolean knows(byte[] name) {
-            return KvCommands.find(nameOf(name)) != null;
+            return find(nameOf(name)) != null;
+        }
+
+        private @Nullable CommandSpec find(String name) {
+            CommandSpec spec = KvCommands.find(name);
+            return spec == null || script.isEarly() && !EarlyScripts.knows(spec) ? null : spec;
         }
 
         @Override
         public boolean mayCall(byte[][] args) {
             CommandSpec spec = KvCommands.find(nameOf(args[0]));
-            return user == null || spec == null || user.check(spec, args) == null;
+            return user == null
+                    || spec == null
+                    || user.check(spec, args, PlainDatabases.forRights(calls.database())) == null;
         }
 
         private static String nameOf(byte[] name) {
@@ -226,25 +238,29 @@ public final class ScriptCommands {
         @Override
         public RespValue call(byte[][] args, boolean mayWrite, boolean mayGrow) {
             String name = nameOf(args[0]);
-            CommandSpec spec = KvCommands.find(name);
+            CommandSpec spec = find(name);
             boolean isInCluster = calls.database() == 0;
             Command command = isInCluster ? DataCommands.find(name) : DataCommands.findOnDatabase(name);
             CommandSpec subcommand = spec == null ? null : spec.find(args);
-            if (spec == null || subcommand == null) {
+            if (spec == null || subcommand == null || script.isEarly() && !EarlyScripts.knows(subcommand)) {
                 return UNKNOWN;
-            } else if (!spec.accepts(args.length) || !subcommand.accepts(args.length)) {
+            } else if (!spec.accepts(args.length)
+                    || !subcommand.accepts(args.length)
+                    || script.isEarly() && !EarlyScripts.accepts(spec, args.length)) {
                 return RespValue.error("ERR Wrong number of args calling Redis command from script");
-            } else if (command == null
-                    || command.level() > script.level()
-                    || spec.flags().contains("noscript")) {
-                RespValue error = RespValue.error("ERR This Redis command is not allowed from script");
-                return spec.flags().contains("noscript") ? error : own(error);
+            } else if (spec.flags().contains("noscript") || script.isEarly() && EarlyScripts.refuses(spec)) {
+                return NOT_ALLOWED;
+            } else if (command == null || command.level() > script.level()) {
+                return own(NOT_ALLOWED);
             }
             int[] places = spec.keys(args);
             MissingRight refused = user == null ? null : check(user, subcommand, args, places);
             if (user != null && refused != null) {
                 calls.refused(user, refused);
-                return RespValue.error(refused.scriptError());
+                return RespValue.error(
+                        script.isEarly()
+                                ? EarlyScripts.errorOf(refused, user.name())
+                                : refused.scriptError(user.name()));
             } else if (!mayWrite && command.isWrite()) {
                 return RespValue.error("ERR Write commands are not allowed from read-only scripts.");
             } else if (!mayGrow && !hasWritten && command.needsMemory()) {
@@ -298,7 +314,7 @@ public final class ScriptCommands {
                 bytes += args[key].length;
             }
             calls.step(bytes / KEY_BYTES_PER_STEP); // The patterns of the user can be expensive for long keys.
-            return checked.check(command, args);
+            return checked.check(command, args, PlainDatabases.forRights(calls.database()));
         }
 
         /** Returns the error for a key that may be in another shard than the keys of the script, or null. */

@@ -1,8 +1,10 @@
 package io.raftkv.kvserver.command.script;
 
 import io.raftkv.access.User;
+import io.raftkv.kvserver.apply.CommandEncoder.Queued;
 import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.CommandSpec;
 import java.nio.charset.StandardCharsets;
@@ -46,11 +48,15 @@ public final class ScriptRights {
     /**
      * Returns whether a user may still send a command that the server has not executed yet.
      *
-     * @param args as {@link #addTo} has returned them before the rights of the user have changed
+     * @param queued with the arguments as {@link #addTo} has returned them before the rights of the user have changed
      */
-    public static boolean isAllowed(Command command, byte[][] args, User user) {
+    public static boolean isAllowed(Queued queued, User user) {
+        Command command = queued.command();
         // A script would run with the old rights.
-        return user.isUnrestricted() || !command.isScript() && user.check(command.spec(), args) == null;
+        return user.isUnrestricted()
+                || !command.isScript()
+                        && user.check(command.spec(), queued.args(), PlainDatabases.forRights(queued.database()))
+                                == null;
     }
 
     /** Returns the command that executes a script with the rights of a user. */

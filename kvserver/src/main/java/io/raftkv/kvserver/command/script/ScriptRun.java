@@ -73,7 +73,7 @@ public final class ScriptRun {
             throws ScriptException {
         Script.Compiled compiled = script.compile();
         mayWrite = !isReadOnly && !compiled.isReadOnly();
-        LuaRun run = start(RedisLibrary.FOR_SCRIPTS, compiled.flags());
+        LuaRun run = start(RedisLibrary.forScripts(meter == null), compiled.flags());
         return reply(run, script.digest(), () -> {
             run.setGlobal("KEYS", strings(run, keys));
             run.setGlobal("ARGV", strings(run, args));
@@ -92,7 +92,7 @@ public final class ScriptRun {
             throw new ScriptException("ERR Can not execute a script with write flag using *_ro command.");
         }
         mayWrite = !known.isReadOnly();
-        LuaRun run = start(RedisLibrary.FOR_FUNCTIONS, known.flags());
+        LuaRun run = start(RedisLibrary.forFunctions(meter == null), known.flags());
         return reply(run, name, () -> {
             registers = true;
             run.call(library.script());
@@ -142,9 +142,9 @@ public final class ScriptRun {
     }
 
     /** Runs the text of a library, and returns the functions that it has registered. */
-    Map<String, Library.Function> register(LuaScript library) throws ScriptException {
+    Map<String, Library.Function> register(LuaScript library, boolean isEarly) throws ScriptException {
         registers = true;
-        LuaRun run = new LuaRun(RedisLibrary.FOR_FUNCTIONS, MAX_STEPS, MAX_BYTES, this);
+        LuaRun run = new LuaRun(RedisLibrary.forFunctions(isEarly), MAX_STEPS, MAX_BYTES, this);
         try {
             run.call(library);
         } catch (LuaError e) {

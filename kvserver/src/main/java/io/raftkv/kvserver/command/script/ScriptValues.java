@@ -3,6 +3,7 @@ package io.raftkv.kvserver.command.script;
 import io.raftkv.lua.LuaRun;
 import io.raftkv.lua.LuaString;
 import io.raftkv.lua.LuaTable;
+import io.raftkv.resp.NumberText;
 import io.raftkv.resp.RespValue;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,8 @@ final class ScriptValues {
     static final LuaString VERBATIM = LuaString.constant("verbatim_string");
     static final LuaString FORMAT = LuaString.constant("format");
     static final LuaString STRING = LuaString.constant("string");
+
+    private static final int NUMBER_STEPS = 10;
 
     private ScriptValues() {}
 
@@ -45,7 +48,7 @@ final class ScriptValues {
         } else if (protocol == 3) {
             return toLua3(run, reply);
         } else if (reply instanceof RespValue.DoubleValue v) {
-            return run.string(v.value());
+            return text(run, v.value());
         } else if (reply instanceof RespValue.Bool v) {
             return v.value() ? 1.0 : 0.0;
         } else if (reply instanceof RespValue.Verbatim
@@ -82,6 +85,15 @@ final class ScriptValues {
             return field(run, SET, set);
         }
         return list(run, reply.asList(), 3);
+    }
+
+    /** Returns a number as an argument of a command, or as a part of its reply. */
+    static LuaString text(LuaRun run, double number) {
+        if (!run.countsLiveBytes() || Double.isNaN(number)) {
+            return run.string(number); // With 17 digits, before feature level 4.
+        }
+        run.step(NUMBER_STEPS);
+        return run.string(NumberText.shortest(number + 0.0)); // The sum has no negative zero.
     }
 
     static LuaTable field(LuaRun run, LuaString name, Object value) {

@@ -140,10 +140,7 @@ public final class Scripts {
      */
     public String loadLibrary(byte[] text, boolean replaces, int level) throws ScriptException {
         Library library = Library.of(text, level);
-        Library old = libraries.get(library.name());
-        if (old != null && !replaces) {
-            throw new ScriptException("ERR Library '" + library.name() + "' already exists");
-        }
+        Library old = replaced(library.name(), replaces);
         for (Library.Function function : library.functions()) {
             Library other = libraryOf.get(function.name());
             if (other != null && other != old) {
@@ -154,6 +151,16 @@ public final class Scripts {
         remove(old);
         add(library);
         return library.name();
+    }
+
+    /** Returns the library that a new one with this name replaces, or null. */
+    @Nullable
+    Library replaced(String name, boolean mayReplace) throws ScriptException {
+        Library old = libraries.get(name);
+        if (old != null && !mayReplace) {
+            throw new ScriptException("ERR Library '" + name + "' already exists");
+        }
+        return old;
     }
 
     private void add(Library library) {

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 
 /**
  * Stores the names of fields once for all entries of a stream that have the same fields. Such an entry contains the number of the list of names:
@@ -28,11 +29,14 @@ public final class FieldNames {
     private static final int PERIOD = 16;
 
     private final Rows rows;
+    private final LongSupplier end;
     /** The lists that were read, by their numbers. */
     private final Map<Long, List<byte[]>> lists = new TreeMap<>();
 
-    public FieldNames(Rows rows) {
+    /** @param end returns the rank behind the rows of this class */
+    FieldNames(Rows rows, LongSupplier end) {
         this.rows = rows;
+        this.end = end;
     }
 
     /**
@@ -65,7 +69,7 @@ public final class FieldNames {
         if (found != null) {
             return new RowReader(found).number();
         }
-        long number = 1 + rows.size() - rows.rank(new byte[] {BY_NUMBER});
+        long number = 1 + end.getAsLong() - rows.rank(new byte[] {BY_NUMBER});
         if (!mayAdd || number > MAX_LISTS) {
             return 0;
         }

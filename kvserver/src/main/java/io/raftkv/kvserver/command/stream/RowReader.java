@@ -55,6 +55,11 @@ public final class RowReader {
         return texts;
     }
 
+    /** Reads a number that rows of earlier feature levels do not have. */
+    long numberOr(long absent) {
+        return at < bytes.length ? number() : absent;
+    }
+
     /** Returns the bytes that were not read yet. */
     byte[] rest() {
         return Arrays.copyOfRange(bytes, at, bytes.length);

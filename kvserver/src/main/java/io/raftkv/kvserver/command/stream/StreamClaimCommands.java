@@ -16,8 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** XCLAIM and XAUTOCLAIM, which make a consumer the owner of entries that another one has not acknowledged. */
 final class StreamClaimCommands {
-    /** The steps that change the owner of an entry, at most. */
-    private static final int STEPS_PER_ENTRY = 8;
+
     /** XAUTOCLAIM looks at so many pending entries for each one that it may return. */
     private static final int LOOKED_AT = 10;
 
@@ -28,9 +27,11 @@ final class StreamClaimCommands {
     static List<Command> rows() {
         return List.of(
                 Command.write(221, "xclaim", StreamClaimCommands::xclaim)
+                        .events(StreamEvents.ofConsumer("xclaim", args -> 2))
                         .returnsValue(args -> true)
                         .since(2),
                 Command.write(222, "xautoclaim", StreamClaimCommands::xautoclaim)
+                        .events(StreamEvents.ofConsumer("xautoclaim", args -> 2))
                         .returnsValue(args -> true)
                         .since(2));
     }
@@ -99,14 +100,15 @@ final class StreamClaimCommands {
         for (StreamId id : options.ids) {
             bytes += options.returnsIds ? 0 : stream.length(id);
         }
-        tx.step(options.ids.size() * (long) STEPS_PER_ENTRY + bytes / 1024);
+        tx.step(options.ids.size() * (long) PendingEntries.STEPS_PER_CHANGE + bytes / 1024);
         tx.allocate(bytes + (long) options.ids.size() * DeliveryLimit.ENTRY_BYTES);
 
         if (options.lastId.isAfter(group.lastId())) {
             group.moveTo(options.lastId, group.read());
             group.save();
         }
-        Claim claim = new Claim(tx, stream, group, name, options.returnsIds);
+        Claim claim = new Claim(tx, args, stream, group, name, options.returnsIds);
+
         for (StreamId id : options.ids) {
             Pending pending = group.pending().get(id);
             if (!stream.contains(id)) {
@@ -114,11 +116,8 @@ final class StreamClaimCommands {
                     group.pending().remove(pending);
                 }
             } else if (pending == null ? options.isForced : pending.isIdle(tx.timeMs(), minIdleMs)) {
-                long deliveries = pending == null ? 1 : pending.deliveries();
-                claim.take(
-                        id,
-                        options.deliveredMs,
-                        options.deliveries >= 0 ? options.deliveries : deliveries + (options.returnsIds ? 0 : 1));
+                long deliveries = claim.count(pending == null ? 1 : pending.deliveries());
+                claim.take(id, options.deliveredMs, options.deliveries >= 0 ? options.deliveries : deliveries);
             }
         }
         return RespValue.array(claim.taken);
@@ -132,20 +131,32 @@ final class StreamClaimCommands {
         private final StreamGroup group;
         private final byte[] name;
         private final boolean returnsIds;
-        /** Null before the first entry, so that a claim in vain creates no consumer. */
+        private final boolean isEarly;
+
+        /** Null before the first entry. */
         private @Nullable Consumer consumer;
 
-        Claim(Tx tx, StreamEntries stream, StreamGroup group, byte[] name, boolean returnsIds) {
+        Claim(Tx tx, Args args, StreamEntries stream, StreamGroup group, byte[] name, boolean returnsIds) {
             this.tx = tx;
             this.stream = stream;
             this.group = group;
             this.name = name;
             this.returnsIds = returnsIds;
+            this.isEarly = args.isEarly();
+            if (!isEarly) { // Also a claim in vain is a sign of the consumer.
+                group.use(name, tx.timeMs(), false);
+                group.save();
+            }
+        }
+
+        /** Returns the deliveries of an entry after the claim. */
+        long count(long deliveries) {
+            return returnsIds ? deliveries : isEarly ? deliveries + 1 : PendingEntries.oneMore(deliveries);
         }
 
         void take(StreamId id, long deliveredMs, long deliveries) {
             if (consumer == null) {
-                consumer = group.use(name, tx.timeMs());
+                consumer = group.use(name, tx.timeMs(), true);
                 group.save();
             }
             group.pending().put(new Pending(id, consumer.number(), deliveredMs, deliveries));
@@ -204,9 +215,10 @@ final class StreamClaimCommands {
         StreamId next = hasNext ? at.id() : StreamId.MIN;
 
         deleted.forEach(group.pending()::remove);
-        Claim claim = new Claim(tx, stream, group, name, returnsIds);
+        Claim claim = new Claim(tx, args, stream, group, name, returnsIds);
+
         for (Pending pending : idle) {
-            claim.take(pending.id(), tx.timeMs(), pending.deliveries() + (returnsIds ? 0 : 1));
+            claim.take(pending.id(), tx.timeMs(), claim.count(pending.deliveries()));
         }
         return RespValue.array(
                 RespValue.bulk(next.bytes()),

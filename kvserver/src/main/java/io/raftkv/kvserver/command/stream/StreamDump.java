@@ -159,10 +159,10 @@ public final class StreamDump {
 
     private static void store(RdbStream.Group source, boolean isOld, StreamEntries stream) {
         StreamId lastId = id(source.lastId());
-        StreamGroup group =
-                StreamGroup.create(stream, source.name(), lastId, isOld ? stream.addedUpTo(lastId) : source.read());
+        StreamGroup group = StreamGroup.create(
+                stream, source.name(), lastId, isOld ? EarlyStreams.addedUpTo(stream, lastId) : source.read());
         for (RdbStream.Consumer owner : source.consumers()) {
-            Consumer consumer = group.use(owner.name(), owner.usedMs());
+            Consumer consumer = group.put(owner.name(), owner.usedMs(), owner.usedMs());
             for (RdbStream.Pending pending : owner.pending()) {
                 group.pending()
                         .put(new Pending(

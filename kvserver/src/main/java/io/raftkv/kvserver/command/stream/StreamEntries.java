@@ -16,12 +16,13 @@ import org.jspecify.annotations.Nullable;
  * {@link RowWriter}:
  *
  * <pre>
- * 0                     → last id | highest deleted id | added entries | number of the next group | destroyed groups with rows
+ * 0                     → last id | highest deleted id | added entries | number of the next group | destroyed groups with rows [| 1]
  * 1 | id                → the fields of an entry, see {@link FieldNames}
  * 2 | name of a group   → the group
  * 3 | number of a group → the consumers and pending entries of this group
  * 4 | number of a group → nothing; the group was destroyed, and has rows left
  * 5, 6                  → the names of fields
+ * 7                     → see {@link Producers}; only if the first row ends with 1, which needs feature level 4
  * </pre>
  *
  * <p>So a stream without entries exists, and each command touches only the rows that it needs.
@@ -32,6 +33,7 @@ public final class StreamEntries {
     static final int GROUP = 2;
     static final int OF_GROUP = 3;
     static final int DESTROYED = 4;
+    static final int PRODUCERS = 7;
 
     private static final byte[] HEAD = {0};
     private static final int ENTRY = 1;
@@ -55,6 +57,8 @@ public final class StreamEntries {
     /** The number of destroyed groups that have rows left. */
     private long destroyedGroups;
 
+    private boolean hasProducers;
+
     /** The number of entries, or -1 after a change. */
     private long size = -1;
     /** Null after a change. */
@@ -66,7 +70,7 @@ public final class StreamEntries {
     private StreamEntries(View view, Rows rows) {
         this.view = view;
         this.rows = rows;
-        this.names = new FieldNames(rows);
+
         byte[] head = rows.get(HEAD);
         exists = head != null;
         if (head != null) {
@@ -76,7 +80,9 @@ public final class StreamEntries {
             added = in.number();
             nextGroup = in.number();
             destroyedGroups = in.number();
+            hasProducers = in.numberOr(0) == 1;
         }
+        this.names = new FieldNames(rows, () -> hasProducers ? rows.rank(new byte[] {PRODUCERS}) : rows.size());
     }
 
     /** Returns a stream for reading, or null if the key is absent. */
@@ -106,15 +112,26 @@ public final class StreamEntries {
 
     /** Writes the head. Must be called after the last id, the highest deleted id or the number of added entries has changed. */
     void save() {
-        rows.put(
-                HEAD,
-                new RowWriter()
-                        .id(lastId)
-                        .id(highestDeletedId)
-                        .number(added)
-                        .number(nextGroup)
-                        .number(destroyedGroups)
-                        .toBytes());
+        RowWriter head = new RowWriter()
+                .id(lastId)
+                .id(highestDeletedId)
+                .number(added)
+                .number(nextGroup)
+                .number(destroyedGroups);
+        rows.put(HEAD, (hasProducers ? head.number(1) : head).toBytes());
+    }
+
+    /** Returns whether there may be rows of {@link Producers}. */
+    boolean hasProducers() {
+        return hasProducers;
+    }
+
+    /** Must be called before the first row of {@link Producers} is written. */
+    void allowProducers() {
+        if (!hasProducers) {
+            hasProducers = true;
+            save();
+        }
     }
 
     Rows rows() {
@@ -247,21 +264,35 @@ public final class StreamEntries {
         entriesChanged();
     }
 
-    /** Returns whether an entry with this id or a higher one may have been deleted from the middle of the stream. */
-    boolean hasGapFrom(StreamId id) {
-        return size() > 0
-                && !highestDeletedId.equals(StreamId.MIN)
-                && !firstId().isAfter(highestDeletedId)
-                && !id.isAfter(highestDeletedId);
+    /** Removes an entry as a trim does, which leaves the highest deleted id. */
+    void trim(StreamId id) {
+        rows.remove(row(id));
+        entriesChanged();
+    }
+
+    /** Returns whether an entry behind the first one was deleted. */
+    boolean hasGap() {
+        return !highestDeletedId.equals(StreamId.MIN) && !firstId().isAfter(highestDeletedId);
+    }
+
+    /** Returns whether an entry with this id or a higher one was deleted. */
+    boolean hasDeletedFrom(StreamId id) {
+        return size() > 0 && !highestDeletedId.equals(StreamId.MIN) && !id.isAfter(highestDeletedId);
     }
 
     /** Returns how many entries were ever added up to an id, or {@link StreamGroup#UNKNOWN}. */
     long addedUpTo(StreamId id) {
-        if (added == 0 || id.equals(lastId) || size() == 0 && !id.isAfter(lastId)) {
-            return added;
+        if (added != 0 && size() > 0 && !id.equals(StreamId.MIN) && highestDeletedId.isAfter(id)) {
+            return StreamGroup.UNKNOWN;
         }
-        boolean hasGap = !highestDeletedId.equals(StreamId.MIN) && !firstId().isAfter(highestDeletedId);
-        if (hasGap || id.isAfter(firstId()) || id.isAfter(lastId)) {
+        return id.equals(lastId) ? added : countUpTo(id);
+    }
+
+    /** Like {@link #addedUpTo}, for an id that is not the last one. Entries that were deleted behind the id count too. */
+    long countUpTo(StreamId id) {
+        if (added == 0 || size() == 0 && !id.isAfter(lastId)) {
+            return added;
+        } else if (hasGap() || id.isAfter(firstId()) || id.isAfter(lastId)) {
             return StreamGroup.UNKNOWN;
         }
         return added - size() + (id.equals(firstId()) ? 1 : 0);

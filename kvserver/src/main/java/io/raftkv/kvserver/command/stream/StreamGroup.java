@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.command.stream;
 
+import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.engine.Rows;
 import io.raftkv.resp.RespValue;
@@ -12,19 +13,23 @@ import org.jspecify.annotations.Nullable;
  * A consumer group of a stream, and its consumers. Its rows follow those of {@link StreamEntries}:
  *
  * <pre>
- * 2 | name                              → number of the group | last delivered id | read entries | number of the next consumer
- * 3 | number | 0 | name of a consumer   → number of the consumer | last use in ms
+ * 2 | name                              → number of the group | last delivered id | read entries | number of the next consumer [| 1]
+ * 3 | number | 0 | name of a consumer   → number of the consumer | last use in ms [| last delivery in ms]
  * 3 | number | 1 | number of a consumer → name of the consumer
- * 3 | number | 2, 3                     → the pending entries, see {@link PendingEntries}
+ * 3 | number | 2, 3, 4                  → the pending entries, see {@link PendingEntries}
  * </pre>
  *
- * <p>Groups and consumers have numbers, so that the rows of pending entries are short. The numbers are never used again.
+ * <p>Groups and consumers have numbers, so that the rows of pending entries are short. The numbers are never used again. The parts in
+ * brackets exist from feature level 4 on. The 1 says that the pending entries have a queue.
  *
  * <p>Threads: as {@link Rows}.
  */
 final class StreamGroup {
     /** In place of the number of read entries. */
     static final long UNKNOWN = -1;
+
+    /** In place of the time of the last delivery. */
+    static final long NEVER = -1;
 
     /** The longest name of a group or consumer. A reply may repeat it for each pending entry. */
     static final int MAX_NAME_BYTES = 1024;
@@ -47,19 +52,25 @@ final class StreamGroup {
     private long read;
     private long nextConsumer;
 
-    private StreamGroup(Rows rows, byte[] name, long number, StreamId lastId, long read, long nextConsumer) {
+    private StreamGroup(
+            Rows rows, byte[] name, long number, StreamId lastId, long read, long nextConsumer, boolean hasQueue) {
         this.rows = rows;
         this.name = name;
         this.number = number;
-        this.pending = new PendingEntries(rows, number, PENDING);
+        this.pending = new PendingEntries(rows, number, PENDING, hasQueue);
         this.lastId = lastId;
         this.read = read;
         this.nextConsumer = nextConsumer;
     }
 
-    /** A user of a group. */
+    /**
+     * A user of a group.
+     *
+     * @param usedMs when it has last asked for entries
+     * @param activeMs when an entry has last become pending for it, or {@link #NEVER}
+     */
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
-    record Consumer(byte[] name, long number, long usedMs) {}
+    record Consumer(byte[] name, long number, long usedMs, long activeMs) {}
 
     /** @throws CommandException if the name of a group or consumer is too long */
     static byte[] checkName(byte[] name) throws CommandException {
@@ -84,6 +95,15 @@ final class StreamGroup {
         return row == null ? null : read(stream.rows(), name, row);
     }
 
+    /** Returns the group with the name in the argument behind the key, or fails as most commands do. */
+    static StreamGroup named(@Nullable StreamEntries stream, Args args) throws CommandException {
+        StreamGroup group = stream == null ? null : of(stream, args.get(2));
+        if (group == null) {
+            throw new CommandException(missing(args.get(1), args.get(2)));
+        }
+        return group;
+    }
+
     /** Returns a group that exists. */
     static StreamGroup get(StreamEntries stream, byte[] name) {
         StreamGroup group = of(stream, name);
@@ -101,7 +121,7 @@ final class StreamGroup {
 
     private static StreamGroup read(Rows rows, byte[] name, byte[] row) {
         RowReader in = new RowReader(row);
-        return new StreamGroup(rows, name, in.number(), in.id(), in.number(), in.number());
+        return new StreamGroup(rows, name, in.number(), in.id(), in.number(), in.number(), in.numberOr(0) == 1);
     }
 
     /** Returns all groups of a stream, in the order of their names. */
@@ -123,7 +143,7 @@ final class StreamGroup {
 
     /** Creates a group. The stream must have none with this name. */
     static StreamGroup create(StreamEntries stream, byte[] name, StreamId lastId, long read) {
-        StreamGroup group = new StreamGroup(stream.rows(), name, stream.takeGroupNumber(), lastId, read, 0);
+        StreamGroup group = new StreamGroup(stream.rows(), name, stream.takeGroupNumber(), lastId, read, 0, false);
         stream.save();
         group.save();
         return group;
@@ -131,14 +151,16 @@ final class StreamGroup {
 
     /** Writes the last delivered id, the number of read entries, and the number of the next consumer. */
     void save() {
-        rows.put(
-                rowOf(name),
-                new RowWriter()
-                        .number(number)
-                        .id(lastId)
-                        .number(read)
-                        .number(nextConsumer)
-                        .toBytes());
+        RowWriter value = new RowWriter().number(number).id(lastId).number(read).number(nextConsumer);
+        rows.put(rowOf(name), (pending.hasQueue() ? value.number(1) : value).toBytes());
+    }
+
+    /** Gives the pending entries a queue, if they have none. The caller has counted {@link PendingEntries#queueSteps}. */
+    void addQueue() {
+        if (!pending.hasQueue()) {
+            pending.addQueue();
+            save();
+        }
     }
 
     /** Returns the entries that were delivered and are not acknowledged. */
@@ -167,7 +189,7 @@ final class StreamGroup {
 
     /** Notes the delivery of an entry behind the last one. The caller saves the group. */
     void moveOver(StreamEntries stream, StreamId id) {
-        if (read != UNKNOWN && !stream.hasGapFrom(id)) {
+        if (read != UNKNOWN && !stream.firstId().isAfter(lastId) && !stream.hasDeletedFrom(lastId)) {
             read++;
         } else if (stream.added() != 0) {
             read = stream.addedUpTo(id);
@@ -177,8 +199,12 @@ final class StreamGroup {
 
     /** Returns how many entries were not delivered yet, or null if this is not known. */
     RespValue lag(StreamEntries stream) {
-        boolean isExact = stream.added() != 0 && read != UNKNOWN && !stream.hasGapFrom(lastId);
-        long known = isExact ? read : stream.addedUpTo(lastId);
+        if (stream.added() == 0 || stream.size() == 0) {
+            return RespValue.integer(0);
+        } else if (stream.firstId().isAfter(lastId) && stream.firstId().isAfter(stream.highestDeletedId())) {
+            return RespValue.integer(stream.size());
+        }
+        long known = read != UNKNOWN && !stream.hasDeletedFrom(lastId) ? read : stream.addedUpTo(lastId);
         return known == UNKNOWN ? RespValue.nil() : RespValue.integer(stream.added() - known);
     }
 
@@ -231,7 +257,9 @@ final class StreamGroup {
 
     private static Consumer consumer(byte[] name, byte[] row) {
         RowReader in = new RowReader(row);
-        return new Consumer(name, in.number(), in.number());
+        long number = in.number();
+        long usedMs = in.number();
+        return new Consumer(name, number, usedMs, in.numberOr(usedMs));
     }
 
     /** Returns a consumer, or null if the group has none with this name. */
@@ -241,8 +269,11 @@ final class StreamGroup {
         return row == null ? null : consumer(consumer, row);
     }
 
-    /** Returns the name of a consumer that exists. */
+    /** Returns the name of a consumer that exists. It is empty for {@link PendingEntries#NO_OWNER}. */
     byte[] nameOf(long consumer) {
+        if (consumer == PendingEntries.NO_OWNER) {
+            return NOTHING;
+        }
         byte[] found = rows.get(row(NAME).number(consumer).toBytes());
         if (found == null) {
             throw new IllegalStateException("an entry is pending for a consumer that does not exist");
@@ -250,16 +281,31 @@ final class StreamGroup {
         return found;
     }
 
-    /** Notes that a consumer is used now. A consumer that does not exist is created; then the caller saves the group. */
-    Consumer use(byte[] consumer, long nowMs) {
+    /**
+     * Notes that a consumer is used now. A consumer that does not exist is created; then the caller saves the group.
+     *
+     * @param isActive whether entries become pending for it
+     */
+    Consumer use(byte[] consumer, long nowMs, boolean isActive) {
         Consumer found = consumer(consumer);
-        Consumer used = new Consumer(consumer, found == null ? nextConsumer++ : found.number, nowMs);
+        return store(found, consumer, nowMs, isActive ? nowMs : found == null ? NEVER : found.activeMs);
+    }
+
+    /** Creates a consumer, or sets its times. The caller saves the group. */
+    Consumer put(byte[] consumer, long usedMs, long activeMs) {
+        return store(consumer(consumer), consumer, usedMs, activeMs);
+    }
+
+    /** Equal times are stored once, which is the form before feature level 4. */
+    private Consumer store(@Nullable Consumer found, byte[] consumer, long usedMs, long activeMs) {
+        Consumer used = new Consumer(consumer, found == null ? nextConsumer++ : found.number, usedMs, activeMs);
         if (found == null) {
             rows.put(row(NAME).number(used.number).toBytes(), consumer);
         }
+        RowWriter value = new RowWriter().number(used.number).number(usedMs);
         rows.put(
                 row(CONSUMER).rest(consumer).toBytes(),
-                new RowWriter().number(used.number).number(nowMs).toBytes());
+                (activeMs == usedMs ? value : value.number(activeMs)).toBytes());
         return used;
     }
 

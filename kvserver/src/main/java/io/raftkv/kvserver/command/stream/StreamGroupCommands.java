@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** XGROUP, XACK and XPENDING. */
+/** XGROUP and XPENDING. */
 final class StreamGroupCommands {
     /** The steps that remove a pending entry. */
     private static final int STEPS_PER_ENTRY = 3;
@@ -32,7 +32,6 @@ final class StreamGroupCommands {
                         .events((events, args) ->
                                 events.report('t', "xgroup-" + CommandSpec.lowerCase(args[1]), args[2]))
                         .since(2),
-                Command.write(220, "xack", StreamGroupCommands::xack).since(2),
                 Command.read(223, "xpending", StreamGroupCommands::xpending)
                         .replyBytes(StreamGroupCommands::pendingBytes)
                         .since(2));
@@ -57,6 +56,9 @@ final class StreamGroupCommands {
         }
         Key key = args.key(2);
         StreamEntries stream = StreamEntries.edit(tx, key);
+        if (!args.isEarly()) {
+            read = Math.min(read, stream == null ? 0 : stream.added());
+        }
         if (creates) {
             return create(tx, args, stream, mayCreateStream, read);
         } else if (stream == null) {
@@ -87,7 +89,7 @@ final class StreamGroupCommands {
                 if (group.consumer(name) != null) {
                     yield RespValue.integer(0);
                 }
-                group.use(name, tx.timeMs());
+                group.use(name, tx.timeMs(), args.isEarly());
                 group.save();
                 yield RespValue.integer(1);
             }
@@ -147,31 +149,9 @@ final class StreamGroupCommands {
         return pending;
     }
 
-    private static RespValue xack(Tx tx, Args args) throws CommandException {
-        StreamEntries stream = StreamEntries.edit(tx, args.key(1));
-        StreamGroup group = stream == null ? null : StreamGroup.of(stream, args.get(2));
-        if (group == null) {
-            return RespValue.integer(0);
-        }
-        int acknowledged = 0;
-        for (StreamId id : StreamCommands.ids(args, 3)) {
-            Pending pending = group.pending().get(id);
-            if (pending != null) {
-                group.pending().remove(pending);
-                acknowledged++;
-            }
-        }
-        return RespValue.integer(acknowledged);
-    }
-
     /** Returns the group that XPENDING names. */
     private static StreamGroup group(View view, Args args) throws CommandException {
-        StreamEntries stream = StreamEntries.of(view, args.key(1));
-        StreamGroup group = stream == null ? null : StreamGroup.of(stream, args.get(2));
-        if (group == null) {
-            throw new CommandException(StreamGroup.missing(args.get(1), args.get(2)));
-        }
-        return group;
+        return StreamGroup.named(StreamEntries.of(view, args.key(1)), args);
     }
 
     /** The arguments of XPENDING with a range. */
@@ -228,7 +208,8 @@ final class StreamGroupCommands {
                 found.add(RespValue.array(
                         RespValue.bulk(pending.id().bytes()),
                         RespValue.bulk(consumer),
-                        RespValue.integer(Math.max(0, view.timeMs() - pending.deliveredMs())),
+                        RespValue.integer(
+                                pending.isReleased() ? -1 : Math.max(0, view.timeMs() - pending.deliveredMs())),
                         RespValue.integer(pending.deliveries())));
             }
         }

@@ -10,6 +10,7 @@ import io.raftkv.kvserver.engine.View;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 
 /** XINFO, which returns the state of a stream, its groups or its consumers. */
 final class StreamInfoCommand {
@@ -39,20 +40,23 @@ final class StreamInfoCommand {
     private static RespValue xinfo(View view, Args args) throws CommandException {
         StreamEntries stream = stream(view, args);
         return switch (args.option(1)) {
-            case "GROUPS" -> groups(stream);
+            case "GROUPS" -> groups(stream, args);
             case "CONSUMERS" -> {
                 StreamGroup group = StreamGroup.of(stream, args.get(3));
                 if (group == null) {
                     throw StreamGroupCommands.noGroup(args, 2, 3);
                 }
-                yield consumers(group, view.timeMs());
+                yield consumers(group, args, view.timeMs());
             }
-            case "STREAM" -> args.count() == 3 ? stream(stream) : full(stream, count(args));
+            case "STREAM" ->
+                args.count() == 3
+                        ? stream(stream, head(stream, args, view.timeMs()))
+                        : full(stream, args, view.timeMs());
             default -> throw StreamGroupCommands.wrongSubcommand(args, "XINFO");
         };
     }
 
-    private static RespValue groups(StreamEntries stream) {
+    private static RespValue groups(StreamEntries stream, Args args) {
         List<RespValue> groups = new ArrayList<>();
         for (StreamGroup group : StreamGroup.all(stream)) {
             groups.add(new Fields()
@@ -61,29 +65,40 @@ final class StreamInfoCommand {
                     .add("pending", group.pending().count())
                     .add("last-delivered-id", group.lastId())
                     .add("entries-read", known(group.read()))
-                    .add("lag", group.lag(stream))
+                    .add("lag", lag(group, stream, args))
                     .toMap());
         }
         return RespValue.array(groups);
+    }
+
+    private static RespValue lag(StreamGroup group, StreamEntries stream, Args args) {
+        return args.isEarly() ? EarlyStreams.lag(group, stream) : group.lag(stream);
     }
 
     private static RespValue known(long number) {
         return number == StreamGroup.UNKNOWN ? RespValue.nil() : RespValue.integer(number);
     }
 
-    private static RespValue consumers(StreamGroup group, long nowMs) {
+    private static RespValue consumers(StreamGroup group, Args args, long nowMs) {
         List<RespValue> consumers = new ArrayList<>();
         for (Consumer consumer : group.consumers()) {
             consumers.add(new Fields()
                     .add("name", RespValue.bulk(consumer.name()))
                     .add("pending", group.pending().count(consumer))
                     .add("idle", Math.max(0, nowMs - consumer.usedMs()))
+                    .addLater(
+                            args,
+                            "inactive",
+                            () -> consumer.activeMs() == StreamGroup.NEVER
+                                    ? -1
+                                    : Math.max(0, nowMs - consumer.activeMs()))
                     .toMap());
         }
         return RespValue.array(consumers);
     }
 
-    private static Fields head(StreamEntries stream) {
+    private static Fields head(StreamEntries stream, Args args, long nowMs) {
+        Producers producers = new Producers(stream, nowMs);
         long nodes = (stream.size() + NODE_ENTRIES - 1) / NODE_ENTRIES;
         return new Fields()
                 .add("length", stream.size())
@@ -92,12 +107,17 @@ final class StreamInfoCommand {
                 .add("last-generated-id", stream.lastId())
                 .add("max-deleted-entry-id", stream.highestDeletedId())
                 .add("entries-added", stream.added())
-                .add("recorded-first-entry-id", stream.firstId());
+                .add("recorded-first-entry-id", stream.firstId())
+                .addLater(args, "idmp-duration", producers.state()::seconds)
+                .addLater(args, "idmp-maxsize", producers.state()::most)
+                .addLater(args, "pids-tracked", producers::producerCount)
+                .addLater(args, "iids-tracked", producers::messageCount)
+                .addLater(args, "iids-added", producers.state()::added)
+                .addLater(args, "iids-duplicates", producers.state()::repeated);
     }
 
-    private static RespValue stream(StreamEntries stream) {
-        return head(stream)
-                .add("groups", StreamGroup.count(stream))
+    private static RespValue stream(StreamEntries stream, Fields head) {
+        return head.add("groups", StreamGroup.count(stream))
                 .add("first-entry", entry(stream, false))
                 .add("last-entry", entry(stream, true))
                 .toMap();
@@ -118,8 +138,8 @@ final class StreamInfoCommand {
         return count == 0 ? Long.MAX_VALUE : count < 0 ? DEFAULT_COUNT : count;
     }
 
-    /** @param most the highest number of entries, and of pending entries of each group and consumer */
-    private static RespValue full(StreamEntries stream, long most) {
+    private static RespValue full(StreamEntries stream, Args args, long nowMs) throws CommandException {
+        long most = count(args); // Of the entries, and of the pending entries of each group and consumer.
         List<RespValue> groups = new ArrayList<>();
         for (StreamGroup group : StreamGroup.all(stream)) {
             List<RespValue> consumers = new ArrayList<>();
@@ -128,6 +148,7 @@ final class StreamInfoCommand {
                 consumers.add(new Fields()
                         .add("name", RespValue.bulk(consumer.name()))
                         .add("seen-time", consumer.usedMs())
+                        .addLater(args, "active-time", consumer::activeMs)
                         .add("pel-count", group.pending().count(consumer))
                         .add("pending", pending(group, pending, most, false))
                         .toMap());
@@ -136,13 +157,14 @@ final class StreamInfoCommand {
                     .add("name", RespValue.bulk(group.name()))
                     .add("last-delivered-id", group.lastId())
                     .add("entries-read", known(group.read()))
-                    .add("lag", group.lag(stream))
+                    .add("lag", lag(group, stream, args))
                     .add("pel-count", group.pending().count())
+                    .addLater(args, "nacked-count", group.pending()::released)
                     .add("pending", pending(group, group.pending().range(StreamId.MIN, StreamId.MAX), most, true))
                     .add("consumers", RespValue.array(consumers))
                     .toMap());
         }
-        return head(stream)
+        return head(stream, args, nowMs)
                 .add(
                         "entries",
                         RespValue.array(stream.range(StreamId.MIN, StreamId.MAX, most, false)
@@ -199,6 +221,11 @@ final class StreamInfoCommand {
 
         Fields add(String name, long value) {
             return add(name, RespValue.integer(value));
+        }
+
+        /** Adds a field that early entries do not have. */
+        Fields addLater(Args args, String name, LongSupplier value) {
+            return args.isEarly() ? this : add(name, value.getAsLong());
         }
 
         Fields add(String name, StreamId value) {

@@ -2,10 +2,14 @@ package io.raftkv.kvserver.command.stream;
 
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.engine.Tx;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The options of XADD and XTRIM that remove the oldest entries: {@code MAXLEN|MINID [=|~] threshold [LIMIT count]}.
+ * The options of XADD and XTRIM that remove the oldest entries: {@code MAXLEN|MINID [=|~] threshold [LIMIT count]}, and a {@link References.Policy}.
  *
  * <p>After a {@code ~}, Redis removes whole nodes, which have 100 entries. RaftKV removes entries in the same portions.
  *
@@ -13,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class StreamTrim {
     private static final int PORTION = 100;
+
+    /** The memory of an id in a list. */
+    private static final int ID_BYTES = 40;
     /** After a {@code ~}, a command without {@code LIMIT} removes at most so many entries. */
     private static final int MAX_REMOVED = 10_000;
 
@@ -21,6 +28,9 @@ final class StreamTrim {
         LENGTH,
         ID
     }
+
+    /** @param task removes {@code count} entries */
+    record Removal(long count, Runnable task) {}
 
     private Kind kind = Kind.NONE;
     private boolean isApproximate;
@@ -32,11 +42,16 @@ final class StreamTrim {
     private long mostRemoved = MAX_REMOVED;
 
     private boolean hasLimit;
+    private References.@Nullable Policy policy;
 
     /** Reads one option. Returns the index behind the option, or {@code at} if there is another argument. */
     int read(Args args, int at) throws CommandException {
         int behind = args.count() - at - 1;
-        if (behind < 1) {
+        References.Policy named = policy == null ? References.Policy.of(args, at) : null;
+        if (named != null) {
+            policy = named;
+            return at + 1;
+        } else if (behind < 1) {
             return at;
         } else if (args.is(at, "LIMIT")) {
             limit = args.integer(at + 1);
@@ -81,11 +96,50 @@ final class StreamTrim {
     }
 
     /**
-     * Returns how many entries are to be removed.
+     * Finds the entries that are to be removed, and counts the steps.
      *
-     * @param added the id of an entry that will be added before, or null
+     * @param added the id of an entry that will be added before the removal, or null
      */
-    long count(StreamEntries stream, @Nullable StreamId added) {
+    Removal prepare(Tx tx, StreamEntries stream, @Nullable StreamId added) {
+        if (kind == Kind.NONE || policy == null || policy == References.Policy.KEEPREF) {
+            long count = count(stream, added);
+            tx.step(count);
+            return new Removal(count, () -> stream.trim(count));
+        }
+        References references = new References(stream, policy);
+        List<StreamId> ids = select(tx, stream, added, references);
+        tx.step(references.steps(ids.size()));
+        return new Removal(
+                ids.size(),
+                () -> ids.forEach(id -> {
+                    references.drop(id);
+                    stream.trim(id);
+                }));
+    }
+
+    /** Looks at one entry after the other. As in Redis, a {@code ~} then only limits the number of portions. */
+    private List<StreamId> select(Tx tx, StreamEntries stream, @Nullable StreamId added, References references) {
+        long size = stream.size() + (added == null ? 0 : 1);
+        long most = isApproximate && !(hasLimit && limit == 0) ? hasLimit ? limit : MAX_REMOVED : Long.MAX_VALUE;
+        List<StreamId> ids = new ArrayList<>();
+        tx.keepNoRows();
+        StreamEntries.Range at = stream.range(StreamId.MIN, StreamId.MAX, Long.MAX_VALUE, false);
+        for (long i = 0; i < size; i++) {
+            StreamId id = at.next() ? at.id() : Objects.requireNonNull(added);
+            boolean isDone = kind == Kind.LENGTH ? size - ids.size() <= maxLength : !minId.isAfter(id);
+            boolean isAtLimit = i % PORTION == 0 && ids.size() + Math.min(PORTION, size - i) > most;
+            if (isDone || isAtLimit || references.keepFrom(id)) {
+                break;
+            } else if (!references.keep(id)) {
+                tx.allocate(ID_BYTES);
+                ids.add(id);
+            }
+        }
+        return ids;
+    }
+
+    /** Returns how many of the first entries are to be removed. */
+    private long count(StreamEntries stream, @Nullable StreamId added) {
         if (kind == Kind.NONE) {
             return 0;
         }

@@ -85,15 +85,18 @@ public final class BitmapCommands {
     }
 
     private static RespValue bitcount(View view, Args args) throws CommandException {
+        if (!args.isEarly()) {
+            checkRange(args, 2);
+        }
         Key key = args.key(1);
         long length = view.length(key);
         if (length == 0 && !view.contains(key)) {
-            return RespValue.integer(0); // Redis does not read the other arguments.
+            return RespValue.integer(0);
         }
         Range bits = range(length, 0, -1, false);
-        if (args.count() == 4 || args.count() == 5) {
+        if (args.count() == 4 || args.count() == 5 || args.count() == 3 && !args.isEarly()) {
             long first = args.integer(2);
-            long last = args.integer(3);
+            long last = args.count() == 3 ? -1 : args.integer(3);
             if (Range.isReversed(first, last)) {
                 return RespValue.integer(0);
             }
@@ -102,6 +105,17 @@ public final class BitmapCommands {
             throw new CommandException(Errors.SYNTAX);
         }
         return RespValue.integer(new BitSearch(view, key, bits, true).count());
+    }
+
+    /** Checks {@code [first [last [BIT | BYTE]]]}. Early entries ignore these arguments if the key is absent. */
+    private static void checkRange(Args args, int from) throws CommandException {
+        if (args.count() > from + 3) {
+            throw new CommandException(Errors.SYNTAX);
+        }
+        for (int i = from; i < Math.min(args.count(), from + 2); i++) {
+            args.integer(i);
+        }
+        isInBits(args, from + 2);
     }
 
     /** Returns a range of bits whose ends are in bits or in bytes. */
@@ -126,11 +140,13 @@ public final class BitmapCommands {
         long bit = args.integer(2);
         if (bit != 0 && bit != 1) {
             throw new CommandException("ERR The bit argument must be 1 or 0.");
+        } else if (!args.isEarly()) {
+            checkRange(args, 3);
         }
         Key key = args.key(1);
         long length = view.length(key);
         if (length == 0 && !view.contains(key)) {
-            return RespValue.integer(-bit); // Redis does not read the other arguments.
+            return RespValue.integer(-bit);
         }
         if (args.count() > 6) {
             throw new CommandException(Errors.SYNTAX);
@@ -147,16 +163,7 @@ public final class BitmapCommands {
     }
 
     private static RespValue bitop(Tx tx, Args args) throws CommandException {
-        String operation = args.option(1);
-        switch (operation) {
-            case "AND", "OR", "XOR" -> {}
-            case "NOT" -> {
-                if (args.count() != 4) {
-                    throw new CommandException("ERR BITOP NOT must be called with a single source key.");
-                }
-            }
-            default -> throw new CommandException(Errors.SYNTAX);
-        }
+        BitOperation operation = BitOperation.of(args);
         Key target = args.key(2);
         Key[] sources = new Key[args.count() - 3];
         long length = 0;
@@ -173,7 +180,8 @@ public final class BitmapCommands {
         }
         for (long from = 0; from < length; from += View.PIECE_BYTES) {
             int size = (int) Math.min(View.PIECE_BYTES, length - from);
-            byte[] result = combine(tx, operation, sources, from, size);
+            long start = from;
+            byte[] result = operation.combine(sources.length, source -> piece(tx, sources[source], start, size));
             // Zeros after the present end take no memory if they are not written.
             if (from + size == length || !Arrays.equals(result, piece(tx, target, from, size))) {
                 tx.write(target, from, result);
@@ -183,36 +191,6 @@ public final class BitmapCommands {
             tx.expireAt(target, View.NO_DEADLINE);
         }
         return RespValue.integer(length);
-    }
-
-    private static byte[] combine(View view, String operation, Key[] sources, long from, int size) {
-        byte[] result = piece(view, sources[0], from, size);
-        if (operation.equals("NOT")) {
-            for (int i = 0; i < size; i++) {
-                result[i] = (byte) ~result[i];
-            }
-        }
-        for (int source = 1; source < sources.length; source++) {
-            byte[] other = piece(view, sources[source], from, size);
-            switch (operation) {
-                case "AND" -> {
-                    for (int i = 0; i < size; i++) {
-                        result[i] &= other[i];
-                    }
-                }
-                case "OR" -> {
-                    for (int i = 0; i < size; i++) {
-                        result[i] |= other[i];
-                    }
-                }
-                default -> {
-                    for (int i = 0; i < size; i++) {
-                        result[i] ^= other[i];
-                    }
-                }
-            }
-        }
-        return result;
     }
 
     /** Returns a part of a string with zeros after its end. */

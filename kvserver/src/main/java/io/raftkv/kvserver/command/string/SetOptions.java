@@ -12,7 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * The options of SET and GETEX. Options of one kind exclude each other. If an option is repeated, the last one counts.
+ * The options of SET, MSETEX and GETEX. Options of one kind exclude each other. If an option is repeated, the last one counts.
  *
  * <p>Threads: one.
  */
@@ -35,10 +35,21 @@ final class SetOptions {
 
     /** Parses {@code [NX | XX | IFEQ value | IFNE value | IFDEQ digest | IFDNE digest] [GET] [EX | PX | EXAT | PXAT time | KEEPTTL]}. */
     static SetOptions ofSet(Args args) throws CommandException {
+        return parse(args, 3, true);
+    }
+
+    /** Parses {@code [NX | XX] [EX | PX | EXAT | PXAT time | KEEPTTL]}. */
+    static SetOptions ofMsetex(Args args, int first) throws CommandException {
+        return parse(args, first, false);
+    }
+
+    private static SetOptions parse(Args args, int first, boolean hasOneKey) throws CommandException {
         SetOptions options = new SetOptions();
-        for (int i = 3; i < args.count(); i++) {
+        for (int i = first; i < args.count(); i++) {
             String option = args.option(i);
-            if (comparesValue(option, args.level())) {
+            if (!hasOneKey && option.equals("GET")) {
+                throw new CommandException(Errors.SYNTAX);
+            } else if (hasOneKey && comparesValue(option, args.level())) {
                 options.condition = either(options.condition, option);
                 options.compared = argument(args, ++i);
                 continue;
@@ -103,12 +114,30 @@ final class SetOptions {
         RespValue old = returnsOld ? StringCommands.bulkOrNil(tx.get(key)) : RespValue.nil();
         boolean isSet = isMet(tx, key, condition, compared);
         if (isSet) {
-            tx.set(key, value);
-            if (deadline != View.NO_DEADLINE) {
-                Deadline.set(tx, key, deadline);
-            }
+            store(tx, key, value, deadline);
         }
         return isSet && !returnsOld ? RespValue.ok() : old;
+    }
+
+    private static void store(Tx tx, Key key, byte[] value, long deadline) {
+        tx.set(key, value);
+        if (deadline != View.NO_DEADLINE) {
+            Deadline.set(tx, key, deadline);
+        }
+    }
+
+    /** Sets the keys and values in the arguments {@code [from, to)} if all keys meet the condition. Returns whether they do. */
+    boolean setAll(Tx tx, Args args, int from, int to) throws CommandException {
+        deadlineMs(tx, args.key(from), "msetex"); // A wrong time is an error in any case.
+        for (int i = from; i < to; i += 2) {
+            if (!isMet(tx, args.key(i), condition, compared)) {
+                return false;
+            }
+        }
+        for (int i = from; i < to; i += 2) {
+            store(tx, args.key(i), args.get(i + 1), deadlineMs(tx, args.key(i), "msetex"));
+        }
+        return true;
     }
 
     /** Returns whether an option of SET or DELEX compares the old value or its digest with an argument. */

@@ -17,9 +17,9 @@ import io.raftkv.kvserver.engine.View;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The commands on strings. */
@@ -27,8 +27,6 @@ public final class StringCommands {
     private static final RespValue EMPTY = RespValue.bulk(new byte[0]);
     /** As in Redis, where this is the default of {@code proto-max-bulk-len}. */
     static final long MAX_BYTES = 512L << 20;
-
-    private static final Set<String> DEADLINES = Set.of("ex", "px", "exat", "pxat");
 
     private StringCommands() {}
 
@@ -65,7 +63,12 @@ public final class StringCommands {
                 Command.write(21, "incrbyfloat", StringCommands::incrbyfloat),
                 Command.read(22, "lcs", LcsCommand::run).replyBytes(LcsCommand::replyBytes),
                 Command.write(23, "delex", StringCommands::delex),
-                Command.read(24, "digest", StringCommands::digest).since(2));
+                Command.read(24, "digest", StringCommands::digest).since(2),
+                Command.write(293, "msetex", StringCommands::msetex)
+                        .events(StringCommands::msetexEvents)
+                        .since(Args.CURRENT_LEVEL),
+                Command.write(294, "delifeq", StringCommands::delifeq).since(Args.CURRENT_LEVEL),
+                BoundedIncrement.row(295));
     }
 
     private static RespValue get(View view, Args args) {
@@ -177,6 +180,11 @@ public final class StringCommands {
         return RespValue.integer(tx.remove(key) ? 1 : 0);
     }
 
+    private static RespValue delifeq(Tx tx, Args args) throws CommandException {
+        return RespValue.integer(
+                SetOptions.isMet(tx, args.key(1), "IFEQ", args.get(2)) && tx.remove(args.key(1)) ? 1 : 0);
+    }
+
     private static RespValue append(Tx tx, Args args) throws CommandException {
         Key key = args.key(1);
         long length = tx.length(key);
@@ -239,14 +247,14 @@ public final class StringCommands {
     }
 
     /** Returns the text of a number, or null if the key is absent. A longer text is no number, and is not copied. */
-    private static byte @Nullable [] number(Tx tx, Key key, int maxBytes, String error) throws CommandException {
+    static byte @Nullable [] number(Tx tx, Key key, int maxBytes, String error) throws CommandException {
         if (tx.length(key) > maxBytes) {
             throw new CommandException(error);
         }
         return tx.get(key);
     }
 
-    private static void replace(Tx tx, Key key, byte @Nullable [] old, byte[] text) {
+    static void replace(Tx tx, Key key, byte @Nullable [] old, byte[] text) {
         if (old == null) {
             tx.set(key, text);
         } else {
@@ -273,6 +281,18 @@ public final class StringCommands {
         return RespValue.integer(1);
     }
 
+    private static RespValue msetex(Tx tx, Args args) throws CommandException {
+        String error = "ERR invalid numkeys value";
+        long keys = Decimal.parse(args.get(1), error);
+        if (keys < 1 || keys > Integer.MAX_VALUE) {
+            throw new CommandException(error);
+        } else if (2 + 2 * keys > args.count()) {
+            throw new CommandException("ERR wrong number of key-value pairs");
+        }
+        int end = 2 + 2 * (int) keys;
+        return RespValue.integer(SetOptions.ofMsetex(args, end).setAll(tx, args, 2, end) ? 1 : 0);
+    }
+
     private static void checkPairs(Args args, String name) throws CommandException {
         if (args.count() % 2 == 0) {
             throw new CommandException(Errors.wrongArguments(name));
@@ -280,19 +300,35 @@ public final class StringCommands {
     }
 
     private static void setEvents(KeyEvents events, byte[][] args) {
-        for (int i = 3; i < args.length; i++) {
-            if (DEADLINES.contains(CommandSpec.lowerCase(args[i]))) {
-                setexEvents(events, args);
-                return;
-            }
+        if (hasDeadline(args, 3)) {
+            setexEvents(events, args);
+        } else {
+            events.as("set");
         }
-        events.as("set");
     }
 
+    private static boolean hasDeadline(byte[][] args, int firstOption) {
+        return Arrays.stream(args, firstOption, args.length).anyMatch(arg -> Deadline.isUnit(Args.option(arg)));
+    }
+
+    private static void msetexEvents(KeyEvents events, byte[][] args) {
+        int end = 2 + 2 * (int) Decimal.valueOf(args[1]);
+        boolean expires = hasDeadline(args, end);
+        for (int i = 2; i < end; i += 2) {
+            if (expires && events.after().contains(Key.of(args[i]))) {
+                events.as("expire", args[i]);
+            }
+            events.as("set", args[i]);
+        }
+    }
+
+    /** A deadline in the past only deletes the key. */
     private static void setexEvents(KeyEvents events, byte[][] args) {
-        events.as("set");
         if (events.after().contains(Key.of(args[1]))) {
+            events.as("set");
             events.as("expire");
+        } else {
+            events.deleted(args[1]);
         }
     }
 

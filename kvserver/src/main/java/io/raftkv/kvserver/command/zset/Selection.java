@@ -46,13 +46,13 @@ interface Selection {
     }
 
     /**
-     * Selects by the bytes of the members, which must have equal scores. Otherwise the result is not defined, as in Redis. A bound is a member
+     * Selects by the bytes of the members, whose order must be that of their scores. Otherwise the result is not defined, as in Redis. A bound is a member
      * after {@code [}, or after {@code (} if it is not in the range, or {@code -} or {@code +} for no bound.
      */
     static Selection byBytes(Args args, int min, int max) throws CommandException {
         byte[] from = checkBytes(args.get(min));
         byte[] to = checkBytes(args.get(max));
-        return set -> range(rankOf(set, from, '('), rankOf(set, to, '['));
+        return set -> range(rankOf(set, from, '(', args.isEarly()), rankOf(set, to, '[', args.isEarly()));
     }
 
     private static byte[] checkBytes(byte[] bound) throws CommandException {
@@ -64,7 +64,7 @@ interface Selection {
     }
 
     /** Returns the number of members before a bound, with the member of the bound itself if the bound begins with {@code after}. */
-    private static long rankOf(SortedSet set, byte[] bound, char after) {
+    private static long rankOf(SortedSet set, byte[] bound, char after, boolean isEarly) {
         if (set.isEmpty() || bound[0] == '-') {
             return 0;
         } else if (bound[0] == '+') {
@@ -72,6 +72,23 @@ interface Selection {
         }
         double score = set.items(new Range(0, 1)).get(0).score();
         // With a zero behind it, the member comes directly after itself.
-        return set.rank(score, Arrays.copyOfRange(bound, 1, bound.length + (bound[0] == after ? 1 : 0)));
+        byte[] member = Arrays.copyOfRange(bound, 1, bound.length + (bound[0] == after ? 1 : 0));
+        return isEarly || set.countUpTo(score) == set.size() ? set.rank(score, member) : search(set, member);
+    }
+
+    /** Returns the number of members before {@code member}, in a set with different scores. */
+    private static long search(SortedSet set, byte[] member) {
+        long low = 0;
+        for (long high = set.size(); low < high; ) {
+            long middle = (low + high) >>> 1;
+            if (Arrays.compareUnsigned(
+                            set.items(new Range(middle, middle + 1)).get(0).member(), member)
+                    < 0) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low;
     }
 }

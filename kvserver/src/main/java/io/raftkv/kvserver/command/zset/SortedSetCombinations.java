@@ -12,6 +12,7 @@ import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -91,11 +92,17 @@ public final class SortedSetCombinations {
     private enum Aggregate {
         SUM,
         MIN,
-        MAX;
+        MAX,
+        /** Sums up the weights of the sets that have the member. */
+        COUNT;
+
+        double weighted(double weight, double score) {
+            return this == COUNT ? weight : weight * score;
+        }
 
         double of(double a, double b) {
             return switch (this) {
-                case SUM -> orZero(a + b);
+                case SUM, COUNT -> orZero(a + b);
                 case MIN -> b < a ? b : a;
                 case MAX -> b > a ? b : a;
             };
@@ -175,7 +182,7 @@ public final class SortedSetCombinations {
                         sources.set(j, sources.get(j).withWeight(weight));
                     }
                 } else if (hasScores && args.is(i, "AGGREGATE") && i + 1 < args.count()) {
-                    aggregate = aggregate(args.option(++i));
+                    aggregate = aggregate(args.option(++i), args.isEarly());
                 } else if (args.is(i, "WITHSCORES") && !stores) {
                     withScores = true;
                 } else {
@@ -185,13 +192,11 @@ public final class SortedSetCombinations {
             return new Request(sources, aggregate, withScores);
         }
 
-        private static Aggregate aggregate(String name) throws CommandException {
-            return switch (name) {
-                case "SUM" -> Aggregate.SUM;
-                case "MIN" -> Aggregate.MIN;
-                case "MAX" -> Aggregate.MAX;
-                default -> throw new CommandException(Errors.SYNTAX);
-            };
+        private static Aggregate aggregate(String name, boolean isEarly) throws CommandException {
+            return Arrays.stream(Aggregate.values())
+                    .filter(known -> known.name().equals(name) && !(isEarly && known == Aggregate.COUNT))
+                    .findFirst()
+                    .orElseThrow(() -> new CommandException(Errors.SYNTAX));
         }
 
         /** Returns the result in the order of ranks. */
@@ -221,7 +226,7 @@ public final class SortedSetCombinations {
         Map<Key, SortedSet.Item> items = new LinkedHashMap<>();
         for (Source source : bySize(sources)) {
             source.visit(item -> {
-                double score = orZero(source.weight * item.score());
+                double score = orZero(aggregate.weighted(source.weight, item.score()));
                 items.compute(Key.of(item.member()), (member, before) -> {
                     if (before != null) {
                         return new SortedSet.Item(before.member(), aggregate.of(before.score(), score));
@@ -241,13 +246,13 @@ public final class SortedSetCombinations {
         List<Source> bySize = bySize(sources);
         Source smallest = bySize.get(0);
         smallest.visit(item -> {
-            double sum = orZero(smallest.weight * item.score());
+            double sum = orZero(aggregate.weighted(smallest.weight, item.score()));
             for (Source other : bySize.subList(1, bySize.size())) {
                 double score = other.score(item.member());
                 if (Double.isNaN(score)) {
                     return true;
                 }
-                sum = aggregate.of(sum, score * other.weight);
+                sum = aggregate.of(sum, aggregate.weighted(other.weight, score));
             }
             return visitor.test(new SortedSet.Item(item.member(), sum));
         });

@@ -210,13 +210,20 @@ public final class SortedSetCommands {
         return RespValue.array(scores);
     }
 
-    private static RespValue rank(View view, Args args, boolean fromHighest) {
+    private static RespValue rank(View view, Args args, boolean fromHighest) throws CommandException {
+        boolean withScore = args.count() > 3;
+        if (args.count() > (args.isEarly() ? 3 : 4)) {
+            throw new CommandException(Errors.wrongArguments(fromHighest ? "zrevrank" : "zrank"));
+        } else if (withScore && !args.is(3, "WITHSCORE")) {
+            throw new CommandException(Errors.SYNTAX);
+        }
         SortedSet set = set(view, args);
         long rank = set.rank(args.get(2));
         if (rank < 0) {
-            return RespValue.nil();
+            return withScore ? RespValue.nullArray() : RespValue.nil();
         }
-        return RespValue.integer(fromHighest ? set.size() - 1 - rank : rank);
+        RespValue place = RespValue.integer(fromHighest ? set.size() - 1 - rank : rank);
+        return withScore ? RespValue.array(place, scoreOrNil(set.score(args.get(2)))) : place;
     }
 
     private static RespValue zrandmember(View view, Args args) throws CommandException {
@@ -248,7 +255,25 @@ public final class SortedSetCommands {
     private static RespValue zscan(View view, Args args) throws CommandException {
         long cursor = ScanRequest.cursor(args.get(2), Members.END);
         SortedSet set = set(view, args);
-        return ScanRequest.members(view, args, cursor, set.size(), hash -> new HashOrder(set.byHash(hash)), true);
+        Args rest = args.isEarly() ? args : withoutNoScores(args);
+        return ScanRequest.members(
+                view,
+                rest,
+                cursor,
+                set.size(),
+                hash -> new HashOrder(set.byHash(hash), args.isEarly()),
+                rest.count() == args.count());
+    }
+
+    /** Removes the option {@code NOSCORES}. All other options have one value. */
+    private static Args withoutNoScores(Args args) {
+        List<byte[]> rest = new ArrayList<>();
+        for (byte[] arg : args.all()) {
+            if (rest.size() < 3 || rest.size() % 2 == 0 || !Args.is(arg, "NOSCORES")) {
+                rest.add(arg);
+            }
+        }
+        return new Args(rest.toArray(byte[][]::new), args.level(), 0);
     }
 
     /** Moves over members in the order of their hashes. */
@@ -256,10 +281,12 @@ public final class SortedSetCommands {
         private static final SortedSet.Item NONE = new SortedSet.Item(new byte[0], 0);
 
         private final Iterator<SortedSet.Item> items;
+        private final boolean isEarly;
         private SortedSet.Item item = NONE;
 
-        HashOrder(Iterator<SortedSet.Item> items) {
+        HashOrder(Iterator<SortedSet.Item> items, boolean isEarly) {
             this.items = items;
+            this.isEarly = isEarly;
         }
 
         @Override
@@ -288,7 +315,8 @@ public final class SortedSetCommands {
             boolean isInteger = score == (long) score && Math.abs(score) <= 0x1p62;
             return isInteger
                     ? Decimal.bytesOf((long) score)
-                    : NumberText.of(score).getBytes(StandardCharsets.ISO_8859_1);
+                    : (isEarly ? NumberText.of(score) : NumberText.shortest(score))
+                            .getBytes(StandardCharsets.ISO_8859_1);
         }
     }
 

@@ -23,7 +23,7 @@ class ScriptReplyTest {
     };
 
     private static RespValue reply(String script, LongConsumer memory) {
-        LuaRun run = new LuaRun(RedisLibrary.FOR_SCRIPTS, 1_000_000_000, memory, null);
+        LuaRun run = new LuaRun(RedisLibrary.forScripts(false), 1_000_000_000, memory, null);
         return ScriptReply.of(run, run.call(LuaScript.compile(script.getBytes(UTF_8), "@s"))[0], 3);
     }
 

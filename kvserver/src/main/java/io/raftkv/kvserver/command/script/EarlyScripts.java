@@ -1,0 +1,59 @@
+package io.raftkv.kvserver.command.script;
+
+import io.raftkv.access.MissingRight;
+import io.raftkv.kvserver.apply.DataCommands;
+import io.raftkv.kvserver.command.Args;
+import io.raftkv.kvserver.command.Command;
+import io.raftkv.resp.CommandSpec;
+import java.util.Set;
+
+/** What scripts see in entries before {@link Args#CURRENT_LEVEL}. A script can store an error, so even those must stay as they were. */
+final class EarlyScripts {
+
+    static final String VERSION = "7.0.15";
+    static final int VERSION_NUMBER = 0x07000f;
+
+    /** Later commands that are not executed by shards. */
+    private static final Set<String> LATER = Set.of(
+            "asking",
+            "bgsave",
+            "client|capa",
+            "cluster|myshardid",
+            "clusterscan",
+            "commandlog",
+            "lastsave",
+            "script|show",
+            "waitaof");
+
+    private static final Set<String> REFUSED =
+            Set.of("blmove", "blpop", "brpop", "brpoplpush", "bzpopmax", "bzpopmin", "wait");
+
+    private EarlyScripts() {}
+
+    /** Returns whether a command or a subcommand existed. */
+    static boolean knows(CommandSpec spec) {
+        Command command = DataCommands.findOnDatabase(spec.name());
+        return command == null ? !LATER.contains(spec.name()) : command.level() < Args.CURRENT_LEVEL;
+    }
+
+    /** Returns whether a script could not call a command that it can call today. */
+    static boolean refuses(CommandSpec spec) {
+        return REFUSED.contains(spec.name());
+    }
+
+    /** Returns whether a command had this number of arguments, which it has today. */
+    static boolean accepts(CommandSpec spec, int arguments) {
+        return arguments == 3 || !(spec.name().equals("zrank") || spec.name().equals("zrevrank"));
+    }
+
+    /** Returns the error of a command to which the user has no right. */
+    static String errorOf(MissingRight missing, String user) {
+        String refused = "ERR The user executing the script can't ";
+        return switch (missing.reason()) {
+            case COMMAND -> refused + "run this command or subcommand";
+            case KEY -> refused + "access at least one of the keys mentioned in the command arguments";
+            case CHANNEL -> refused + "publish to the channel mentioned in the command";
+            default -> missing.scriptError(user);
+        };
+    }
+}

@@ -1,0 +1,122 @@
+package io.raftkv.kvserver.service;
+
+import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.command.Args;
+import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Decimal;
+import io.raftkv.kvserver.command.Errors;
+import io.raftkv.kvserver.route.ClientState;
+import io.raftkv.kvserver.route.Handlers;
+import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.raft.Completion;
+import io.raftkv.raft.RaftException;
+import io.raftkv.resp.CommandTable;
+import io.raftkv.resp.Reply;
+import io.raftkv.resp.RespConnection;
+import io.raftkv.resp.RespValue;
+import java.time.Clock;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The commands by which clients of Redis make writes durable, or ask whether they are. Here a write has its reply only when it is on the
+ * disks of a majority. So these commands wait only for the earlier writes of their connection.
+ *
+ * <p>Threads: the loop of the connection.
+ */
+final class DurabilityCommands {
+
+    private static final Logger LOG = LoggerFactory.getLogger(DurabilityCommands.class);
+
+    private final ShardTable table;
+
+    /** The snapshots that BGSAVE has requested and that have not ended. */
+    private final AtomicInteger saving = new AtomicInteger();
+
+    DurabilityCommands(ShardTable table) {
+        this.table = table;
+    }
+
+    void register(CommandTable rows) {
+        Handlers.add(rows, "wait", Handlers.checked(this::waitForReplicas));
+        Handlers.add(rows, "waitaof", Handlers.checked(this::waitForDisks));
+        Handlers.add(rows, "bgsave", Handlers.checked(this::save));
+        Handlers.add(
+                rows,
+                "lastsave",
+                (connection, args, reply) -> afterWrites(
+                        reply,
+                        () -> RespValue.integer(Clock.systemUTC().instant().getEpochSecond())));
+    }
+
+    private static void afterWrites(Reply reply, Supplier<RespValue> result) {
+        ClientState.orderOf(reply.connection()).barrier(reply::nil, done -> {
+            reply.send(result.get());
+            done.run();
+        });
+    }
+
+    private void waitForReplicas(RespConnection connection, byte[][] args, Reply reply) throws CommandException {
+        Decimal.parse(args[1]);
+        checkTimeout(args[2]);
+        afterWrites(reply, this::otherCopies);
+    }
+
+    private void waitForDisks(RespConnection connection, byte[][] args, Reply reply) throws CommandException {
+        new Args(args, Args.CURRENT_LEVEL).integer(1, 0, 1);
+        String negative = "ERR value is out of range, must be positive";
+        if (Decimal.parse(args[2], negative) < 0) {
+            throw new CommandException(negative);
+        }
+        checkTimeout(args[3]);
+        afterWrites(reply, () -> RespValue.array(RespValue.integer(1), otherCopies()));
+    }
+
+    private static void checkTimeout(byte[] ms) throws CommandException {
+        if (Decimal.parse(ms, "ERR timeout is not an integer or out of range") < 0) {
+            throw new CommandException("ERR timeout is negative");
+        }
+    }
+
+    /** Returns how many disks besides the first one have each acknowledged write, at least. */
+    private RespValue otherCopies() {
+        return RespValue.integer(table.groups().stream()
+                .mapToInt(
+                        shard -> shard.group().status().configuration().voters().size() / 2)
+                .min()
+                .orElse(0));
+    }
+
+    /** Writes a snapshot of each replica of this server, after which its log is shorter. */
+    private void save(RespConnection connection, byte[][] args, Reply reply) throws CommandException {
+        if (args.length > 2 || args.length == 2 && !Args.is(args[1], "SCHEDULE")) {
+            throw new CommandException(Errors.SYNTAX);
+        }
+        afterWrites(reply, () -> {
+            List<ShardGroup> shards = List.copyOf(table.groups());
+            if (!saving.compareAndSet(0, shards.size())) {
+                return RespValue.error("ERR Background save already in progress");
+            }
+            shards.forEach(shard -> shard.group().takeSnapshot(new Completion() {
+                @Override
+                public void succeeded(@Nullable Object index) {
+                    saving.decrementAndGet();
+                }
+
+                @Override
+                public void failed(RaftException failure) {
+                    saving.decrementAndGet();
+                    LOG.warn(
+                            "BGSAVE wrote no snapshot of shard {}, whose log still has the data: {}",
+                            shard.shard(),
+                            failure.getMessage());
+                }
+            }));
+            return RespValue.simple("Background saving started");
+        });
+    }
+}
