@@ -42,6 +42,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.HostAndPort;
+import redis.clients.jedis.UnifiedJedis;
+import redis.clients.jedis.csc.CacheConfig;
 
 /** Three coordinators and two groups of three KV servers as processes; one cluster for all tests, in their order. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -120,7 +122,7 @@ class ClusterIT {
         Set<HostAndPort> nodes = cluster.serverPorts().stream()
                 .map(port -> new HostAndPort("127.0.0.1", port))
                 .collect(Collectors.toSet());
-        try (redis.clients.jedis.RedisClusterClient jedis =
+        try (UnifiedJedis jedis =
                 redis.clients.jedis.RedisClusterClient.builder().nodes(nodes).build()) {
             for (int i = 0; i < 200; i++) {
                 assertThat(jedis.set("jedis:" + i, "v" + i)).isEqualTo("OK");
@@ -389,6 +391,57 @@ class ClusterIT {
         void stopAndCheck() throws Exception {
             stop();
             check();
+        }
+    }
+
+    /** At the plain port, Jedis stays connected to a server that survives. At the cluster port, it must find the new leader. */
+    @Test
+    @Order(9)
+    void theCacheOfJedisShowsNewValuesAfterItsLeaderIsKilled() {
+        cluster.awaitShards();
+        int leader = cluster.leaders().get(0);
+        String key = IntStream.range(0, 1_000)
+                .mapToObj(i -> "cached" + i)
+                .filter(name -> KeySlot.shardOf(KeySlot.of(name.getBytes(StandardCharsets.UTF_8)), SHARDS)
+                        == 0) // As the databases of the plain port.
+                .findFirst()
+                .orElseThrow();
+        int other = cluster.serverPorts().stream()
+                .filter(port -> port != leader)
+                .findFirst()
+                .orElseThrow();
+        HostAndPort plain = new HostAndPort("127.0.0.1", Processes.plainPort(other));
+        Set<HostAndPort> nodes = Set.of(new HostAndPort("127.0.0.1", other));
+        try (UnifiedJedis atCluster = redis.clients.jedis.RedisClusterClient.builder()
+                        .nodes(nodes)
+                        .cacheConfig(CacheConfig.builder().build())
+                        .build();
+                UnifiedJedis atPlain = redis.clients.jedis.RedisClient.builder()
+                        .hostAndPort(plain)
+                        .cacheConfig(CacheConfig.builder().build())
+                        .build();
+                UnifiedJedis clusterWriter = redis.clients.jedis.RedisClusterClient.builder()
+                        .nodes(nodes)
+                        .build();
+                UnifiedJedis plainWriter = redis.clients.jedis.RedisClient.builder()
+                        .hostAndPort(plain)
+                        .build()) {
+            for (String value : List.of("before", "after", "later")) {
+                if (value.equals("after")) {
+                    cluster.kill(leader);
+                    atCluster.ttl(
+                            key); // Jedis empties its cache when it finds a broken connection. TTL is never cached.
+                }
+                plainWriter.set(key, value);
+                clusterWriter.set(key, value);
+                for (UnifiedJedis cached : List.of(atCluster, atPlain)) {
+                    Processes.patiently().until(() -> cached.get(key), value::equals);
+                    long hits = cached.getCache().getStats().getHitCount();
+                    Processes.patiently()
+                            .until(() -> cached.get(key).equals(value)
+                                    && cached.getCache().getStats().getHitCount() > hits);
+                }
+            }
         }
     }
 }
