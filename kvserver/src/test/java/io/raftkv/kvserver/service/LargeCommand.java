@@ -63,8 +63,12 @@ record LargeCommand(String text, Set<String> marks) {
         }
         List<byte[][]> commands = new ArrayList<>();
         for (int from = 0; from < repetitions; from += perCommand) {
+            int count = Math.min(perCommand, repetitions - from);
             List<byte[]> args = arguments(words.subList(0, open), 0, 1);
-            args.addAll(arguments(words.subList(open + 1, close), from, Math.min(from + perCommand, repetitions)));
+            if (tokens.get(open - 1).equals("%")) {
+                args.set(open - 1, CommandGrammar.bytes(Integer.toString(count)));
+            }
+            args.addAll(arguments(words.subList(open + 1, close), from, from + count));
             args.addAll(arguments(words.subList(close + 1, words.size()), 0, 1));
             commands.add(args.toArray(byte[][]::new));
         }

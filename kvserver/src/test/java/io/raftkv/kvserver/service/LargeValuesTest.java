@@ -165,7 +165,7 @@ class LargeValuesTest {
         int perCommand = wrapping == Wrapping.SCRIPT ? LargeClient.REPETITIONS_IN_SCRIPTS : LargeCommand.REPETITIONS;
         List<Call> calls = new ArrayList<>();
         for (LargeCommand line : lines) {
-            line.expand(LargeCommand.REPETITIONS, perCommand, redis::dump)
+            line.expand(LargeCommand.REPETITIONS, perCommand, raftkv::dump)
                     .forEach(args -> calls.add(new Call(line, args)));
         }
         Future<Outcome> ofRedis = background.submit(() -> redis.run(calls, wrapping));

@@ -48,7 +48,8 @@ class WholeOrNothingTest {
             PUBLISH news <value> ~ common exact
             """;
 
-    private final CommandGrammar grammar = new CommandGrammar(RedisDifferenceTest.resource("/redis-commands.txt")
+    private final CommandGrammar grammar = new CommandGrammar(RedisDifferenceTest.redisGrammar()
+                    .replaceAll("(?m)^XADD .* ~ ", "$0exact ") // A mistake could ask for an id with the time.
             + RedisDifferenceTest.resource("/plain-commands.txt")
             + LONG_COMMANDS);
     private final ReplyComparison comparison =
