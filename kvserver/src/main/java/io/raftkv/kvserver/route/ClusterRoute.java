@@ -17,7 +17,6 @@ import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.pubsub.ChangeNotifier;
 import io.raftkv.kvserver.pubsub.TrackedClient;
-import io.raftkv.kvserver.shard.AbsentKeys;
 import io.raftkv.kvserver.shard.BlockingCall;
 import io.raftkv.kvserver.shard.ShardDirectory;
 import io.raftkv.kvserver.shard.ShardGroup;
@@ -185,7 +184,7 @@ public final class ClusterRoute implements Route {
                         size,
                         needsMemory,
                         () -> CommandEncoder.transaction(
-                                level, AbsentKeys.versions(table.groupOf(slot), watched), commands, limits)),
+                                level, LocalShards.versions(table.groupOf(slot), watched), commands, limits)),
                 result);
     }
 

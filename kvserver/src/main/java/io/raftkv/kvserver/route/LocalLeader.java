@@ -175,7 +175,7 @@ public final class LocalLeader implements LeaderLink.Leader {
         ShardWrite.Encoder encoder = () -> CommandEncoder.transactionOnce(
                 level,
                 isInOneDatabase(),
-                AbsentKeys.versions(table.group(shard), exec.watched()),
+                LocalShards.versions(table.group(shard), exec.watched()),
                 commands,
                 limits,
                 session,

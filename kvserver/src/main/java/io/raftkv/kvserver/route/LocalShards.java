@@ -1,14 +1,19 @@
 package io.raftkv.kvserver.route;
 
+import io.raftkv.kvserver.apply.CommandEncoder.Watched;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.shard.AbsentKeys;
 import io.raftkv.kvserver.shard.Delivery;
 import io.raftkv.kvserver.shard.LargeWrites;
+import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.ShardTask;
 import io.raftkv.kvserver.shard.ShardWrite;
 import io.raftkv.resp.Reply;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Submits the requests of clients to the shards of this server.
@@ -63,5 +68,10 @@ public final class LocalShards {
         } else {
             submit(write.toTask(), reply);
         }
+    }
+
+    /** See {@link AbsentKeys#versions}. */
+    static List<Watched> versions(@Nullable ShardGroup shard, List<Watched> watched) {
+        return AbsentKeys.versions(shard == null ? null : shard.absentKeys(), watched);
     }
 }

@@ -67,12 +67,11 @@ public final class AbsentKeys implements CommandLog.Observer {
     /**
      * Returns the versions for the log entry of a transaction.
      *
-     * @param shard null if this server has no replica
+     * @param shard null if this server has no replica of the shard
      */
-    public static List<Watched> versions(@Nullable ShardGroup shard, List<Watched> watched) {
+    public static List<Watched> versions(@Nullable AbsentKeys shard, List<Watched> watched) {
         return watched.stream()
-                .map(key -> key.version() < LOWEST_TICKET
-                                || shard != null && shard.absentKeys().hasChanged(key)
+                .map(key -> key.version() < LOWEST_TICKET || shard != null && shard.hasChanged(key)
                         ? key
                         : new Watched(key.database(), key.key(), 0))
                 .toList();

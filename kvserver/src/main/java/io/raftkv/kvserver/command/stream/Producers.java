@@ -2,7 +2,9 @@ package io.raftkv.kvserver.command.stream;
 
 import io.raftkv.kvserver.engine.Rows;
 import io.raftkv.kvserver.engine.Tx;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -189,6 +191,19 @@ final class Producers {
         for (long i = 0; i < count; i++) {
             rows.removeAt(first);
         }
+    }
+
+    /** Returns the messages that have not expired, by producer, the oldest first. */
+    List<Message> messages() {
+        List<Message> messages = new ArrayList<>();
+        long end = rows.rank(row(BY_ID).toBytes());
+        for (long rank = rows.rank(row(BY_PRODUCER).toBytes()); rank < end; rank++) {
+            Message message = ofProducerAt(rank);
+            if (!oldest().isAfter(message.id)) {
+                messages.add(message);
+            }
+        }
+        return messages;
     }
 
     /** Returns the number of messages that have not expired. */
