@@ -83,7 +83,8 @@ final class Contents {
     private void add(String place, Connection connection, String... commands) throws Exception {
         List<RespValue> replies = connection.pipeline(List.of(commands));
         for (int i = 0; i < commands.length; i++) {
-            lines.add(place + ": " + commands[i] + " -> " + text(replies.get(i).toBytes()));
+            lines.add(place + ": " + commands[i] + " -> "
+                    + text(RecordedForm.of(commands[i], replies.get(i)).toBytes()));
         }
     }
 
