@@ -26,4 +26,8 @@ public final class BadDumpException extends Exception {
     static BadDumpException format() {
         return new BadDumpException("ERR Bad data format");
     }
+
+    static BadDumpException footer() {
+        return new BadDumpException("ERR DUMP payload version or checksum are wrong");
+    }
 }

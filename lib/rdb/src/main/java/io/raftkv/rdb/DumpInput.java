@@ -18,6 +18,7 @@ public final class DumpInput {
 
     private final ByteReader in;
     private final int maxHeapBytes;
+    private final int version;
     private long heapBytes;
 
     /** @throws BadDumpException if the version is too new or the checksum is wrong */
@@ -30,14 +31,26 @@ public final class DumpInput {
         this.maxHeapBytes = maxHeapBytes;
         int end = payload.length - DumpOutput.FOOTER_BYTES;
         if (end < 0) {
-            throw new BadDumpException("ERR DUMP payload version or checksum are wrong");
+            throw BadDumpException.footer();
         }
         ByteReader footer = new ByteReader(payload, end, payload.length);
-        if (footer.unsigned(Short.BYTES) > DumpOutput.VERSION
-                || footer.unsigned(Long.BYTES) != Crc64.of(payload, end + Short.BYTES)) {
-            throw new BadDumpException("ERR DUMP payload version or checksum are wrong");
+        version = (int) footer.unsigned(Short.BYTES);
+        if (!RdbVersion.isKnown(version) || footer.unsigned(Long.BYTES) != Crc64.of(payload, end + Short.BYTES)) {
+            throw BadDumpException.footer();
         }
         in = new ByteReader(payload, 0, end);
+    }
+
+    int version() {
+        return version;
+    }
+
+    /** Refuses what Redis 7.0 would refuse for its version. */
+    public DumpInput ofRedis7() throws BadDumpException {
+        if (version > RdbVersion.COMMON) {
+            throw BadDumpException.footer();
+        }
+        return this;
     }
 
     /** Returns whether everything was read. */

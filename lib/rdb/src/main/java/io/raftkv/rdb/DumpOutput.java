@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
  * u8 type | value | u16 version | u64 checksum of all bytes before      (both little-endian)
  * </pre>
  *
- * <p>Long strings are not compressed.
+ * <p>Only the zeros of {@linkplain #sparseString sparse strings} are compressed.
  *
  * <p>The same methods write the records of an RDB file, which may be larger than the memory. Then {@link Receiver} gets the bytes part by
  * part.
  */
 public final class DumpOutput {
-    static final int VERSION = 10;
+
     static final int FOOTER_BYTES = 10;
 
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -45,23 +45,9 @@ public final class DumpOutput {
         this.partBytes = partBytes;
     }
 
-    /**
-     * Returns a payload of a newer Redis with the version of Redis 7.0. Whether its value can be read depends on its type.
-     *
-     * @throws BadDumpException if the checksum is wrong
-     */
-    public static byte[] ofNewer(byte[] payload) throws BadDumpException {
-        int end = payload.length - FOOTER_BYTES;
-        if (end < 0
-                || new ByteReader(payload, end + Short.BYTES, payload.length).unsigned(Long.BYTES)
-                        != Crc64.of(payload, end + Short.BYTES)) {
-            throw new BadDumpException("ERR DUMP payload version or checksum are wrong");
-        }
-        byte[] changed = payload.clone(); // Values may be large, so there is no other copy.
-        ByteBuffer footer = ByteBuffer.wrap(changed).order(ByteOrder.LITTLE_ENDIAN);
-        footer.putShort(end, (short) VERSION);
-        footer.putLong(end + Short.BYTES, Crc64.of(changed, end + Short.BYTES));
-        return changed;
+    /** Returns whether the bytes leave part by part. */
+    public boolean hasReceiver() {
+        return receiver != null;
     }
 
     /** Passes the last part to the receiver. */
@@ -118,13 +104,34 @@ public final class DumpOutput {
 
     public void string(byte[] bytes) {
         length(bytes.length);
-        out.writeBytes(bytes);
-        flushIfFull();
+        bytes(bytes);
     }
 
     /** Writes bytes without their length. */
     void bytes(byte[] bytes) {
-        out.writeBytes(bytes);
+        int step = receiver == null ? Integer.MAX_VALUE : partBytes;
+        for (long at = 0; at < bytes.length; at += step) {
+            out.write(bytes, (int) at, (int) Math.min(step, bytes.length - at));
+            flushIfFull();
+        }
+    }
+
+    /** Writes a string that need not fit into the memory. */
+    public void string(long length, Iterable<byte[]> pieces) {
+        length(length);
+        pieces.forEach(this::bytes);
+    }
+
+    /** Writes a string that consists mostly of zeros. Reads the pieces twice, because the compressed length comes first. */
+    public void sparseString(long length, Iterable<byte[]> pieces) {
+        long compressed = 0;
+        for (byte[] piece : pieces) {
+            compressed += Lzf.compressZeros(piece).length;
+        }
+        out.write(0xc3);
+        length(compressed);
+        length(length);
+        pieces.forEach(piece -> bytes(Lzf.compressZeros(piece)));
     }
 
     /** Writes a time in ms. */
@@ -136,6 +143,7 @@ public final class DumpOutput {
     public void pair(long first, long second) {
         bigEndian(first, Long.BYTES);
         bigEndian(second, Long.BYTES);
+        flushIfFull();
     }
 
     /** Writes a string that is the decimal text of {@code value}. */
@@ -157,9 +165,13 @@ public final class DumpOutput {
 
     /** Returns the payload. */
     public byte[] finish() {
-        littleEndian(VERSION, Short.BYTES);
-        byte[] bytes = out.toByteArray();
-        littleEndian(Crc64.of(bytes, bytes.length), Long.BYTES);
-        return out.toByteArray();
+        littleEndian(0, Short.BYTES);
+        littleEndian(0, Long.BYTES);
+        byte[] payload = out.toByteArray();
+        int end = payload.length - FOOTER_BYTES;
+        ByteBuffer footer = ByteBuffer.wrap(payload).order(ByteOrder.LITTLE_ENDIAN);
+        footer.putShort(end, (short) RdbVersion.of(payload[0]));
+        footer.putLong(end + Short.BYTES, Crc64.of(payload, end + Short.BYTES));
+        return payload;
     }
 }

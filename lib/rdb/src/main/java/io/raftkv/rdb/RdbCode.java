@@ -28,7 +28,19 @@ public final class RdbCode {
     /** Since Redis 7.2. */
     static final int SET_LISTPACK = 20;
     /** Since Redis 7.2. Its consumers have one more time. */
-    static final int STREAM_NEW = 21;
+    public static final int STREAM_NEW = 21;
+    /** A hash whose fields have deadlines. Valkey uses this number since 9.0, and Redis did in previews of 7.4. */
+    static final int HASH_OF_VALKEY = 22;
+    /** Since Redis 7.4: the earliest deadline, then each field behind its distance from it. */
+    public static final int HASH_WITH_DEADLINES = 24;
+    /** Since Redis 7.4: the earliest deadline, then a listpack of names, values and deadlines. */
+    static final int HASH_LISTPACK_WITH_DEADLINES = 25;
+    /** Since Redis 8.6. The ids that producers have given to entries follow the groups. */
+    static final int STREAM_WITH_PRODUCERS = 26;
+    /** Since Redis 8.8. Each group ends with the pending entries that no consumer owns. */
+    public static final int STREAM_WITH_RELEASED = 27;
+    /** Since Redis 8.8. */
+    static final int ARRAY = 28;
 
     /** Three numbers about a hash slot, since Redis 7.4. */
     static final int SLOT = 0xf4;
@@ -45,4 +57,12 @@ public final class RdbCode {
     static final int END = 0xff;
 
     private RdbCode() {}
+
+    public static boolean isStream(int code) {
+        return code == STREAM_OLD
+                || code == STREAM
+                || code == STREAM_NEW
+                || code == STREAM_WITH_PRODUCERS
+                || code == STREAM_WITH_RELEASED;
+    }
 }

@@ -1,16 +1,21 @@
 package io.raftkv.rdb;
 
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /** Reads numbers and strings from a stream, sums up their checksum, and copies them on demand. The stream may be damaged. */
 final class RdbInput {
     private static final int BUFFER_BYTES = 1 << 16;
+    /** The longest string of Redis with its default settings. */
+    static final int MAX_STRING_BYTES = 512 << 20;
 
     private final InputStream in;
-    private final byte[] buffer = new byte[BUFFER_BYTES];
+    private final byte[] buffer;
     private int at;
     private int end;
     /** The bytes of the buffer before are in {@link #checksum} and {@link #copy}. */
@@ -25,7 +30,13 @@ final class RdbInput {
     private @Nullable ByteArrayOutputStream copy;
 
     RdbInput(InputStream in) {
+        this(in, BUFFER_BYTES);
+    }
+
+    /** @param length of the stream, so that a short one needs no long buffer */
+    RdbInput(InputStream in, int length) {
         this.in = in;
+        this.buffer = new byte[Math.min(BUFFER_BYTES, length)];
     }
 
     /** Returns the number of bytes that were read. */
@@ -91,6 +102,23 @@ final class RdbInput {
         }
     }
 
+    void read(byte[] target, int from, int count) throws IOException {
+        for (int copied = 0; copied < count; ) {
+            if (at == end) {
+                fill();
+            }
+            int step = Math.min(count - copied, end - at);
+            System.arraycopy(buffer, at, target, from + copied, step);
+            at += step;
+            copied += step;
+        }
+    }
+
+    /** Returns the bytes that were not read. */
+    InputStream rest() {
+        return new SequenceInputStream(new ByteArrayInputStream(buffer, at, end - at), in);
+    }
+
     /** Reads a little-endian number. */
     long number(int bytes) throws IOException {
         long value = 0;
@@ -126,6 +154,12 @@ final class RdbInput {
         };
     }
 
+    void skipLengths(int count) throws IOException {
+        for (int i = 0; i < count; i++) {
+            length();
+        }
+    }
+
     /** Reads a number that cannot be negative. */
     long count() throws IOException {
         long count = length();
@@ -156,18 +190,38 @@ final class RdbInput {
 
     /** Reads a string, whose memory grows only with the data that is really there. */
     byte[] string() throws IOException {
-        ByteArrayOutputStream raw = new ByteArrayOutputStream();
-        copyTo(raw);
-        skipString();
-        copyTo(null);
-        DumpOutput payload = new DumpOutput(RdbCode.STRING);
-        payload.bytes(raw.toByteArray());
-        try {
-            DumpInput decoded = new DumpInput(payload.finish());
-            decoded.type();
-            return decoded.string();
-        } catch (BadDumpException e) {
-            throw damaged("a string cannot be read");
+        ByteArrayOutputStream whole = new ByteArrayOutputStream();
+        string(BUFFER_BYTES, (piece, isLast) -> whole.writeBytes(piece));
+        return whole.toByteArray();
+    }
+
+    /** Reads a string in pieces of about this length. There is at least one. */
+    void string(int pieceBytes, Lzf.Pieces receiver) throws IOException {
+        int first = u8();
+        if (first >= 0xc0 && first <= 0xc2) {
+            int unused = Long.SIZE - (Byte.SIZE << (first & 3));
+            long number = number(1 << (first & 3)) << unused >> unused;
+            receiver.accept(Long.toString(number).getBytes(StandardCharsets.US_ASCII), true);
+        } else if (first == 0xc3) {
+            long compressed = count();
+            long length = checked(count(), 1);
+            Lzf.decompress(this, compressed, length, (int) Math.min(length, pieceBytes), receiver);
+        } else {
+            long left = checked(length(first), 0);
+            do {
+                byte[] piece = new byte[(int) Math.min(left, pieceBytes)];
+                read(piece, 0, piece.length);
+                left -= piece.length;
+                receiver.accept(piece, left == 0);
+            } while (left > 0);
         }
+    }
+
+    private long checked(long length, int least) throws RdbException {
+        if (length < least || length > MAX_STRING_BYTES) {
+            throw damaged(
+                    "a string has " + Long.toUnsignedString(length) + " bytes, allowed are " + MAX_STRING_BYTES + ",");
+        }
+        return length;
     }
 }

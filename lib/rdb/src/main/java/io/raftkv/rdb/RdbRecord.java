@@ -1,5 +1,7 @@
 package io.raftkv.rdb;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * One record of an RDB file.
  *
@@ -23,7 +25,7 @@ public sealed interface RdbRecord {
      * A value, or a part of a value that is larger than the reader's limit. The parts of a value follow one another.
      *
      * @param deadlineMs ms since 1970, or {@link #NO_DEADLINE}
-     * @param payload for RESTORE. That of a part has some of the elements; only the last part of a stream has its groups
+     * @param payload for RESTORE. That of a part has some bytes or elements, see {@link RdbValue#readPart}
      */
     record Value(byte[] key, long deadlineMs, byte[] payload, boolean isFirst, boolean isLast) implements RdbRecord {
         /** Returns whether the payload is the whole value. */
@@ -32,6 +34,10 @@ public sealed interface RdbRecord {
         }
     }
 
-    /** A value that belongs to a module of Redis, and that only this module can read. */
-    record ModuleValue(byte[] key) implements RdbRecord {}
+    /**
+     * Data of a module of Redis, which only this module can read.
+     *
+     * @param key null if the data belong to no key, as the definitions of search indexes do
+     */
+    record ModuleData(String module, byte @Nullable [] key) implements RdbRecord {}
 }

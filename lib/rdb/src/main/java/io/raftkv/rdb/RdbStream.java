@@ -4,13 +4,17 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
- * A decoded stream. Its entries are in order, and each pending entry belongs to one consumer.
+ * A decoded stream. Its entries are in order, and each pending entry belongs to one consumer or is released.
+ *
+ * <p>A part of a stream has some entries, and some lists of some groups. Its consumers may name pending entries of earlier parts. Only the last
+ * part is sure to have the numbers and the producers of the stream.
  *
  * <p>The encoding has nodes with some entries each, the head, and the groups. A node is a listpack:
  *
@@ -29,7 +33,13 @@ import java.util.TreeSet;
  * @param isOld whether Redis before 7.0 has written the stream, which stored neither {@code highestDeletedId} nor {@code added}
  */
 public record RdbStream(
-        List<Entry> entries, Id lastId, Id highestDeletedId, long added, boolean isOld, List<Group> groups) {
+        List<Entry> entries,
+        Id lastId,
+        Id highestDeletedId,
+        long added,
+        boolean isOld,
+        List<Group> groups,
+        Producers producers) {
     private static final int IS_DELETED = 1;
     private static final int HAS_SAME_NAMES = 2;
     private static final Id MIN = new Id(0, 0);
@@ -55,19 +65,83 @@ public record RdbStream(
      * A group of consumers.
      *
      * @param read the number of entries that the group has read, or -1 if unknown
+     * @param released the pending entries that consumers have given back, in the order of their next delivery
      */
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
-    public record Group(byte[] name, Id lastId, long read, List<Consumer> consumers) {}
+    public record Group(
+            byte[] name,
+            Id lastId,
+            long read,
+            SortedMap<Id, Pending> pending,
+            List<Consumer> consumers,
+            List<Id> released) {}
 
-    /** A consumer with its pending entries, in the order of their ids. */
+    /**
+     * A consumer with its pending entries.
+     *
+     * @param activeMs when it last got an entry, or -1
+     */
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
-    public record Consumer(byte[] name, long usedMs, List<Pending> pending) {}
+    public record Consumer(byte[] name, long usedMs, long activeMs, List<Id> pending) {}
 
     /** An entry that was delivered and not acknowledged. */
     public record Pending(Id id, long deliveredMs, long deliveries) {}
 
+    /** The name that a producer has given to an entry, so that it can add the entry again without an effect. */
+    @SuppressWarnings("ArrayRecordComponent") // Never compared.
+    public record Named(byte[] name, Id id) {}
+
+    /** A producer with its last entries, the oldest first. */
+    @SuppressWarnings("ArrayRecordComponent") // Never compared.
+    public record Producer(byte[] name, List<Named> entries) {}
+
+    /**
+     * What the stream remembers about its producers.
+     *
+     * @param seconds how long it remembers an entry
+     * @param most how many entries it remembers for each producer
+     * @param added the number of entries that ever had a name
+     * @param repeated the number of entries that were recognized
+     */
+    public record Producers(long seconds, long most, List<Producer> all, long added, long repeated) {
+        /** With the default settings of Redis. */
+        public static final Producers NONE = new Producers(100, 100, List.of(), 0, 0);
+
+        private static Producers read(DumpInput in) throws BadDumpException {
+            long seconds = count(in);
+            long most = count(in);
+            List<Producer> all = new ArrayList<>();
+            for (long producers = count(in); producers > 0; producers--) {
+                Producer producer = new Producer(in.string(), new ArrayList<>());
+                for (long left = count(in); left > 0; left--) {
+                    producer.entries.add(new Named(in.string(), readId(in)));
+                }
+                all.add(producer);
+            }
+            return new Producers(seconds, most, all, count(in), count(in));
+        }
+
+        /** Writes the end of a stream of the type {@link RdbCode#STREAM_WITH_RELEASED}. */
+        public void write(DumpOutput out) {
+            out.length(seconds);
+            out.length(most);
+            out.length(all.size());
+            for (Producer producer : all) {
+                out.string(producer.name);
+                out.length(producer.entries.size());
+                for (Named entry : producer.entries) {
+                    out.string(entry.name);
+                    out.length(entry.id.ms);
+                    out.length(entry.id.sequence);
+                }
+            }
+            out.length(added);
+            out.length(repeated);
+        }
+    }
+
     /** Reads a stream behind its type. */
-    static RdbStream read(DumpInput in, int code) throws BadDumpException {
+    static RdbStream read(DumpInput in, int code, boolean isPart) throws BadDumpException {
         boolean isOld = code == RdbCode.STREAM_OLD;
         List<Entry> entries = new ArrayList<>();
         for (long nodes = count(in); nodes > 0; nodes--) {
@@ -88,9 +162,11 @@ public record RdbStream(
         for (long left = count(in); left > 0; left--) {
             Group group = readGroup(in, code);
             groups.add(group);
+            check(isPart || isWhole(group));
             check(names.add(new String(group.name, StandardCharsets.ISO_8859_1)));
         }
-        return new RdbStream(entries, lastId, highestDeletedId, added, isOld, groups);
+        Producers producers = code >= RdbCode.STREAM_WITH_PRODUCERS ? Producers.read(in) : Producers.NONE;
+        return new RdbStream(entries, lastId, highestDeletedId, added, isOld, groups, producers);
     }
 
     private static void check(boolean isCorrect) throws BadDumpException {
@@ -144,28 +220,35 @@ public record RdbStream(
         byte[] name = in.string();
         Id lastId = readId(in);
         long read = isOld ? -1 : in.length();
-        Map<Id, Pending> all = new TreeMap<>();
+        SortedMap<Id, Pending> all = new TreeMap<>();
         for (long left = count(in); left > 0; left--) {
             Id id = new Id(in.part(), in.part());
             all.put(id, new Pending(id, in.time(), in.length()));
         }
         List<Consumer> consumers = new ArrayList<>();
         for (long left = count(in); left > 0; left--) {
-            Consumer consumer = new Consumer(in.string(), in.time(), new ArrayList<>());
-            if (code == RdbCode.STREAM_NEW) {
-                in.time(); // When the consumer last got an entry.
-            }
-            for (long pending = count(in); pending > 0; pending--) {
-                Pending found = all.remove(new Id(in.part(), in.part()));
-                if (found == null) {
-                    throw BadDumpException.format();
-                }
-                consumer.pending.add(found);
-            }
-            consumers.add(consumer);
+            byte[] consumer = in.string();
+            long usedMs = in.time();
+            long activeMs = code >= RdbCode.STREAM_NEW ? in.time() : usedMs;
+            consumers.add(new Consumer(consumer, usedMs, activeMs, readIds(in)));
         }
-        check(all.isEmpty());
-        return new Group(name, lastId, read, consumers);
+        List<Id> released = code == RdbCode.STREAM_WITH_RELEASED ? readIds(in) : List.of();
+        return new Group(name, lastId, read, all, consumers, released);
+    }
+
+    private static List<Id> readIds(DumpInput in) throws BadDumpException {
+        List<Id> ids = new ArrayList<>();
+        for (long left = count(in); left > 0; left--) {
+            ids.add(new Id(in.part(), in.part()));
+        }
+        return ids;
+    }
+
+    /** Returns whether each pending entry is named once. */
+    private static boolean isWhole(Group group) {
+        Set<Id> left = new TreeSet<>(group.pending.keySet());
+        Stream<Id> owned = group.consumers.stream().flatMap(consumer -> consumer.pending.stream());
+        return Stream.concat(owned, group.released.stream()).allMatch(left::remove) && left.isEmpty();
     }
 
     /** The items of a listpack, which may be damaged. */

@@ -5,7 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A value that DUMP has encoded, in any of the encodings that Redis 2.2 to 7.2 write.
+ * A value that DUMP has encoded, in any of the encodings that Redis 2.2 to 8.8 and Valkey 7 to 9.1 write.
  *
  * <p>Threads: any; nobody changes the arrays.
  */
@@ -20,8 +20,28 @@ public sealed interface RdbValue {
     /** A set with at least one member. */
     record Members(List<byte[]> members) implements RdbValue {}
 
-    /** A hash: at least one field, each followed by its value. */
-    record Fields(List<byte[]> fieldsAndValues) implements RdbValue {}
+    /**
+     * A hash: at least one field, each followed by its value.
+     *
+     * @param deadlinesMs that of each field, or {@link RdbRecord#NO_DEADLINE}; empty if the encoding has none
+     */
+    record Fields(List<byte[]> fieldsAndValues, List<Long> deadlinesMs) implements RdbValue {
+        public int size() {
+            return fieldsAndValues.size() / 2;
+        }
+
+        public byte[] name(int field) {
+            return fieldsAndValues.get(2 * field);
+        }
+
+        public byte[] value(int field) {
+            return fieldsAndValues.get(2 * field + 1);
+        }
+
+        public long deadlineMs(int field) {
+            return deadlinesMs.isEmpty() ? RdbRecord.NO_DEADLINE : deadlinesMs.get(field);
+        }
+    }
 
     /** A sorted set with at least one member. */
     record Scores(List<Scored> members) implements RdbValue {}
@@ -48,8 +68,24 @@ public sealed interface RdbValue {
 
     /** Like {@link #read(byte[])}, with another limit for the memory of the value. */
     static RdbValue read(byte[] payload, int maxHeapBytes) throws BadDumpException {
-        DumpInput in = new DumpInput(payload, maxHeapBytes);
+        return read(new DumpInput(payload, maxHeapBytes), RdbCode.ARRAY, false);
+    }
+
+    /** Decodes a part of a value, see {@link RdbRecord.Value}. A whole value is such a part too. */
+    static RdbValue readPart(byte[] payload, int maxHeapBytes) throws BadDumpException {
+        return read(new DumpInput(payload, maxHeapBytes), RdbCode.ARRAY, true);
+    }
+
+    /** Decodes a payload with a version of Redis 7.0, and a type of Redis 7.2. */
+    static RdbValue readOfRedis7(byte[] payload, int maxHeapBytes) throws BadDumpException {
+        return read(new DumpInput(payload, maxHeapBytes).ofRedis7(), RdbCode.STREAM_NEW, false);
+    }
+
+    private static RdbValue read(DumpInput in, int highestCode, boolean isPart) throws BadDumpException {
         int code = in.type();
+        if (code > highestCode || !RdbVersion.hasType(in.version(), code)) {
+            throw BadDumpException.format();
+        }
         return switch (code) {
             case RdbCode.STRING -> new Text(in.string());
             case RdbCode.HASH -> fields(in.strings(2 * in.length()));
@@ -66,8 +102,9 @@ public sealed interface RdbValue {
             case RdbCode.LIST_ZIPLIST -> new Elements(notEmpty(in.ziplist()));
             case RdbCode.LIST_QUICKLIST, RdbCode.LIST_QUICKLIST_2 ->
                 new Elements(notEmpty(nodes(in, code == RdbCode.LIST_QUICKLIST_2)));
-            case RdbCode.STREAM_OLD, RdbCode.STREAM, RdbCode.STREAM_NEW -> new Stream(RdbStream.read(in, code));
-            default -> throw BadDumpException.format();
+            case RdbCode.HASH_OF_VALKEY, RdbCode.HASH_WITH_DEADLINES, RdbCode.HASH_LISTPACK_WITH_DEADLINES ->
+                FieldDeadlines.read(in, code);
+            default -> new Stream(RdbStream.read(in, code, isPart));
         };
     }
 
@@ -79,7 +116,7 @@ public sealed interface RdbValue {
     }
 
     private static RdbValue fields(List<byte[]> fieldsAndValues) throws BadDumpException {
-        return new Fields(notEmpty(pairs(fieldsAndValues)));
+        return new Fields(notEmpty(pairs(fieldsAndValues)), List.of());
     }
 
     private static List<byte[]> pairs(List<byte[]> strings) throws BadDumpException {

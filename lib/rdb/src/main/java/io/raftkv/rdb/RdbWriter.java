@@ -8,6 +8,7 @@ import java.util.Map;
 
 /**
  * Writes an RDB file that Redis 7.0 and newer can read, see {@link RdbReader}. The records are those that {@link DumpOutput} encodes.
+ * Redis reads a type that it knows in a file of any version. So only a value of a newer type needs a newer Redis.
  *
  * <p>Threads: one.
  */
@@ -24,7 +25,7 @@ public final class RdbWriter {
      */
     public RdbWriter(OutputStream out, Map<String, String> settings) throws IOException {
         this.out = out;
-        write(String.format(Locale.ROOT, "REDIS%04d", DumpOutput.VERSION).getBytes(StandardCharsets.US_ASCII));
+        write(String.format(Locale.ROOT, "REDIS%04d", RdbVersion.COMMON).getBytes(StandardCharsets.US_ASCII));
         DumpOutput head = new DumpOutput(null, 0);
         settings.forEach((name, value) -> {
             head.type(RdbCode.SETTING);

@@ -1,6 +1,6 @@
 /**
- * The RDB format of Redis: the files that Redis writes, and the payloads of DUMP and RESTORE. So Redis 7.0 and RaftKV can exchange values
- * and files.
+ * The RDB format of Redis: the files that Redis writes, and the payloads of DUMP and RESTORE. So Redis, Valkey and RaftKV can exchange
+ * values and files.
  *
  * <p>{@link io.raftkv.rdb.RdbReader} and {@link io.raftkv.rdb.RdbWriter} read and write files. {@link io.raftkv.rdb.RdbValue} decodes one
  * value.

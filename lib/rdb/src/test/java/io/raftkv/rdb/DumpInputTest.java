@@ -139,7 +139,7 @@ class DumpInputTest {
         byte[] payload = Arrays.copyOf(head, head.length + zeros.length);
         System.arraycopy(zeros, 0, payload, head.length - DumpOutput.FOOTER_BYTES, zeros.length);
         payload[1] = (byte) 0xc3;
-        payload[payload.length - DumpOutput.FOOTER_BYTES] = DumpOutput.VERSION;
+        payload[payload.length - DumpOutput.FOOTER_BYTES] = RdbVersion.COMMON;
         payload[payload.length - DumpOutput.FOOTER_BYTES + 1] = 0;
 
         assertThatThrownBy(() -> {

@@ -7,13 +7,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RdbReaderTest {
     private static byte[] file(Consumer<DumpOutput> records) throws IOException {
@@ -26,12 +30,9 @@ class RdbReaderTest {
         return file.toByteArray();
     }
 
-    private static List<RdbRecord> read(byte[] file, long partBytes) throws IOException {
-        RdbReader reader = new RdbReader(new ByteArrayInputStream(file), partBytes);
+    private static List<RdbRecord> read(byte[] file, int partBytes) throws IOException {
         List<RdbRecord> records = new ArrayList<>();
-        for (RdbRecord next = reader.next(); next != null; next = reader.next()) {
-            records.add(next);
-        }
+        RdbReader.read(new ByteArrayInputStream(file), partBytes, records::add);
         return records;
     }
 
@@ -104,8 +105,9 @@ class RdbReaderTest {
         }
         int elements = 0;
         int parts = 0;
-        RdbReader reader = RdbReader.ofDump("list".getBytes(UTF_8), 5, payload.finish(), 640);
-        for (RdbRecord next = reader.next(); next != null; next = reader.next()) {
+        List<RdbRecord> records = new ArrayList<>();
+        RdbReader.readDump("list".getBytes(UTF_8), 5, payload.finish(), 640, records::add);
+        for (RdbRecord next : records) {
             RdbRecord.Value part = (RdbRecord.Value) next;
             assertThat(part.deadlineMs()).isEqualTo(5);
             elements += ((RdbValue.Elements) RdbValue.read(part.payload()))
@@ -153,5 +155,62 @@ class RdbReaderTest {
             damaged[random.nextInt(file.length - Long.BYTES)] ^= (byte) (1 + random.nextInt(255));
             assertThatThrownBy(() -> read(damaged, 500)).isInstanceOf(RdbException.class);
         }
+    }
+
+    @Test
+    void longStringsPassInPiecesWithAndWithoutTheirZeros() throws Exception {
+        Random random = new Random(1);
+        for (int round = 0; round < 300; round++) {
+            byte[] text = new byte[1 + random.nextInt(1 << random.nextInt(17))];
+            for (int left = random.nextInt(1 << random.nextInt(12)); left > 0; left--) {
+                text[random.nextInt(text.length)] = (byte) random.nextInt();
+            }
+            int cut = random.nextInt(text.length);
+            DumpOutput dump = new DumpOutput(RdbCode.STRING);
+            dump.sparseString(
+                    text.length, List.of(Arrays.copyOf(text, cut), Arrays.copyOfRange(text, cut, text.length)));
+            byte[] payload = dump.finish();
+            assertThat(((RdbValue.Text) RdbValue.read(payload)).bytes()).isEqualTo(text);
+
+            List<RdbRecord> parts = new ArrayList<>();
+            int partBytes = 1 + random.nextInt(20_000);
+            RdbReader.readDump(new byte[0], 0, payload, partBytes, parts::add);
+            ByteArrayOutputStream joined = new ByteArrayOutputStream();
+            for (RdbRecord part : parts) {
+                byte[] piece = ((RdbValue.Text) RdbValue.read(((RdbRecord.Value) part).payload())).bytes();
+                assertThat(piece.length).isLessThan(partBytes + 264);
+                joined.writeBytes(piece);
+                assertThat(((RdbRecord.Value) part).isLast()).isEqualTo(joined.size() == text.length);
+            }
+            assertThat(joined.toByteArray()).isEqualTo(text);
+        }
+    }
+
+    /** The payloads are those of Redis 8.8 and Valkey 9.1 for the fields a = 1 with a deadline, and b = 2. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "1900d8c32cbb0300001d1d00000006008161020101f400d8c32cbb0300000981620202010001ff0e00fc8995e33a83163c",
+                "16020161c00100d8c32cbb0300000162c002ffffffffffffffff50005f5f2bc0a7e3b8d3"
+            })
+    void readsTheDeadlinesOfFields(String hex) throws Exception {
+        byte[] payload = HexFormat.of().parseHex(hex);
+        RdbValue.Fields hash = (RdbValue.Fields)
+                RdbValue.read(FieldDeadlines.change((RdbValue.Fields) RdbValue.read(payload), ms -> ms));
+
+        assertThat(hash.fieldsAndValues())
+                .extracting(text -> new String(text, UTF_8))
+                .containsExactly("a", "1", "b", "2");
+        assertThat(hash.deadlinesMs()).containsExactly(4_102_444_800_000L, RdbRecord.NO_DEADLINE);
+        assertThatThrownBy(() -> RdbValue.readOfRedis7(payload, 1_000))
+                .hasMessage("ERR DUMP payload version or checksum are wrong");
+    }
+
+    @Test
+    void returnsWhatFollowsTheFile() throws Exception {
+        byte[] file = file(RdbReaderTest::someValues);
+        InputStream rest =
+                RdbReader.read(new ByteArrayInputStream(Arrays.copyOf(file, file.length + 100_000)), 500, next -> {});
+        assertThat(rest.readAllBytes()).hasSize(100_000);
     }
 }
