@@ -79,6 +79,10 @@ final class NodePages implements NodeReports {
             metrics.counter("raftkv_server_proposals_committed_total", "Committed log entries.", status.commitIndex());
             metrics.counter("raftkv_server_proposals_applied_total", "Applied log entries.", status.lastApplied());
         }
+        metrics.gauge(
+                "raftkv_last_backup_timestamp_seconds",
+                "When the last complete backup began, in seconds since 1970; 0 if there was none.",
+                node.service().lastBackupMs() / 1_000.0);
         RaftServer server = node.server();
         RaftNodeMetrics.add(metrics, node.counters(), server == null ? null : server.node());
     }

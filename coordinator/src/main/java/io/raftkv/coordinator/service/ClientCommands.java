@@ -93,7 +93,7 @@ public final class ClientCommands implements RespHandler {
         nodes();
         users();
         settings();
-
+        backups();
         add("coord.info", (c, args) -> (id, done) -> done.accept(reports.info().toReply()));
         add(
                 "info",
@@ -220,6 +220,12 @@ public final class ClientCommands implements RespHandler {
             }
             return new Command.ChangeSettings(values);
         });
+    }
+
+    private void backups() {
+        read("backup.state", args -> state -> state.lists().forBackup());
+        write("backup.done", args -> new Command.NoteBackup(args.number(1)));
+        write("backup.counters", Parsers::counters);
     }
 
     private void users() {

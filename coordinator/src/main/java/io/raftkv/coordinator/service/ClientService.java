@@ -48,7 +48,7 @@ public final class ClientService implements AutoCloseable {
     private final Sender sender;
     private final NodeChangePlanner nodeChanges;
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
-    private @Nullable Opened opened;
+    private volatile @Nullable Opened opened;
     private volatile long leader;
     private volatile @Nullable String rejection;
     private boolean closed;
@@ -200,6 +200,12 @@ public final class ClientService implements AutoCloseable {
     /** Returns the id of the leader, or 0 while no leader serves requests. Threads: any. */
     public long leader() {
         return leader;
+    }
+
+    /** Returns when the last complete backup began, in ms since 1970; 0 if this node knows none. Threads: any. */
+    public long lastBackupMs() {
+        Opened present = opened;
+        return present == null ? 0 : present.state().lastBackupMs();
     }
 
     /** Takes a frame of another node. */

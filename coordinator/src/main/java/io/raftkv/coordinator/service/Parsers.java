@@ -59,6 +59,18 @@ final class Parsers {
         return changeSlot(args, slotIndex(args), null);
     }
 
+    /** {@code BACKUP.COUNTERS token event [service epoch ...]}. */
+    static Command counters(Args args) {
+        if (args.size() % 2 == 0) {
+            throw new Refusal("ERR syntax: BACKUP.COUNTERS token event [service epoch ...]");
+        }
+        SortedMap<String, Integer> epochs = new TreeMap<>();
+        for (int i = 3; i < args.size(); i += 2) {
+            epochs.put(args.text(i), args.integer(i + 1));
+        }
+        return new Command.RaiseCounters(args.number(1), args.number(2), epochs);
+    }
+
     /** Returns the second argument. */
     static int slotIndex(Args args) {
         long index = args.number(2);

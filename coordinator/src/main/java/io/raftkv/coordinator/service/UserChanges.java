@@ -6,6 +6,7 @@ import io.raftkv.access.UserStore;
 import io.raftkv.access.Users;
 import io.raftkv.coordinator.state.Command;
 import io.raftkv.coordinator.state.Refusal;
+import io.raftkv.protocol.UserLines;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.resp.RespValue;
 import java.util.List;
@@ -90,12 +91,20 @@ final class UserChanges implements UserStore {
          * Returns the command for the log. A wrong rule also passes through the log: the request may be a repetition whose rule is wrong only
          * because its first execution has removed a password. The log recognizes the repetition, and returns the first result.
          */
-        Command command(@Nullable String present) {
+        Command command(@Nullable String present, long level) {
             try {
                 User user = present != null
                         ? User.parse(present)
                         : initial.isEmpty() ? User.named(name) : User.parse(initial);
-                return new Command.SetUser(name, present, user.with(rules).line());
+                User changed = user.with(rules);
+                if (changed.level()
+                        > Math.max(
+                                level,
+                                UserLines.LEVEL)) { // Servers of earlier releases could not read the users any more.
+                    return new Command.Refuse("REFUSED these rules need feature level " + changed.level()
+                            + ", and the cluster has " + level + "; finish the upgrade first, see: raftkv ctl upgrade");
+                }
+                return new Command.SetUser(name, present, changed.line());
             } catch (RuleException e) {
                 return new Command.Refuse("ERR " + e.getMessage());
             } catch (Refusal refusal) {
@@ -105,14 +114,20 @@ final class UserChanges implements UserStore {
     }
 
     private void attempt(Change change, int number) {
-        requests.read(state -> RespValue.nullableBulk(state.users().lines().get(change.name())), present -> {
-            if (present.isError()) {
-                change.done().accept(present);
-                return;
-            }
-            Command command = change.command(present.asNullableText());
-            requests.write(change.id(), command, result -> finish(change, number, result));
-        });
+        requests.read(
+                state -> RespValue.array(
+                        RespValue.nullableBulk(state.users().lines().get(change.name())),
+                        RespValue.integer(state.level())),
+                present -> {
+                    if (present.isError()) {
+                        change.done().accept(present);
+                        return;
+                    }
+                    Command command = change.command(
+                            present.asList().get(0).asNullableText(),
+                            present.asList().get(1).asLong());
+                    requests.write(change.id(), command, result -> finish(change, number, result));
+                });
     }
 
     private void finish(Change change, int number, RespValue result) {

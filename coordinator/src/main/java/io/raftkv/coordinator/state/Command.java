@@ -91,6 +91,10 @@ public sealed interface Command {
         T deleteUsers(DeleteUsers command);
 
         T changeSettings(ChangeSettings command);
+
+        T noteBackup(NoteBackup command);
+
+        T raiseCounters(RaiseCounters command);
     }
 
     /** Opens a session. The result is the session's id and the number of the last event before it. */
@@ -517,6 +521,38 @@ public sealed interface Command {
         @Override
         public <T> T dispatch(Handler<T> handler) {
             return handler.changeSettings(this);
+        }
+    }
+
+    /** Notes a complete backup that began at this time, in ms since 1970. */
+    record NoteBackup(long timeMs) implements OfLevelFour {
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.noteBackup(this);
+        }
+    }
+
+    /**
+     * Raises the counters that are lower than those of a backup, so that this cluster issues none of their numbers again.
+     *
+     * @param event for the services that this cluster does not have yet
+     * @param epochs by service
+     */
+    record RaiseCounters(long token, long event, SortedMap<String, Integer> epochs) implements OfLevelFour {
+        /** Leaves room for all later numbers. */
+        private static final long MAX = 1L << 60;
+
+        public RaiseCounters {
+            epochs = Collections.unmodifiableSortedMap(new TreeMap<>(epochs));
+            epochs.keySet().forEach(Names::checkService);
+            if (token > MAX || event > MAX) {
+                throw Refusal.error("tokens and versions are at most " + MAX);
+            }
+        }
+
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.raiseCounters(this);
         }
     }
 }

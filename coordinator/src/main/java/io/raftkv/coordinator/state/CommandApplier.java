@@ -446,6 +446,27 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         return RespValue.ok();
     }
 
+    @Override
+    public RespValue noteBackup(Command.NoteBackup command) {
+        // The clock of the client may be ahead, and would then hide an old backup.
+        data.lastBackupMs = Math.max(data.lastBackupMs, Math.min(command.timeMs(), timeMs));
+        return RespValue.ok();
+    }
+
+    @Override
+    public RespValue raiseCounters(Command.RaiseCounters command) {
+        long added = command.epochs().keySet().stream()
+                .filter(name -> !data.services.containsKey(name))
+                .count();
+        if (added > 0 && data.services.size() + added > Limits.MAX_SERVICES) {
+            throw Refusal.refused("there can be " + Limits.MAX_SERVICES + " services");
+        }
+        data.lastToken = Math.max(data.lastToken, command.token());
+        data.lastRemovedEvent = Math.max(data.lastRemovedEvent, command.event());
+        command.epochs().forEach((name, epoch) -> service(name).raiseEpoch(epoch));
+        return RespValue.ok();
+    }
+
     private void changeUsers(UserLines changed) {
         data.users = changed;
         usersHaveChanged = true;

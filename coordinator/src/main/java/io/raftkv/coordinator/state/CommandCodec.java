@@ -46,6 +46,8 @@ public final class CommandCodec {
     private static final int LEAVE_QUEUE = 45;
     private static final int REMOVE_SERVICE = 46;
     private static final int CHANGE_SETTINGS = 47;
+    private static final int NOTE_BACKUP = 48;
+    private static final int RAISE_COUNTERS = 49;
 
     private CommandCodec() {}
 
@@ -89,6 +91,9 @@ public final class CommandCodec {
             case JOIN_QUEUE -> new Command.JoinQueue(in.i64(), in.i64(), Role.read(in), in.bytes());
             case LEAVE_QUEUE -> new Command.LeaveQueue(in.i64(), in.i64());
             case CHANGE_SETTINGS -> new Command.ChangeSettings(RecordCodec.settings(in));
+            case NOTE_BACKUP -> new Command.NoteBackup(in.i64());
+            case RAISE_COUNTERS ->
+                new Command.RaiseCounters(in.i64(), in.i64(), RecordCodec.map(in, WireReader::text, WireReader::i32));
             case REMOVE_SERVICE -> new Command.RemoveService(in.text());
             case JOIN_GROUPS -> new Command.JoinGroups(RecordCodec.groups(in));
             case LEAVE_GROUPS -> new Command.LeaveGroups(in.list(WireReader::i32));
@@ -298,6 +303,20 @@ public final class CommandCodec {
         @Override
         public WireWriter changeSettings(Command.ChangeSettings command) {
             return RecordCodec.write(out.u8(CHANGE_SETTINGS), command.values());
+        }
+
+        @Override
+        public WireWriter noteBackup(Command.NoteBackup command) {
+            return out.u8(NOTE_BACKUP).i64(command.timeMs());
+        }
+
+        @Override
+        public WireWriter raiseCounters(Command.RaiseCounters command) {
+            return out.u8(RAISE_COUNTERS)
+                    .i64(command.token())
+                    .i64(command.event())
+                    .list(command.epochs().entrySet(), (o, service) -> o.text(service.getKey())
+                            .i32(service.getValue()));
         }
 
         @Override

@@ -35,6 +35,8 @@ public final class CoordinatorState implements StateMachine {
     private final int ownLevel;
     private final Observer observer;
     private StateData data;
+    /** A copy for other threads. */
+    private volatile long lastBackupMs;
 
     /** Receives changes, after the command or snapshot has been applied. Threads: the group's event loop. */
     public interface Observer {
@@ -106,6 +108,7 @@ public final class CoordinatorState implements StateMachine {
                     "ERR internal error (" + e.getClass().getSimpleName() + "); see the coordinator's log");
         }
         checkLevel(data.level);
+        lastBackupMs = data.lastBackupMs;
         applier.finish(observer);
         return result;
     }
@@ -160,6 +163,11 @@ public final class CoordinatorState implements StateMachine {
     /** Returns the settings that all KV servers share. */
     public SettingValues settings() {
         return data.settings;
+    }
+
+    /** Returns when the last complete backup began, in ms since 1970; 0 if there was none. Threads: any. */
+    public long lastBackupMs() {
+        return lastBackupMs;
     }
 
     /** Returns the users of the cluster. */
@@ -307,6 +315,7 @@ public final class CoordinatorState implements StateMachine {
         checkLevel(read.level);
         return () -> {
             data = read;
+            lastBackupMs = read.lastBackupMs;
             List.copyOf(read.services.keySet()).forEach(observer::eventsAdded);
             observer.membersChanged();
             observer.usersChanged(read.users);

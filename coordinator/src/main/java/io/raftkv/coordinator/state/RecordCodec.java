@@ -90,7 +90,7 @@ final class RecordCodec {
                 in.i64(), map(in, WireReader::text, WireReader::text), map(in, WireReader::text, WireReader::i64));
     }
 
-    private static <K extends Comparable<K>, V> SortedMap<K, V> map(
+    static <K extends Comparable<K>, V> SortedMap<K, V> map(
             WireReader in, Function<WireReader, K> key, Function<WireReader, V> value) {
         SortedMap<K, V> map = new TreeMap<>();
         in.list(i -> Map.entry(key.apply(i), value.apply(i)))

@@ -85,6 +85,18 @@ final class Service {
         leader = 0;
     }
 
+    /** Ends the leadership of a lower epoch. */
+    void raiseEpoch(int least) {
+        if (least > epoch) {
+            if (leader != 0) {
+                events.add(Event.Kind.DEPOSED, List.of(number(epoch)), leader, 0);
+                events.add(Event.Kind.LEADER_FAILED, List.of(number(epoch)), 0, leader);
+            }
+            epoch = least;
+            leader = 0;
+        }
+    }
+
     /** Adds the event for an address that {@code session} no longer has. */
     void memberLeft(long session, Bytes address) {
         events.add(Event.Kind.MEMBER_LEAVE, List.of(address), 0, session);

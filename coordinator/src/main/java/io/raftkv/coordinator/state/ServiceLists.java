@@ -1,5 +1,7 @@
 package io.raftkv.coordinator.state;
 
+import io.raftkv.protocol.ShardRouting;
+import io.raftkv.resp.Fields;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -75,6 +77,29 @@ public final class ServiceLists {
     /** Replies to {@code LOCK.LIST}. */
     public RespValue locks(String name) {
         return RespValue.array(service(name).roles.holders(false));
+    }
+
+    /** Replies to {@code BACKUP.STATE}. The rules of the users are not contained: {@code ACL LIST} has rights of its own. */
+    public RespValue forBackup() {
+        long lastEvent = data.lastRemovedEvent;
+        List<RespValue> services = new ArrayList<>();
+        for (Map.Entry<String, Service> named : data.services.entrySet()) {
+            Service service = named.getValue();
+            lastEvent = Math.max(lastEvent, service.events().lastSeq());
+            if (!service.isBlank() && !named.getKey().equals(ShardRouting.SERVICE)) {
+                services.add(RespValue.array(
+                        RespValue.bulk(named.getKey()),
+                        RespValue.integer(service.epoch()),
+                        RespValue.array(service.slots.lastingRows())));
+            }
+        }
+        return new Fields()
+                .add("token", data.lastToken)
+                .add("event", lastEvent)
+                .add("users", data.users.lines().keySet(), RespValue::bulk)
+                .add("settings", data.settings.toReply())
+                .add("services", RespValue.array(services))
+                .toReply();
     }
 
     /** Replies to {@code SERVICE.LIST}. Leaves out the names that are free for other services. */

@@ -199,6 +199,23 @@ final class SlotArray {
         return used.stream().limit(count).mapToObj(this::row).toList();
     }
 
+    /** Returns the index, the text and the fence, if it has one, of each slot that outlasts all sessions. */
+    List<RespValue> lastingRows() {
+        List<RespValue> rows = new ArrayList<>();
+        used.stream().forEach(index -> {
+            Slot slot = Objects.requireNonNull(get(index));
+            Fence fence = slot.fence();
+            if (slot.owner() == 0) {
+                List<RespValue> row = new ArrayList<>(List.of(RespValue.integer(index), RespValue.bulk(slot.text())));
+                if (fence != null) {
+                    row.addAll(List.of(RespValue.integer(fence.generation()), RespValue.integer(fence.term())));
+                }
+                rows.add(RespValue.array(row));
+            }
+        });
+        return rows;
+    }
+
     void copyFrom(SlotArray other) {
         other.used.stream().forEach(index -> put(index, Objects.requireNonNull(other.get(index))));
     }

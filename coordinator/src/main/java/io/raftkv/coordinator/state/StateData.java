@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
  *
  * <pre>
  * u32 magic "RKCS" | u8 version | u8 level | i64 level changed | i64 next session
- * | in version 2: i64 last token, i64 last event of removed services, i64 version of the settings, settings
+ * | in version 2: i64 last token, i64 last event of removed services, i64 last backup, i64 version of the settings, settings
  * | sessions | services | shard registry | members | users, if they were ever changed
  * </pre>
  *
@@ -44,6 +44,8 @@ final class StateData {
     long lastToken;
     /** The highest number of an event of a removed service. New services continue here, so no version of a slot returns. */
     long lastRemovedEvent;
+    /** When the last complete backup began, in ms since 1970; 0 if there was none. */
+    long lastBackupMs;
     /** The feature level of the cluster, which never falls. */
     int level;
     /** See {@link io.raftkv.protocol.FeatureLevels#changedMs}. */
@@ -94,6 +96,7 @@ final class StateData {
         copy.nextSession = nextSession;
         copy.lastToken = lastToken;
         copy.lastRemovedEvent = lastRemovedEvent;
+        copy.lastBackupMs = lastBackupMs;
         copy.level = level;
         copy.levelChangedMs = levelChangedMs;
         return copy;
@@ -107,7 +110,7 @@ final class StateData {
         WireWriter out = new WireWriter();
         out.i32(MAGIC).u8(versionAt(level)).u8(level).i64(levelChangedMs).i64(nextSession);
         if (level >= Service.LEVEL) {
-            out.i64(lastToken).i64(lastRemovedEvent).i64(settings.version());
+            out.i64(lastToken).i64(lastRemovedEvent).i64(lastBackupMs).i64(settings.version());
             RecordCodec.write(out, settings.values());
         }
         out.list(sessions.values(), ServiceSession::write);
@@ -133,6 +136,7 @@ final class StateData {
         long nextSession = in.i64();
         long lastToken = version == 1 ? 0 : in.i64();
         long lastRemovedEvent = version == 1 ? 0 : in.i64();
+        long lastBackupMs = version == 1 ? 0 : in.i64();
         SettingValues settings =
                 version == 1 ? SettingValues.NONE : new SettingValues(in.i64(), RecordCodec.settings(in));
         TreeMap<Long, ServiceSession> sessions = new TreeMap<>();
@@ -150,6 +154,7 @@ final class StateData {
         data.nextSession = nextSession;
         data.lastToken = lastToken;
         data.lastRemovedEvent = lastRemovedEvent;
+        data.lastBackupMs = lastBackupMs;
         data.level = level;
         data.levelChangedMs = levelChangedMs;
         data.sessions.putAll(sessions);
