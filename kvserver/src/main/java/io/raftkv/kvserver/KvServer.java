@@ -10,6 +10,7 @@ import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.client.ClientAccess;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.ServerConfig;
+import io.raftkv.config.StorageEngine;
 import io.raftkv.kvserver.admin.ServerPages;
 import io.raftkv.kvserver.cluster.ClusterFile;
 import io.raftkv.kvserver.cluster.ClusterSettings;
@@ -85,6 +86,7 @@ public final class KvServer implements AutoCloseable {
         memory.limitWrites(config.maxWriteSteps(), config.maxWriteBytes().of(heapBytes));
         PeerConnector peers = new PeerConnector(security.toMembers());
         this.table = new ShardTable(folder.serverId(), config.announce(), memory, peers);
+        memory.cache().begin(config.eviction(), () -> table.state().level(), config.engine() == StorageEngine.ROCKSDB);
         this.loops = SocketIo.newLoops(loopCount(config), new DefaultThreadFactory("raftkv-kvserver-loop"));
         this.control = new ScheduledThreadPoolExecutor(1, new DefaultThreadFactory("raftkv-kvserver-control", true));
         control.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);

@@ -122,7 +122,7 @@ final class ReplicaManager implements ShardOpener {
         this.control = control;
         this.onFailure = onFailure;
         this.listener = new Listener(new LeaderChangeLog(table, loops));
-        table.memory().count(this::entryBytes);
+        table.memory().countPassing(this::entryBytes);
     }
 
     /**

@@ -18,6 +18,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -109,8 +110,9 @@ class BackupTest {
         assertThat(part).isGreaterThan(2);
         writer.finish();
         Map<String, String> values = new TreeMap<>();
-        RdbReader reader = new RdbReader(new ByteArrayInputStream(file.toByteArray()), 1 << 20);
-        for (RdbRecord next = reader.next(); next != null; next = reader.next()) {
+        List<RdbRecord> read = new ArrayList<>();
+        RdbReader.read(new ByteArrayInputStream(file.toByteArray()), 16 << 20, read::add);
+        for (RdbRecord next : read) {
             if (next instanceof RdbRecord.Value value) {
                 byte[] text = ((RdbValue.Text) RdbValue.read(value.payload())).bytes();
                 values.put(new String(value.key(), StandardCharsets.UTF_8), new String(text, StandardCharsets.UTF_8));

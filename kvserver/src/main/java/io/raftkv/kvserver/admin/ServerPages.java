@@ -10,6 +10,7 @@ import io.raftkv.admin.Page;
 import io.raftkv.admin.RaftNodeMetrics;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.service.KvHandler;
+import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.raft.RaftCounters;
 import io.raftkv.raft.driver.RaftNode;
@@ -60,6 +61,10 @@ public final class ServerPages {
                 "raftkv_memory_max_bytes",
                 "The setting maxmemory.",
                 table.memory().maxBytes());
+        metrics.counter(
+                "raftkv_evicted_keys_total",
+                "Keys that this server has evicted while it led their shard.",
+                table.groups().stream().mapToLong(ShardGroup::evictedKeys).sum());
         DiskMetrics.add(metrics, table.disk());
         clients.addTo(metrics);
         RaftNodeMetrics.add(metrics, counters, node.get());

@@ -5,6 +5,7 @@ import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.Key;
 import java.util.LinkedHashSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -20,6 +21,8 @@ import java.util.function.BiConsumer;
 final class ChangedKeys implements Engine.Listener {
     private final SortedMap<Integer, Set<Key>> keys = new TreeMap<>();
     private final SortedSet<Integer> replaced = new TreeSet<>();
+    /** Those of the keys whose fields have expired. */
+    private final SortedMap<Integer, Set<Key>> hashes = new TreeMap<>();
 
     @Override
     public void changed(int database, Key key) {
@@ -40,8 +43,21 @@ final class ChangedKeys implements Engine.Listener {
         reportReplaced(receiver);
     }
 
+    void losesFields(int database, Key key) {
+        hashes.computeIfAbsent(database, number -> new LinkedHashSet<>()).add(key);
+    }
+
     void reportExpired(Observer receiver) {
+        hashes.forEach((database, changed) -> {
+            Objects.requireNonNull(keys.get(database)).removeAll(changed);
+            receiver.fieldsExpired(database, changed);
+        });
+        hashes.clear();
         report(receiver::expired);
+    }
+
+    void reportEvicted(Observer receiver) {
+        report(receiver::evicted);
     }
 
     private void report(BiConsumer<Integer, Set<Key>> receiver) {

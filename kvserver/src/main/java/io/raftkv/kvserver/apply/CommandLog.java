@@ -5,6 +5,7 @@ import io.raftkv.access.User;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.EarlyLimits;
+import io.raftkv.kvserver.command.hash.Hash;
 import io.raftkv.kvserver.command.script.ScriptCommands;
 import io.raftkv.kvserver.command.script.ScriptRun;
 import io.raftkv.kvserver.command.script.Scripts;
@@ -38,7 +39,7 @@ public final class CommandLog {
 
     /** The feature level that added marks. */
     public static final int MARK_LEVEL = 2;
-    /** The most keys that one entry removes because they have expired. */
+    /** The most keys and fields that one entry removes because they have expired. */
     public static final int MAX_EXPIRED = 1_000;
 
     /** The short writes of one entry after which the shard leaves its event loop, in steps. */
@@ -75,6 +76,16 @@ public final class CommandLog {
 
         /** Keys were removed because they have expired. */
         void expired(int database, Set<Key> keys);
+
+        /** Expired fields of these hashes were removed, perhaps the last ones. */
+        default void fieldsExpired(int database, Set<Key> keys) {
+            expired(database, keys);
+        }
+
+        /** Keys were removed to make room for others. */
+        default void evicted(int database, Set<Key> keys) {
+            expired(database, keys);
+        }
 
         /** All keys were removed, or exchanged with those of another database. */
         void replaced(int database);
@@ -259,10 +270,12 @@ public final class CommandLog {
                 yield RespValue.ok();
             }
             case LoggedCommand.NO_MEMORY -> NO_MEMORY_REPLY;
-            case LoggedCommand.EXPIRE -> {
-                int removed = engine.removeExpired(entry.clusterTimeMs(), MAX_EXPIRED);
+            case LoggedCommand.EXPIRE -> expire(entry, engine, active);
+            case LoggedCommand.EVICT -> {
+                int removed = Evictions.apply(
+                        engine.begin(database, entry.index(), entry.clusterTimeMs(), Long.MAX_VALUE), in.args());
                 if (active != null) {
-                    changes.reportExpired(active);
+                    changes.reportEvicted(active);
                 }
                 yield RespValue.integer(removed);
             }
@@ -286,6 +299,25 @@ public final class CommandLog {
             case LoggedCommand.PARTS -> parts(entry, in.args(), allowance, engine);
             default -> throw unknown(level, number);
         };
+    }
+
+    /** Returns the number of removed keys. If there were fields too, it returns both numbers. */
+    private RespValue expire(EntryInfo entry, Engine engine, @Nullable Observer active) {
+        int[] fields = {0};
+        int removed = engine.removeExpired(entry.index(), entry.clusterTimeMs(), MAX_EXPIRED, (tx, key, most) -> {
+            if (active != null) {
+                changes.losesFields(tx.database(), key);
+            }
+            int count = Hash.removeExpired(tx, key, most);
+            fields[0] += count;
+            return count;
+        });
+        if (active != null) {
+            changes.reportExpired(active);
+        }
+        return fields[0] == 0
+                ? RespValue.integer(removed)
+                : RespValue.array(RespValue.integer(removed - fields[0]), RespValue.integer(fields[0]));
     }
 
     private RespValue parts(EntryInfo entry, byte[][] args, Allowance allowance, Engine engine) {

@@ -3,6 +3,7 @@ package io.raftkv.kvserver.apply;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.dump.DumpCommands;
 import io.raftkv.kvserver.command.geo.GeoCommands;
+import io.raftkv.kvserver.command.hash.FieldCommands;
 import io.raftkv.kvserver.command.hash.HashCommands;
 import io.raftkv.kvserver.command.key.DatabaseCommands;
 import io.raftkv.kvserver.command.key.ExpiryCommands;
@@ -53,11 +54,12 @@ public final class DataCommands {
         add(StringCommands.rows()); // 1 to 29
         add(BitmapCommands.rows()); // 30 to 39
         add(KeyCommands.rows()); // 40 to 57, with the next two
-        add(DumpCommands.rows());
+        add(DumpCommands.rows()); // and 340, 341
         add(SortCommand.rows());
         add(MessageCommands.rows()); // 58 and 59
         add(ExpiryCommands.rows()); // 60 to 79
         add(HashCommands.rows()); // 80 to 109
+        add(FieldCommands.rows()); // 342 to 359
         add(SetCommands.rows()); // 110 to 129
         add(HyperLogLogCommands.rows()); // 130 to 134
         add(ListCommands.rows()); // 135 to 159

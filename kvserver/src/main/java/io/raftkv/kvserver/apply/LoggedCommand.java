@@ -33,6 +33,7 @@ final class LoggedCommand {
     static final int PIPELINE = 247;
     static final int ALLOWANCE = 248;
     static final int PARTS = 249;
+    static final int EVICT = 250;
 
     private static final byte[] NO_NAME = {};
 

@@ -69,6 +69,16 @@ public final class Observers implements CommandLog.Observer {
     }
 
     @Override
+    public void fieldsExpired(int database, Set<Key> keys) {
+        receivers.forEach(receiver -> receiver.fieldsExpired(database, keys));
+    }
+
+    @Override
+    public void evicted(int database, Set<Key> keys) {
+        receivers.forEach(receiver -> receiver.evicted(database, keys));
+    }
+
+    @Override
     public void replaced(int database) {
         receivers.forEach(receiver -> receiver.replaced(database));
     }

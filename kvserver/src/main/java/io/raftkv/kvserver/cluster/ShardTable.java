@@ -25,6 +25,7 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -100,7 +101,10 @@ public final class ShardTable implements ShardFinder {
         this.self = self;
         this.memory = memory;
         this.peers = peers;
-        memory.count(this::dataBytes);
+        memory.count(() -> sum(ShardGroup::heapBytes));
+        // New values will use the free slots, so these count only above a part of the memory.
+        memory.countPassing(
+                () -> Math.max(0, sum(group -> group.engine().freeBytes()) - memory.maxBytes() / FREE_PART));
     }
 
     /** Returns how to connect to the other servers. */
@@ -108,19 +112,15 @@ public final class ShardTable implements ShardFinder {
         return peers;
     }
 
-    /** Returns the memory of all replicas in bytes. Free slots count only above a part of the memory, as new values will use them. */
-    private long dataBytes() {
-        long used = 0;
-        long free = 0;
+    /** Returns a sum over all replicas. */
+    private long sum(ToLongFunction<ShardGroup> part) {
+        long sum = 0;
         AtomicReferenceArray<@Nullable ShardGroup> all = groups;
         for (int shard = 0; shard < all.length(); shard++) {
             ShardGroup group = all.get(shard);
-            if (group != null) {
-                used += group.engine().heapBytes() + group.sessions().heapBytes();
-                free += group.engine().freeBytes();
-            }
+            sum += group == null ? 0 : part.applyAsLong(group);
         }
-        return used + Math.max(0, free - memory.maxBytes() / FREE_PART);
+        return sum;
     }
 
     /** Returns the announced address of this server. */

@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of a value that are found by name, such as the fields of a hash. Each member is a row:
+ * The members of a value that are found by name, such as those of a set. Each member is a row:
  *
  * <pre>
  * row = hash of the member (48 bits) | member
@@ -48,14 +48,15 @@ public final class Members {
         return new Members(tx.create(key, type));
     }
 
-    private static byte[] rowOf(byte[] member) {
+    /** Returns the row of a member. */
+    public static byte[] rowOf(byte[] member) {
         byte[] row = startOf(Position.of(0, member), member.length);
         System.arraycopy(member, 0, row, HASH_BYTES, member.length);
         return row;
     }
 
     /** Returns a row that begins with {@code hash} and has free bytes behind it. */
-    private static byte[] startOf(long hash, int freeBytes) {
+    public static byte[] startOf(long hash, int freeBytes) {
         byte[] row = new byte[HASH_BYTES + freeBytes];
         for (int i = 0; i < HASH_BYTES; i++) {
             row[i] = (byte) (hash >>> Byte.SIZE * (HASH_BYTES - 1 - i));
@@ -131,9 +132,8 @@ public final class Members {
         });
     }
 
-    /** Returns the expected bytes of {@code count} random members and their values. */
-    public static long randomBytes(View view, Key key, Type type, long count) {
-        long size = of(view, key, type).size();
+    /** Returns the expected bytes of {@code count} random members and their values, of a value with {@code size} members. */
+    public static long randomBytes(View view, Key key, long size, long count) {
         long bytes = view.bytes(key);
         if (size == 0 || count >= size) {
             return bytes;
@@ -157,7 +157,7 @@ public final class Members {
         private final Rows.Cursor cursor;
         private byte[] row = {};
 
-        private Cursor(Rows.Cursor cursor) {
+        public Cursor(Rows.Cursor cursor) {
             this.cursor = cursor;
         }
 

@@ -14,7 +14,8 @@ import java.util.Collection;
  * database*:  u8 1 | u32 number | u64 keys | keys × key, in scan order
  * u8 0 (end) | u64 keys in all databases | u32 CRC32C of everything before
  *
- * key:        u8 type + 128 × has a deadline | varint length | key | varint version | [u64 deadline] | value
+ * key:        u8 type + 128 × has a deadline + 64 × has field times | varint length | key | varint version | [u64 deadline]
+ *             | [u64 first, u64 last: the {@link FieldTimes}, from feature level 4 on] | value
  * string:     varint length | bytes, if the length is at most 4,000; otherwise pieces
  * pieces:     (varint distance from the number of the previous piece, at first from -1 | varint length | bytes)* | varint 0
  * list:       varint rows | rows × (varint length | value)
@@ -29,6 +30,7 @@ final class DatabaseSnapshot {
     private static final int END = 0;
     private static final int DATABASE = 1;
     private static final int HAS_DEADLINE = 0x80;
+    private static final int HAS_FIELD_TIMES = 0x40;
     private static final Type[] TYPES = Type.values();
     private static final long MAX_VERSION = (1L << 56) - 1;
     private static final int MAX_LENGTH = Integer.MAX_VALUE - 64;
@@ -88,11 +90,16 @@ final class DatabaseSnapshot {
             long head = StoredValue.number(a, at);
             Type type = StoredValue.type(head);
             boolean expires = StoredValue.expires(head);
-            out.writeByte(type.ordinal() | (expires ? HAS_DEADLINE : 0));
+            FieldTimes fields = StoredValue.fieldTimes(head, a, at + length);
+            out.writeByte(type.ordinal() | (expires ? HAS_DEADLINE : 0) | (fields.isNone() ? 0 : HAS_FIELD_TIMES));
             writeBytes(a, keys.keyRestAt(), keys.keyLength() - Long.BYTES);
             out.writeVarint(StoredValue.version(head));
             if (expires) {
                 out.writeNumber(StoredValue.number(a, at + length - StoredValue.DEADLINE_BYTES), Long.BYTES);
+            }
+            if (!fields.isNone()) {
+                out.writeNumber(fields.firstMs(), Long.BYTES);
+                out.writeNumber(fields.lastMs(), Long.BYTES);
             }
             boolean tree = StoredValue.hasTree(head);
             if (type == Type.STRING) {
@@ -206,7 +213,8 @@ final class DatabaseSnapshot {
         Key previous = null;
         for (long i = 0; i < count; i++) {
             int kind = in.readByte();
-            int type = kind & ~HAS_DEADLINE;
+            boolean hasFieldTimes = (kind & ~HAS_DEADLINE) == (HAS_FIELD_TIMES | Type.HASH.ordinal());
+            int type = hasFieldTimes ? Type.HASH.ordinal() : kind & ~HAS_DEADLINE;
             if (type >= TYPES.length) {
                 throw damaged("a value has type " + type);
             }
@@ -220,11 +228,16 @@ final class DatabaseSnapshot {
             if (deadline == View.NO_DEADLINE && (kind & HAS_DEADLINE) != 0) {
                 throw damaged("a key has an invalid deadline");
             }
+            FieldTimes fields = hasFieldTimes
+                    ? new FieldTimes(in.readNumber(Long.BYTES), in.readNumber(Long.BYTES))
+                    : FieldTimes.NONE;
             Tx tx = engine.beginLoading(number, version);
             if (TYPES[type] == Type.STRING) {
                 readString(in, tx, key);
             } else {
-                readRows(in, tx.create(key, TYPES[type]), TYPES[type]);
+                Rows rows = tx.create(key, TYPES[type]);
+                readRows(in, rows, TYPES[type]);
+                rows.setTimes(fields);
             }
             if (deadline != View.NO_DEADLINE) {
                 tx.expireAt(key, deadline);

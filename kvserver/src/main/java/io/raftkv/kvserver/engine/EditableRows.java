@@ -65,6 +65,13 @@ final class EditableRows extends StoredRows {
     }
 
     @Override
+    public void setTimes(FieldTimes times) {
+        if (!times.equals(times())) {
+            tx.setFieldTimes(key, times);
+        }
+    }
+
+    @Override
     public void insert(long rank, byte[] value) {
         tx.steps.addChange(value.length);
         open();

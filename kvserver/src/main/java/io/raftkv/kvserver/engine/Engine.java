@@ -57,6 +57,17 @@ public interface Engine {
     /** Sets the receiver of changed keys. */
     void listen(@Nullable Listener changed);
 
+    /** Sets what notes the uses of keys by later commands and reads, or null. */
+    default void track(@Nullable KeyUsage usage) {}
+
+    /** Sets the {@link View#usageSource} of later reads. */
+    default void offer(KeyUsage.Source source) {}
+
+    /** Returns whether the heap has only present data now: no deleted values, and no old pages for a frozen state. */
+    default boolean hasOnlyLiveData() {
+        return true;
+    }
+
     /** Returns the number of steps of the last command, equal on all replicas. */
     long lastSteps();
 
@@ -87,11 +98,22 @@ public interface Engine {
     /** Returns the time of the last entry. */
     long lastTimeMs();
 
-    /** Returns the next deadline of a key, or {@link View#NO_DEADLINE}. */
+    /** Returns the next deadline of a key or a field, or {@link View#NO_DEADLINE}. */
     long nextDeadlineMs();
 
-    /** Removes up to {@code maxKeys} expired keys. Returns their number. */
-    int removeExpired(long timeMs, int maxKeys);
+    /** Knows the rows of hashes. */
+    @FunctionalInterface
+    interface FieldRemover {
+        /** Removes from 1 to {@code most} expired fields of a hash, or the whole hash if all have expired. Returns their number, or 1. */
+        int removeExpired(Tx tx, Key key, int most);
+    }
+
+    /**
+     * Removes up to {@code most} expired keys and fields. Returns their number.
+     *
+     * @param index of the log entry
+     */
+    int removeExpired(long index, long timeMs, int most, FieldRemover fields);
 
     /** Frees memory of deleted values. Returns whether some is left. */
     boolean tidy(int maxSteps);

@@ -13,6 +13,7 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
 
     private static final int MAX_ROW_BYTES = StoredValue.HEAD_BYTES
             + Math.max(MAX_SHORT_STRING_BYTES, EditableRows.MAX_PACKED_BYTES)
+            + StoredValue.FIELD_TIMES_BYTES
             + StoredValue.DEADLINE_BYTES;
 
     /** For the trees of values. */
@@ -210,9 +211,9 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
                             ? StoredValue.frameBytes(old) - length
                             : -LogicalBytes.ofRows(a, payload));
         }
-        if (StoredValue.expires(old)) {
-            account(0, -1, 0);
-            deadlines.remove(database, StoredValue.number(a, at + length - StoredValue.DEADLINE_BYTES), key);
+        if (StoredValue.hasTimes(old)) {
+            account(0, StoredValue.expires(old) ? -1 : 0, 0);
+            deadlines.remove(database, StoredValue.dueMs(old, a, at + length), key);
         }
     }
 
@@ -239,6 +240,7 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
         }
         database.keys = keysEditor.root();
         database.changes++;
+        use(key);
         if (listener != null) {
             listener.changed(database.number, key);
         }
@@ -256,6 +258,9 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
         keysEditor.remove();
         located = null;
         changed(key);
+        if (usage != null) {
+            usage.forget(database.number, key);
+        }
         account(-1, 0, -(LogicalBytes.KEY + key.bytes().length));
     }
 
@@ -271,18 +276,15 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
         int at = keysEditor.valueAt();
         int length = keysEditor.valueLength();
         long old = StoredValue.number(keysEditor.array(), at);
-        long deadline = StoredValue.expires(old)
-                ? StoredValue.number(keysEditor.array(), at + length - StoredValue.DEADLINE_BYTES)
-                : NO_DEADLINE;
+        long deadline = StoredValue.deadlineMs(old, keysEditor.array(), at + length);
+        FieldTimes fields = StoredValue.fieldTimes(old, keysEditor.array(), at + length);
         int newLength = StoredValue.frameBytes(old) + payloadLength;
         keysEditor.resize(newLength);
         changed(key);
         byte[] a = keysEditor.array();
         at = keysEditor.valueAt();
-        StoredValue.setNumber(a, at, StoredValue.head(StoredValue.type(old), tree, StoredValue.expires(old), index));
-        if (StoredValue.expires(old)) {
-            StoredValue.setNumber(a, at + newLength - StoredValue.DEADLINE_BYTES, deadline);
-        }
+        StoredValue.setNumber(a, at, StoredValue.withVersion(StoredValue.withTree(old, tree), index));
+        StoredValue.setTimes(old, a, at + newLength, deadline, fields);
         return at + StoredValue.HEAD_BYTES;
     }
 
@@ -395,9 +397,19 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
         return existed;
     }
 
-    /** Removes a key that has expired. */
-    void removeExpired(Key key) {
+    /**
+     * Removes a key that is due, or some of its fields.
+     *
+     * @return how many of either
+     */
+    int removeExpired(Key key, Engine.FieldRemover fields, int most) {
+        if (find(key) && foundDeadlineMs() > timeMs()) {
+            int removed = fields.removeExpired(this, key, most);
+            end();
+            return removed;
+        }
         drop(key);
+        return 1;
     }
 
     @Override
@@ -406,26 +418,37 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
         if (!findLive(key)) {
             return;
         }
+        setTimes(key, deadlineMs, foundFieldTimes());
+    }
+
+    /** Stores the field times of a key that exists, whether or not it has expired. */
+    void setFieldTimes(Key key, FieldTimes fields) {
+        if (!find(key)) {
+            throw new IllegalStateException("the command has removed key " + key);
+        }
+        setTimes(key, foundDeadlineMs(), fields);
+    }
+
+    /** Changes the key that was found last. */
+    private void setTimes(Key key, long deadlineMs, FieldTimes fields) {
         steps.change();
-        long old = foundDeadlineMs();
-        if (old != NO_DEADLINE) {
-            deadlines.remove(database, old, key);
+        long oldDue = foundDueMs();
+        if (oldDue != NO_DEADLINE) {
+            deadlines.remove(database, oldDue, key);
         }
-        boolean expires = deadlineMs != NO_DEADLINE;
-        if (expires) {
-            deadlines.add(database, deadlineMs, key);
+        long due = Math.min(deadlineMs, fields.firstMs());
+        if (due != NO_DEADLINE) {
+            deadlines.add(database, due, key);
         }
-        account(0, (expires ? 1 : 0) - (old != NO_DEADLINE ? 1 : 0), 0);
-        int payloadLength = payloadLength();
-        keysEditor.resize(payloadLength + (expires ? StoredValue.DEADLINE_BYTES : 0) + StoredValue.HEAD_BYTES);
+        long newHead = StoredValue.withTimes(StoredValue.withVersion(head, index), deadlineMs, fields);
+        account(0, (StoredValue.expires(newHead) ? 1 : 0) - (StoredValue.expires(head) ? 1 : 0), 0);
+        int length = payloadLength() + StoredValue.frameBytes(newHead);
+        keysEditor.resize(length);
         changed(key);
         byte[] a = keysEditor.array();
         int at = keysEditor.valueAt();
-        long newHead = StoredValue.withDeadline(StoredValue.withVersion(head, index), expires);
         StoredValue.setNumber(a, at, newHead);
-        if (expires) {
-            StoredValue.setNumber(a, at + StoredValue.HEAD_BYTES + payloadLength, deadlineMs);
-        }
+        StoredValue.setTimes(newHead, a, at + length, deadlineMs, fields);
     }
 
     @Override
@@ -435,7 +458,7 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
             throw new IllegalStateException("there is no key " + from);
         }
         steps.change();
-        long deadline = foundDeadlineMs();
+        long deadline = foundDueMs();
         int length = lift(from);
         put(to, length);
         if (deadline != NO_DEADLINE) {
@@ -479,18 +502,18 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
             throw new IllegalStateException("there is no key " + key);
         }
         steps.change();
-        long deadline = foundDeadlineMs();
+        long deadline = foundDueMs();
         long bytes = foundBytes();
-        int expiring = deadline == NO_DEADLINE ? 0 : 1;
+        int expiring = StoredValue.expires(head) ? 1 : 0;
         int length = lift(key);
         account(0, -expiring, -bytes);
-        if (expiring > 0) {
+        if (deadline != NO_DEADLINE) {
             deadlines.remove(database, deadline, key);
         }
         select(number);
         put(key, length);
         account(0, expiring, bytes);
-        if (expiring > 0) {
+        if (deadline != NO_DEADLINE) {
             deadlines.add(database, deadline, key);
         }
     }

@@ -26,6 +26,14 @@ class KeyspaceView implements View {
     private long lookups;
     private long hits;
 
+    /** Null while nobody needs it. */
+    @Nullable
+    KeyUsage usage;
+
+    KeyUsage.@Nullable Source usageSource;
+    /** The key that the present command has used last, so that it counts once. */
+    private @Nullable Key used;
+
     /** Where the value is that was found last: the array, the index of its head, and its length. */
     private byte[] array = {};
 
@@ -44,6 +52,7 @@ class KeyspaceView implements View {
         timeMs = newTimeMs;
         logTimeMs = newLogTimeMs;
         aheadOfLog = false;
+        used = null;
         steps.begin(maxSteps);
     }
 
@@ -84,22 +93,53 @@ class KeyspaceView implements View {
         return found;
     }
 
+    /** Like {@link #findLive}, for a command that reads the value. */
+    private boolean findToUse(Key key) {
+        boolean found = findLive(key);
+        if (found) {
+            use(key);
+        }
+        return found;
+    }
+
+    @Override
+    public KeyUsage.@Nullable Source usageSource() {
+        return usageSource;
+    }
+
+    @Override
+    public final void use(Key key) {
+        if (usage != null && !key.equals(used)) {
+            usage.use(database.number, key, timeMs);
+            used = key;
+        }
+    }
+
     final boolean hasExpired() {
-        if (!StoredValue.expires(head)) {
+        return StoredValue.hasTimes(head)
+                && hasPassed(Math.min(foundDeadlineMs(), foundFieldTimes().lastMs()));
+    }
+
+    @Override
+    public final boolean hasPassed(long deadlineMs) {
+        if (deadlineMs > timeMs || deadlineMs == NO_DEADLINE) {
             return false;
         }
-        long deadline = foundDeadlineMs();
-        if (deadline > timeMs) {
-            return false;
-        }
-        aheadOfLog |= deadline > logTimeMs;
+        aheadOfLog |= deadlineMs > logTimeMs;
         return true;
     }
 
     final long foundDeadlineMs() {
-        return StoredValue.expires(head)
-                ? StoredValue.number(array, at + length - StoredValue.DEADLINE_BYTES)
-                : NO_DEADLINE;
+        return StoredValue.deadlineMs(head, array, at + length);
+    }
+
+    final FieldTimes foundFieldTimes() {
+        return StoredValue.fieldTimes(head, array, at + length);
+    }
+
+    /** See {@link StoredValue#dueMs}. */
+    final long foundDueMs() {
+        return StoredValue.dueMs(head, array, at + length);
     }
 
     final byte[] foundArray() {
@@ -161,6 +201,11 @@ class KeyspaceView implements View {
     }
 
     @Override
+    public FieldTimes fieldTimes(Key key) {
+        return find(key) ? foundFieldTimes() : FieldTimes.NONE;
+    }
+
+    @Override
     public long version(Key key) {
         steps.add(1);
         return findLive(key) ? StoredValue.version(head) : 0;
@@ -174,7 +219,7 @@ class KeyspaceView implements View {
 
     @Override
     public byte @Nullable [] get(Key key) {
-        if (!findLive(key)) {
+        if (!findToUse(key)) {
             steps.add(1);
             return null;
         }
@@ -190,7 +235,7 @@ class KeyspaceView implements View {
     @Override
     public long length(Key key) {
         steps.add(1);
-        if (!findLive(key)) {
+        if (!findToUse(key)) {
             return 0;
         }
         checkType(Type.STRING);
@@ -200,7 +245,7 @@ class KeyspaceView implements View {
     @Override
     public byte[] get(Key key, long from, long to) {
         steps.addCall(Math.max(0, to - from));
-        boolean found = findLive(key);
+        boolean found = findToUse(key);
         if (found) {
             checkType(Type.STRING);
         }
@@ -220,7 +265,7 @@ class KeyspaceView implements View {
     @Override
     public @Nullable Rows rows(Key key, Type type) {
         steps.add(1);
-        if (!findLive(key)) {
+        if (!findToUse(key)) {
             return null;
         }
         checkType(type);
@@ -241,6 +286,18 @@ class KeyspaceView implements View {
         keys.at(database.keys, rank);
         enter(keys);
         return hasExpired() ? null : KeyBuffer.key(keys);
+    }
+
+    @Override
+    public long dueCount() {
+        return keys.count(database.deadlines);
+    }
+
+    @Override
+    public Key dueKeyAt(long rank) {
+        steps.add(1);
+        keys.at(database.deadlines, rank);
+        return KeyBuffer.expiringKey(keys);
     }
 
     @Override

@@ -163,6 +163,22 @@ public final class PageEngine implements Engine {
     }
 
     @Override
+    public void track(@Nullable KeyUsage usage) {
+        tx.usage = usage;
+        view.usage = usage;
+    }
+
+    @Override
+    public void offer(KeyUsage.Source source) {
+        view.usageSource = source;
+    }
+
+    @Override
+    public boolean hasOnlyLiveData() {
+        return deleted.isEmpty() && pages.isTidy() && !pages.holdsAny();
+    }
+
+    @Override
     public long lastSteps() {
         return tx.steps.taken();
     }
@@ -220,18 +236,17 @@ public final class PageEngine implements Engine {
     }
 
     @Override
-    public int removeExpired(long timeMs, int maxKeys) {
+    public int removeExpired(long index, long timeMs, int most, FieldRemover fields) {
         end();
         pages.relieve();
         logTimeMs = Math.max(logTimeMs, timeMs);
         int removed = 0;
         for (Database database : databases.values()) {
-            tx.beginCommand(database, 0, timeMs, MAX_STEPS);
-            for (Key key = nextExpired(database, timeMs, removed < maxKeys);
+            tx.beginCommand(database, index, timeMs, KeyspaceView.NO_LIMIT);
+            for (Key key = nextExpired(database, timeMs, removed < most);
                     key != null;
-                    key = nextExpired(database, timeMs, removed < maxKeys)) {
-                tx.removeExpired(key);
-                removed++;
+                    key = nextExpired(database, timeMs, removed < most)) {
+                removed += tx.removeExpired(key, fields, most - removed);
             }
         }
         return removed;

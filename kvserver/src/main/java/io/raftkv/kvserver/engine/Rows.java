@@ -32,6 +32,21 @@ public interface Rows {
     /** Removes a row. Returns whether it existed. */
     boolean remove(byte[] row);
 
+    /** Returns whether there is a row whose key is empty. Counts no step. */
+    default boolean hasEmptyKey() {
+        return contains(new byte[0]);
+    }
+
+    /** Returns when the fields of a hash expire. Counts no step. */
+    default FieldTimes times() {
+        return FieldTimes.NONE;
+    }
+
+    /** Sets when the fields of a hash expire. */
+    default void setTimes(FieldTimes times) {
+        throw new IllegalStateException("the rows were opened to read them");
+    }
+
     /** Returns the number of rows before {@code row}, which need not exist. */
     long rank(byte[] row);
 

@@ -27,6 +27,7 @@ class StoredRows implements Rows {
     boolean hasTree;
     long root = Pages.NONE;
     long count;
+    private FieldTimes times = FieldTimes.NONE;
 
     private final KeyspaceView view;
     private final TreeReader reader;
@@ -58,6 +59,7 @@ class StoredRows implements Rows {
             count = 0;
             return;
         }
+        times = view.foundFieldTimes();
         hasTree = StoredValue.hasTree(view.head);
         if (hasTree) {
             root = view.payloadNumber(0);
@@ -120,6 +122,17 @@ class StoredRows implements Rows {
     public final boolean contains(byte[] row) {
         view.steps.add(1);
         return find(row);
+    }
+
+    @Override
+    public final boolean hasEmptyKey() {
+        return find(NO_ARRAY);
+    }
+
+    @Override
+    public final FieldTimes times() {
+        refresh();
+        return exists ? times : FieldTimes.NONE;
     }
 
     @Override

@@ -26,6 +26,11 @@ public interface View {
     /** Returns the cluster time of the command, in ms since 1970. */
     long timeMs();
 
+    /** Returns whether a deadline has passed. The reply to a read then waits until the log has reached it, as for a key. */
+    default boolean hasPassed(long deadlineMs) {
+        return deadlineMs <= timeMs();
+    }
+
     /** Returns the type of a value, or null if the key is absent. */
     @Nullable
     Type type(Key key);
@@ -36,6 +41,11 @@ public interface View {
 
     /** Returns the cluster time at which a key expires, or {@link #NO_DEADLINE}, also if the key is absent. */
     long deadlineMs(Key key);
+
+    /** Returns when the fields of a hash expire, also if all have, and the key is not removed yet. Counts no step. */
+    default FieldTimes fieldTimes(Key key) {
+        return FieldTimes.NONE;
+    }
 
     /** Returns the log index of the last change of a key, or 0 if the key is absent. */
     long version(Key key);
@@ -81,6 +91,24 @@ public interface View {
     /** Returns the key with this rank in scan order, or null if the key has expired. {@code 0 <= rank < size()}. */
     @Nullable
     Key keyAt(long rank);
+
+    /** Returns the number of keys that have a deadline, or a field with one. */
+    default long dueCount() {
+        return 0;
+    }
+
+    /** Returns the key with this rank among those, in the order of their next deadlines. It may have expired. */
+    default Key dueKeyAt(long rank) {
+        throw new IndexOutOfBoundsException("no key has a deadline");
+    }
+
+    /** Returns what this server knows about the uses of keys; null in the log, where all replicas must agree. */
+    default KeyUsage.@Nullable Source usageSource() {
+        return null;
+    }
+
+    /** Notes the use of a key that exists, for eviction. Reading or changing its value does so too. */
+    default void use(Key key) {}
 
     /**
      * Visits the keys of positions {@code [from, to)} in order, and stops before a position once {@code maxKeys} were looked at. All keys

@@ -15,6 +15,7 @@ import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -209,8 +210,28 @@ final class ShardChanges implements CommandLog.Observer {
 
     @Override
     public void expired(int database, Set<Key> keys) {
+        removed(database, keys, key -> events.publish(database, 'x', "expired", key));
+    }
+
+    @Override
+    public void fieldsExpired(int database, Set<Key> keys) {
+        removed(database, keys, key -> {
+            events.publish(database, 'h', "hexpired", key);
+            if (!group.engine().read(database, group.engine().lastTimeMs()).contains(key)) {
+                events.publish(database, 'g', "del", key);
+            }
+        });
+    }
+
+    @Override
+    public void evicted(int database, Set<Key> keys) {
+        removed(database, keys, key -> events.publish(database, 'e', "evicted", key));
+    }
+
+    /** Reports what no client has removed. */
+    private void removed(int database, Set<Key> keys, Consumer<Key> publisher) {
         if (isNew()) {
-            keys.forEach(key -> events.publish(database, 'x', "expired", key));
+            keys.forEach(publisher);
         }
         invalidate(PlainDatabases.isPlain(database), keys);
         send(null); // Now, because the client that sends the next write has not caused this.

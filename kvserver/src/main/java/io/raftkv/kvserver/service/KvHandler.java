@@ -63,7 +63,7 @@ public final class KvHandler implements RespHandler {
         gate.databases(connection ->
                 PlainDatabases.forRights(ClientState.of(connection).nextDatabase()));
         gate.onChange(KvHandler::rightsChanged);
-        table.memory().count(queuedBytes::sum);
+        table.memory().countPassing(queuedBytes::sum);
         activity = new ServerActivity(statistics, table.memory());
         messages = new ClientMessages(table, limits, access.log(), statistics, monitors);
         tools = new ToolCommands(shards, config, shared, statistics, activity, monitors, pause, messages, gate);

@@ -2,6 +2,7 @@ package io.raftkv.kvserver.shard;
 
 import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.apply.CommandLog;
+import io.raftkv.kvserver.engine.View;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
@@ -12,7 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes expired keys. An expired key is absent for all commands at once; its removal frees the memory. Every server of the group has one
+ * Removes expired keys and fields. They are absent for all commands at once; their removal frees the memory. Every server of the group has one
  * instance, and only the leader's acts.
  *
  * <p>Threads: the loop of the shard.
@@ -31,6 +32,10 @@ final class KeyExpiry {
     private final ShardStateMachine state;
     private EventLoop.@Nullable Scheduled next;
     private final AtomicLong expired = new AtomicLong();
+    private final AtomicLong expiredFields = new AtomicLong();
+    /** Whether the leader has seen a deadline at its last check. */
+    private boolean hasDeadlines;
+
     private boolean isTidy = true;
     private boolean isUnderWay;
     private boolean isClosed;
@@ -42,7 +47,7 @@ final class KeyExpiry {
 
     /** Starts the periodic check. It continues while the group hibernates. */
     void start() {
-        boolean isIdle = isTidy && state.engine().expiringKeys() == 0;
+        boolean isIdle = isTidy && !hasDeadlines && state.engine().expiringKeys() == 0;
         next = group.loop().schedule(isIdle ? IDLE_NANOS : CHECK_NANOS, () -> {
             if (!isClosed) {
                 try {
@@ -58,18 +63,21 @@ final class KeyExpiry {
         isTidy = !state.tidy(TIDY_STEPS);
         // A leader whose data is damaged stops when it applies this command. Otherwise it could continue as long as
         // there are only reads.
-        if (!isUnderWay
-                && group.isLeader()
-                && (state.hasFailed() || state.engine().nextDeadlineMs() <= group.clusterTimeMs())) {
+        if (!isUnderWay && group.isLeader() && (state.hasFailed() || isDue())) {
             isUnderWay = true;
             group.proposeUsingReserve(CommandEncoder.expire(), new Completion() {
                 @Override
                 public void succeeded(@Nullable Object result) {
                     isUnderWay = false;
-                    if (result instanceof RespValue.Int removed) {
-                        expired.addAndGet(removed.value());
+                    long keys = result instanceof RespValue.Int removed ? removed.value() : 0;
+                    long fields = 0;
+                    if (result instanceof RespValue.Array both) {
+                        keys = both.asList().get(0).asLong();
+                        fields = both.asList().get(1).asLong();
                     }
-                    if (!isClosed && RespValue.integer(CommandLog.MAX_EXPIRED).equals(result)) {
+                    expired.addAndGet(keys);
+                    expiredFields.addAndGet(fields);
+                    if (!isClosed && keys + fields == CommandLog.MAX_EXPIRED) {
                         check();
                     }
                 }
@@ -81,6 +89,17 @@ final class KeyExpiry {
                 }
             });
         }
+    }
+
+    private boolean isDue() {
+        long deadlineMs = state.engine().nextDeadlineMs();
+        hasDeadlines = deadlineMs != View.NO_DEADLINE;
+        return deadlineMs <= group.clusterTimeMs();
+    }
+
+    /** Returns the number of fields that this server has removed as a leader. A hash that expires whole counts as one. Threads: any. */
+    long expiredFields() {
+        return expiredFields.get();
     }
 
     /** Returns the number of keys that this server has removed as a leader. Threads: any. */

@@ -45,6 +45,11 @@ public final class ServerMemory {
     private final AtomicLong heldBytes = new AtomicLong();
     private final List<LongSupplier> parts = new CopyOnWriteArrayList<>();
     private volatile long usedBytes;
+    /** The part of these that is lastingly in use. Less only while keys can be evicted. */
+    private volatile long liveBytes;
+
+    private final CacheBudget cache = new CacheBudget();
+    private final List<LongSupplier> passing = new CopyOnWriteArrayList<>();
     private volatile long largeWriteBytes;
     private volatile long countedNanos = System.nanoTime() - REFRESH_NANOS;
 
@@ -58,12 +63,22 @@ public final class ServerMemory {
         this.maxBytes = maxBytes;
         this.heapBytes = heapBytes;
         this.maxHeldBytes = Math.max(MIN_HELD_BYTES, heapBytes / 4);
-        parts.add(heldBytes::get);
+        countPassing(heldBytes::get);
     }
 
     /** Adds a source of used bytes. It is called on any thread, some hundred times per second. */
     public void count(LongSupplier part) {
         parts.add(part);
+    }
+
+    /** Like {@link #count}, for memory that will be free soon. No key is evicted for it. */
+    public void countPassing(LongSupplier part) {
+        parts.add(part);
+        passing.add(part);
+    }
+
+    public CacheBudget cache() {
+        return cache;
     }
 
     /** Returns {@code maxmemory} in bytes. */
@@ -114,16 +129,39 @@ public final class ServerMemory {
      * By default, these are 70 % and 85 % of the heap. Cheap.
      */
     public MemoryState state() {
-        long now = System.nanoTime();
-        if (now - countedNanos >= REFRESH_NANOS) {
-            countedNanos = now;
-            usedBytes = usedBytes();
-        }
-        long used = usedBytes;
+        refresh();
+        long live = liveBytes;
         long max = maxBytes;
-        return used <= max && used + largeWriteBytes <= maxWithLargeWrite()
-                ? MemoryState.FREE
-                : used <= (max + heapBytes) / 2 ? MemoryState.FULL : MemoryState.EXHAUSTED;
+        if (usedBytes > (max + heapBytes) / 2) {
+            return MemoryState.EXHAUSTED;
+        }
+        return live <= max && live + largeWriteBytes <= maxWithLargeWrite() ? MemoryState.FREE : MemoryState.FULL;
+    }
+
+    private void refresh() {
+        if (System.nanoTime() - countedNanos >= REFRESH_NANOS) {
+            countLiveBytes();
+        }
+    }
+
+    /** Counts now. A snapshot must neither empty a cache nor stop its writes, so the memory that it keeps is left out there. */
+    long countLiveBytes() {
+        countedNanos = System.nanoTime();
+        long used = usedBytes();
+        long live = cache.canFreeMemory()
+                ? used
+                        - cache.passingBytes()
+                        - passing.stream().mapToLong(LongSupplier::getAsLong).sum()
+                : used;
+        usedBytes = used;
+        liveBytes = live;
+        return live;
+    }
+
+    /** Returns whether eviction may have something to do. Cheap. */
+    boolean isNearlyFull() {
+        refresh();
+        return liveBytes > maxBytes / 100 * CacheBudget.TARGET_PERCENT;
     }
 
     /** Returns whether a large write may take so many bytes besides the data. */

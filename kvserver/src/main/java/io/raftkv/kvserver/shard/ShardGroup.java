@@ -35,6 +35,7 @@ public final class ShardGroup {
     private final SessionMachine sessions;
     private final ShardService service;
     private final KeyExpiry keyExpiry;
+    private final KeyEviction eviction;
     private final ReplicaComparison comparison;
     private final Listener listener;
     private final long sessionTtlMs;
@@ -74,7 +75,8 @@ public final class ShardGroup {
         this.state = state;
         state.observers().add(absentKeys);
         this.sessions = sessions;
-        this.service = new ShardService(group, state, sessions, directory);
+        this.eviction = new KeyEviction(group, state, directory.memory());
+        this.service = new ShardService(group, state, sessions, directory, eviction);
         this.keyExpiry = new KeyExpiry(group, state);
         this.comparison = new ReplicaComparison(group, state);
         this.listener = listener;
@@ -86,6 +88,7 @@ public final class ShardGroup {
         execute(() -> {
             sessionExpiry = SessionExpiry.start(group, sessions, sessionTtlMs);
             keyExpiry.start();
+            eviction.start(service::retrySoon);
             comparison.start();
             LongWrites longWrites = state.longWrites();
             if (longWrites != null) {
@@ -123,6 +126,7 @@ public final class ShardGroup {
 
         private void become(LeaderView next) {
             view = next;
+            eviction.leaderChanged();
             service.leaderChanged(next);
         }
     }
@@ -216,6 +220,21 @@ public final class ShardGroup {
     /** Returns the number of expired keys that this server has removed while it led the shard. Threads: any. */
     public long expiredKeys() {
         return keyExpiry.expiredKeys();
+    }
+
+    /** Like {@link #expiredKeys}, for the fields of hashes. */
+    public long expiredFields() {
+        return keyExpiry.expiredFields();
+    }
+
+    /** Like {@link #expiredKeys}, for keys that were evicted. */
+    public long evictedKeys() {
+        return eviction.evictedKeys();
+    }
+
+    /** Returns the memory of this replica. Threads: any. */
+    public long heapBytes() {
+        return engine().heapBytes() + sessions.heapBytes() + eviction.heapBytes();
     }
 
     /** Returns the present keys of cluster clients. */
@@ -316,6 +335,7 @@ public final class ShardGroup {
             sessionExpiry.close();
         }
         keyExpiry.close();
+        eviction.close();
         comparison.close();
     }
 }

@@ -20,8 +20,10 @@ final class ShardReads {
     private final RaftGroup group;
     private final ShardStateMachine state;
     private final LongReads longReads;
+    private final KeyEviction eviction;
 
-    ShardReads(RaftGroup group, ShardStateMachine state) {
+    ShardReads(RaftGroup group, ShardStateMachine state, KeyEviction eviction) {
+        this.eviction = eviction;
         this.group = group;
         this.state = state;
         this.longReads = new LongReads(group.loop());
@@ -30,6 +32,7 @@ final class ShardReads {
     /** Returns the data at the time of a request. */
     View view(Request request) {
         Engine engine = state.engine();
+        engine.offer(eviction);
         long repeatedMs = request.timeMs();
         return engine.read(
                 request.task.database(),

@@ -68,7 +68,12 @@ final class ShardService {
 
     private @Nullable Consumer<RespConnection> onWritten;
 
-    ShardService(RaftGroup group, ShardStateMachine state, SessionMachine sessions, ShardDirectory directory) {
+    ShardService(
+            RaftGroup group,
+            ShardStateMachine state,
+            SessionMachine sessions,
+            ShardDirectory directory,
+            KeyEviction eviction) {
         this.group = group;
         this.state = state;
         this.sessions = sessions;
@@ -76,8 +81,8 @@ final class ShardService {
         this.held = new HeldRequests(directory.memory());
         this.blocked = new BlockedRequests(group, state, directory.memory(), this::execute);
         this.leader = new KnownLeader(group, directory);
-        this.reads = new ShardReads(group, state);
-        this.writes = new ShardWrites(group, state, sessions, directory.memory());
+        this.reads = new ShardReads(group, state, eviction);
+        this.writes = new ShardWrites(group, state, sessions, directory.memory(), eviction);
     }
 
     /** Sets the listener that gets the connection of each write, after the reply was sent and before the next write is applied. */
@@ -215,8 +220,8 @@ final class ShardService {
             return;
         }
         RespValue instead = writes.propose(request, write, completion);
-        if (instead == ShardWrites.LATER) {
-            refusal = "earlier commands take long";
+        if (instead == ShardWrites.LATER || instead == ShardWrites.AFTER_EVICTION) {
+            refusal = instead == ShardWrites.LATER ? "earlier commands take long" : "eviction frees too little memory";
             hold(request);
         } else if (instead != null) {
             reply(request, instead);
@@ -227,7 +232,7 @@ final class ShardService {
     private void completed(Request request, @Nullable Object result) {
         assert group.loop().inLoop();
         Bytes write = request.task.write();
-        if (write != null && writes.applied(request, write) && !held.isEmpty()) {
+        if (write != null && writes.applied(request, write)) {
             retrySoon();
         }
         ShardRead read = request.task.read();
@@ -369,8 +374,8 @@ final class ShardService {
     }
 
     /** Retries the held requests after the present entry. */
-    private void retrySoon() {
-        if (!retryIsNext) {
+    void retrySoon() {
+        if (!retryIsNext && !held.isEmpty()) {
             retryIsNext = true;
             group.loop().execute(() -> {
                 retryIsNext = false;

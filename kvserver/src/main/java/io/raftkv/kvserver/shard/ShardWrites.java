@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
 final class ShardWrites {
     /** The result of {@link #propose} for a write that must wait. */
     static final RespValue LATER = RespValue.error("TRYAGAIN earlier commands take long");
+    /** The same, for a write that must wait for memory. */
+    static final RespValue AFTER_EVICTION = RespValue.error("TRYAGAIN keys are being evicted");
 
     static final Completion IGNORED = new Completion() {
         @Override
@@ -34,9 +36,16 @@ final class ShardWrites {
     private final ShardStateMachine state;
     private final ServerMemory memory;
     private final PartProposals parts;
+    private final KeyEviction eviction;
     private final SlowWrites slow = new SlowWrites();
 
-    ShardWrites(RaftGroup group, ShardStateMachine state, SessionMachine sessions, ServerMemory memory) {
+    ShardWrites(
+            RaftGroup group,
+            ShardStateMachine state,
+            SessionMachine sessions,
+            ServerMemory memory,
+            KeyEviction eviction) {
+        this.eviction = eviction;
         this.group = group;
         this.state = state;
         this.memory = memory;
@@ -46,7 +55,7 @@ final class ShardWrites {
     /**
      * Proposes a write. {@link #applied} or {@link #refused} must follow its completion.
      *
-     * @return null; or, if nothing was proposed, the reply or {@link #LATER}
+     * @return null; or, if nothing was proposed, the reply, {@link #LATER} or {@link #AFTER_EVICTION}
      */
     @Nullable
     RespValue propose(Request request, Bytes write, Completion completion) {
@@ -57,8 +66,13 @@ final class ShardWrites {
                     "TRYAGAIN the command was not executed, because shard " + ShardIds.shardOf(group.id())
                             + " needs a server whose disk is nearly full; delete data or free some space");
         }
+        eviction.beforeWrite();
         MemoryState room = memoryState();
-        if (takesMemory && room != MemoryState.FREE) {
+        if (room != MemoryState.FREE
+                && request.task.blocking() == null
+                && memory.cache().canFreeMemory()) {
+            return AFTER_EVICTION; // Also a script, which may need memory.
+        } else if (takesMemory && room != MemoryState.FREE) {
             Bytes refused = CommandEncoder.noMemoryInPlaceOf(write);
             if (refused == null) {
                 return CommandLog.NO_MEMORY_REPLY;

@@ -12,13 +12,16 @@ import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.Fields;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,10 +30,12 @@ import org.slf4j.LoggerFactory;
  * Executes RKV.BACKUP, by which a client copies a shard while it serves:
  *
  * <pre>
- * OPEN shard KEYS|DATABASES|database [SCRIPTS]     freezes the shard. Returns the number of the backup, and facts about it
- * READ backup part                                 returns a part, see {@link BackupStream#read}
- * CLOSE backup                                     releases the frozen state
+ * OPEN shard KEYS|DATABASES|database [SCRIPTS] [EXACT]   freezes the shard. Returns the number of the backup, and facts about it
+ * READ backup part                                       returns a part, see {@link BackupStream#read}
+ * CLOSE backup                                           releases the frozen state
  * </pre>
+ *
+ * <p>Without {@code EXACT}, streams lack the time at which each consumer last got an entry, so that Redis 7.0 can read them.
  *
  * <p>Any replica can do this. A follower has more time for it than the leader.
  *
@@ -60,7 +65,7 @@ final class BackupCommand implements CommandHandler {
     public void command(RespConnection connection, byte[][] args, Reply reply) {
         try {
             String subcommand = CommandSpec.lowerCase(args[1]);
-            if (subcommand.equals("open") && (args.length == 4 || args.length == 5)) {
+            if (subcommand.equals("open") && args.length >= 4) {
                 open(args, reply);
             } else if (subcommand.equals("read") && args.length == 4) {
                 reply.expect(BackupStream.PART_BYTES);
@@ -72,7 +77,7 @@ final class BackupCommand implements CommandHandler {
                 }
                 reply.ok();
             } else {
-                throw new CommandException("ERR use RKV.BACKUP OPEN shard KEYS|DATABASES|database [SCRIPTS], "
+                throw new CommandException("ERR use RKV.BACKUP OPEN shard KEYS|DATABASES|database [SCRIPTS] [EXACT], "
                         + "RKV.BACKUP READ backup part, or RKV.BACKUP CLOSE backup");
             }
         } catch (CommandException e) {
@@ -91,16 +96,18 @@ final class BackupCommand implements CommandHandler {
     private void open(byte[][] args, Reply reply) throws CommandException {
         long shard = Decimal.parse(args[2]);
         ShardDump.Databases databases = ShardDump.Databases.parse(args[3]);
-        boolean withScripts = args.length == 5;
-        if (withScripts && !CommandSpec.lowerCase(args[4]).equals("scripts")) {
+        List<String> words = Stream.of(args).skip(4).map(CommandSpec::lowerCase).toList();
+        if (!Set.of("scripts", "exact").containsAll(words)) {
             throw new CommandException("ERR syntax error");
         }
+        ShardDump.Content content =
+                new ShardDump.Content(databases, words.contains("scripts"), words.contains("exact"));
         ShardGroup group = table.group(shard);
         if (group == null) {
             throw new CommandException("ERR this server has no replica of shard " + shard);
         }
         group.dump(
-                dump -> open(group, dump, databases, withScripts, reply),
+                dump -> open(group, dump, content, reply),
                 failure -> reply.error("TRYAGAIN shard " + shard + ": " + failure.getMessage()));
     }
 
@@ -114,8 +121,7 @@ final class BackupCommand implements CommandHandler {
     }
 
     /** Runs on the loop of the shard. */
-    private void open(
-            ShardGroup group, ShardDump dump, ShardDump.Databases databases, boolean withScripts, Reply reply) {
+    private void open(ShardGroup group, ShardDump dump, ShardDump.Content content, Reply reply) {
         streams.values().removeIf(BackupStream::isAbandoned);
         long id = lastId.incrementAndGet();
         boolean hadMemory = table.memory().state() == MemoryState.FREE;
@@ -125,11 +131,11 @@ final class BackupCommand implements CommandHandler {
                 .add("backup", id)
                 .add("index", dump.index())
                 .add("time", dump.timeMs())
-                .add("keys", dump.keys(databases));
+                .add("keys", dump.keys(content.databases()));
         try {
             encoders.execute(() -> {
                 try {
-                    stream.write(dump, databases, withScripts);
+                    stream.write(dump, content);
                 } finally {
                     release(group, dump);
                 }

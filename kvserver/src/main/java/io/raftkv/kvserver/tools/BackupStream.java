@@ -111,9 +111,9 @@ final class BackupStream {
     }
 
     /** Encodes all records. Returns when the client has them, or does not need them any more. */
-    void write(ShardDump dump, ShardDump.Databases databases, boolean withScripts) {
+    void write(ShardDump dump, ShardDump.Content content) {
         try {
-            dump.write(databases, withScripts, new DumpOutput(records -> put(records, dump.written()), PART_BYTES));
+            dump.write(content, new DumpOutput(records -> put(records, dump.written()), PART_BYTES));
             put(RespValue.nil());
         } catch (Ended e) {
             // The reason is known to the client, or came from it.

@@ -111,16 +111,17 @@ final class InfoCommand implements CommandHandler {
         boolean all = wanted.contains("all") || wanted.contains("everything");
         boolean usual = wanted.isEmpty() || wanted.contains("default");
         PlainClient client = ClientState.of(connection).plain;
+        int database = ClientState.of(connection).database;
         if (!isCluster && client != null && (all || usual || wanted.contains("keyspace"))) {
-            client.countElsewhere(reply, counts -> reply.send(reply(wanted, all, usual, counts)));
+            client.countElsewhere(reply, counts -> reply.send(reply(wanted, all, usual, database, counts)));
         } else {
-            reply.send(reply(wanted, all, usual, NOTHING_ELSEWHERE));
+            reply.send(reply(wanted, all, usual, database, NOTHING_ELSEWHERE));
         }
     }
 
     /** @param keysElsewhere see {@link io.raftkv.kvserver.plain.DatabaseShards#countElsewhere} */
-    private RespValue reply(Set<String> wanted, boolean all, boolean usual, long[] keysElsewhere) {
-        Text text = new Text(keysElsewhere);
+    private RespValue reply(Set<String> wanted, boolean all, boolean usual, int database, long[] keysElsewhere) {
+        Text text = new Text(database, keysElsewhere);
         sections.forEach((name, lines) -> {
             String section = name.toLowerCase(Locale.ROOT);
             if (all || wanted.contains(section) || usual && !DETAILS.contains(section)) {
@@ -168,7 +169,9 @@ final class InfoCommand implements CommandHandler {
             text.bytes("total_system_memory", ProcessFacts.machineBytes());
         }
         text.bytes("maxmemory", table.memory().maxBytes())
-                .line("maxmemory_policy", "noeviction")
+                .line(
+                        "maxmemory_policy",
+                        table.memory().cache().policyOf(text.database).toString())
                 .line("heap_used", runtime.totalMemory() - runtime.freeMemory())
                 .line("heap_max", runtime.maxMemory());
     }
@@ -199,7 +202,8 @@ final class InfoCommand implements CommandHandler {
                 .line("instantaneous_output_kbps", decimals(rates.sentKilobytes(), 2))
                 .line("rejected_connections", activity.connections().rejected())
                 .line("expired_keys", sum(ShardGroup::expiredKeys))
-                .line("evicted_keys", 0)
+                .line("expired_subkeys", sum(ShardGroup::expiredFields))
+                .line("evicted_keys", sum(ShardGroup::evictedKeys))
                 .line("keyspace_hits", statistics.hits())
                 .line("keyspace_misses", statistics.misses())
                 .line("total_error_replies", statistics.errors());
@@ -281,6 +285,7 @@ final class InfoCommand implements CommandHandler {
     private void raft(Text text) {
         List<ShardGroup> groups = table.groups();
         text.line("raft_cluster_id", table.state().clusterId())
+                .line("raft_feature_level", table.state().level())
                 .line("raft_server_id", Long.toHexString(table.serverId()))
                 .line("raft_shards", table.shards())
                 .line("raft_replicas", groups.size())
@@ -307,10 +312,14 @@ final class InfoCommand implements CommandHandler {
     static final class Text {
         private static final String UNITS = "BKMGTP";
 
+        /** The one that the client has selected, in the engine. */
+        private final int database;
+
         private final long[] keysElsewhere;
         private final StringBuilder out = new StringBuilder();
 
-        private Text(long[] keysElsewhere) {
+        private Text(int database, long[] keysElsewhere) {
+            this.database = database;
             this.keysElsewhere = keysElsewhere;
         }
 

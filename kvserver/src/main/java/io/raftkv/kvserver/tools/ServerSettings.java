@@ -9,15 +9,12 @@ import io.raftkv.kvserver.metrics.ServerActivity;
 import io.raftkv.kvserver.metrics.SlowLog;
 import io.raftkv.kvserver.pubsub.ChangeNotifier;
 import io.raftkv.kvserver.route.LocalShards;
-import io.raftkv.kvserver.shard.ServerMemory;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /** Lists the settings of the configuration file, and those of Redis that tools read or change. */
 final class ServerSettings {
     private static final long MAX_MICROS = TimeUnit.DAYS.toMicros(365);
-
-    private static final int MIN_MEMORY = 1 << 20;
 
     private static final int MAX_REFUSALS = 10_000;
 
@@ -45,7 +42,8 @@ final class ServerSettings {
                 throw new CommandException(String.valueOf(e.getMessage()));
             }
         });
-        ServerMemory memory = shards.table.memory();
+        EvictionRows.addTo(settings, shards.table.memory());
+        TuningRows.addTo(settings);
         SlowLog slowLog = statistics.slowLog();
         AccessLog refusals = gate.control().log();
         settings.add(PasswordSetting.NAME, new PasswordSetting(gate)::shown)
@@ -59,7 +57,7 @@ final class ServerSettings {
                 .addOnly("save", "")
                 .addOnly("appendonly", "yes")
                 .addOnly("appendfsync", "always")
-                .addOnly("maxmemory-policy", "noeviction")
+
                 // No limit for replies: the server creates no more than the client reads.
                 .add("client-output-buffer-limit", "normal 0 0 0 slave 0 0 0 pubsub 33554432 8388608 60")
                 // Each port shows its own value of these two.
@@ -70,7 +68,6 @@ final class ServerSettings {
                 .add(
                         "maxmemory-clients",
                         () -> Long.toString(2 * activity.connections().maxReplyBytes()))
-                .addBytes("maxmemory", MIN_MEMORY, memory.heapBytes() / 10 * 9, memory::maxBytes, memory::setMaxBytes)
                 .add("maxclients", 1, MAX_CLIENTS, () -> activity.connections().max(), clients -> activity.connections()
                         .setMax((int) clients))
                 .add("timeout", 0, Integer.MAX_VALUE, activity::timeoutSeconds, activity::setTimeoutSeconds)

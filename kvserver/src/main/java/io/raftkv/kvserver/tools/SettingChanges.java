@@ -27,11 +27,16 @@ final class SettingChanges {
     private static final Set<String> OF_CLUSTER = Set.of(
             "acllog-max-len",
             "latency-monitor-threshold",
+            "maxmemory-policy",
+            "maxmemory-policy-overrides",
             "notify-keyspace-events",
             "slowlog-log-slower-than",
             "slowlog-max-len",
             "tcp-keepalive",
             "timeout");
+
+    /** These depend on the machine. But a client that sees one Redis cannot know which server leads, so all get its value until they restart. */
+    private static final Set<String> LIMITS = Set.of("maxmemory", "maxdisk-mb");
 
     private final Settings settings;
     private final SharedSettings shared;
@@ -68,12 +73,21 @@ final class SettingChanges {
     CompletableFuture<?> set(List<Map.Entry<String, String>> changes, boolean isPlain) throws CommandException {
         settings.check(changes).run();
         Map<String, String> ofCluster = new TreeMap<>();
+        Map<String, String> limits = new TreeMap<>();
         for (Map.Entry<String, String> change : changes) {
             String name = change.getKey().toLowerCase(Locale.ROOT);
             if (OF_CLUSTER.contains(name)) {
                 ofCluster.put(name, settings.value(name));
+            } else if (isPlain && LIMITS.contains(name)) {
+                limits.put(name, change.getValue());
             }
         }
+        return limits.isEmpty()
+                ? store(ofCluster, isPlain)
+                : CompletableFuture.allOf(passOn(limits), store(ofCluster, true));
+    }
+
+    private CompletableFuture<?> store(Map<String, String> ofCluster, boolean isPlain) {
         if (ofCluster.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
@@ -89,9 +103,10 @@ final class SettingChanges {
                 "the cluster has not stored the settings {}, so a restart before it has would undo their change: {}",
                 values.keySet(),
                 RespClient.causeOf(failure).getMessage());
-        if (!isPlain) {
-            return CompletableFuture.completedFuture(List.of());
-        }
+        return isPlain ? passOn(values) : CompletableFuture.completedFuture(List.of());
+    }
+
+    private CompletableFuture<List<RespValue>> passOn(Map<String, String> values) {
         List<byte[]> command = new ArrayList<>(List.of(bytes("CONFIG"), bytes("SET")));
         values.forEach((name, value) -> command.addAll(List.of(bytes(name), bytes(value))));
         return peers.ask(command.toArray(byte[][]::new));

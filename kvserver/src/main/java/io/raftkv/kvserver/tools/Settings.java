@@ -72,27 +72,25 @@ final class Settings {
 
     /** Adds an integer that can be changed. */
     Settings add(String name, long min, long max, LongSupplier value, LongConsumer change) {
-        return add(name, () -> Long.toString(value.getAsLong()), text -> {
-            if (!text.matches("-?\\d{1,18}")) {
-                throw new CommandException("argument couldn't be parsed into an integer");
-            }
-            return inRange(Long.parseLong(text), min, max, change);
-        });
+        return add(name, () -> Long.toString(value.getAsLong()), text -> inRange(integer(text), min, max, change));
     }
 
-    /** Adds a number of bytes that can be changed, also with a unit, as in {@code 100mb}. */
-    Settings addBytes(String name, long min, long max, LongSupplier value, LongConsumer change) {
-        return add(name, () -> Long.toString(value.getAsLong()), text -> inRange(bytes(text), min, max, change));
+    static long integer(String text) throws CommandException {
+        if (!text.matches("-?\\d{1,18}")) {
+            throw new CommandException("argument couldn't be parsed into an integer");
+        }
+        return Long.parseLong(text);
     }
 
-    private static Runnable inRange(long number, long min, long max, LongConsumer change) throws CommandException {
+    static Runnable inRange(long number, long min, long max, LongConsumer change) throws CommandException {
         if (number < min || number > max) {
             throw new CommandException("argument must be between " + min + " and " + max + " inclusive");
         }
         return () -> change.accept(number);
     }
 
-    private static long bytes(String text) throws CommandException {
+    /** Reads a number of bytes, also with a unit, as in {@code 100mb}. */
+    static long bytes(String text) throws CommandException {
         String lower = text.toLowerCase(Locale.ROOT);
         String unit = lower.replaceFirst("^\\d{1,12}", "");
         long factor =

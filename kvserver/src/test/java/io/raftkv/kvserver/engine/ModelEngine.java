@@ -34,6 +34,7 @@ public final class ModelEngine implements Engine {
     private static final class Value {
         final Type type;
         long deadlineMs = View.NO_DEADLINE;
+        FieldTimes fields = FieldTimes.NONE;
         long version;
         byte[] string = {};
         List<byte[][]> rows = new ArrayList<>();
@@ -47,10 +48,15 @@ public final class ModelEngine implements Engine {
         Value copy() {
             Value copy = new Value(type);
             copy.deadlineMs = deadlineMs;
+            copy.fields = fields;
             copy.version = version;
             copy.string = string.clone();
             copy.rows = new ArrayList<>(rows);
             return copy;
+        }
+
+        long dueMs() {
+            return Math.min(deadlineMs, fields.firstMs());
         }
 
         long bytes(Key key) {
@@ -77,8 +83,9 @@ public final class ModelEngine implements Engine {
                 if (value.type == Type.STRING) {
                     value.string = Objects.requireNonNull(view.get(key));
                 } else {
-                    Rows.Cursor row =
-                            Objects.requireNonNull(view.rows(key, value.type)).at(0);
+                    Rows rows = Objects.requireNonNull(view.rows(key, value.type));
+                    value.fields = rows.times();
+                    Rows.Cursor row = rows.at(0);
                     while (row.next()) {
                         value.rows.add(new byte[][] {value.type == Type.LIST ? NO_BYTES : row.row(), row.value()});
                     }
@@ -162,25 +169,33 @@ public final class ModelEngine implements Engine {
     public long nextDeadlineMs() {
         return databases.values().stream()
                 .flatMap(keys -> keys.values().stream())
-                .mapToLong(value -> value.deadlineMs)
+                .mapToLong(Value::dueMs)
                 .min()
                 .orElse(View.NO_DEADLINE);
     }
 
     @Override
-    public int removeExpired(long timeMs, int maxKeys) {
+    public int removeExpired(long index, long timeMs, int maxKeys, FieldRemover fields) {
         end();
         lastTimeMs = Math.max(lastTimeMs, timeMs);
         int removed = 0;
         for (Map.Entry<Integer, TreeMap<Key, Value>> database : databases.entrySet()) {
             TreeMap<Key, Value> keys = database.getValue();
             List<Key> due = keys.entrySet().stream()
-                    .filter(entry -> entry.getValue().deadlineMs <= timeMs)
-                    .sorted(Map.Entry.comparingByValue((a, b) -> Long.compare(a.deadlineMs, b.deadlineMs)))
+                    .filter(entry -> entry.getValue().dueMs() <= timeMs)
+                    .sorted(Map.Entry.comparingByValue((a, b) -> Long.compare(a.dueMs(), b.dueMs())))
                     .map(Map.Entry::getKey)
                     .limit(maxKeys - removed)
                     .toList();
             for (Key key : due) {
+                if (removed == maxKeys) {
+                    break;
+                } else if (keys.get(key).deadlineMs > timeMs) {
+                    removed +=
+                            fields.removeExpired(new Access(database.getKey(), index, timeMs), key, maxKeys - removed);
+                    end();
+                    continue;
+                }
                 keys.remove(key);
                 if (listener != null) {
                     listener.changed(database.getKey(), key);
@@ -229,6 +244,8 @@ public final class ModelEngine implements Engine {
                 write(out, entry.getKey().bytes());
                 out.writeByte(value.type.ordinal());
                 out.writeLong(value.deadlineMs);
+                out.writeLong(value.fields.firstMs());
+                out.writeLong(value.fields.lastMs());
                 out.writeLong(value.version);
                 write(out, value.string);
                 out.writeInt(value.rows.size());
@@ -257,6 +274,7 @@ public final class ModelEngine implements Engine {
                 Key key = Key.of(in.readNBytes(in.readInt()));
                 Value value = new Value(Type.values()[in.readByte()]);
                 value.deadlineMs = in.readLong();
+                value.fields = new FieldTimes(in.readLong(), in.readLong());
                 value.version = in.readLong();
                 value.string = in.readNBytes(in.readInt());
                 for (int rows = in.readInt(); rows > 0; rows--) {
@@ -331,11 +349,13 @@ public final class ModelEngine implements Engine {
 
         private @Nullable Value find(Key key) {
             Value value = keys.get(key);
-            if (value != null && value.deadlineMs <= timeMs) {
-                ahead |= value.deadlineMs > lastTimeMs;
-                return null;
-            }
-            return value;
+            return value == null || hasPassed(Math.min(value.deadlineMs, value.fields.lastMs())) ? null : value;
+        }
+
+        @Override
+        public boolean hasPassed(long deadlineMs) {
+            ahead |= deadlineMs <= timeMs && deadlineMs > lastTimeMs;
+            return deadlineMs <= timeMs;
         }
 
         private @Nullable Value find(Key key, Type type) {
@@ -566,6 +586,19 @@ public final class ModelEngine implements Engine {
         @Override
         public long size() {
             return rows.size();
+        }
+
+        @Override
+        public FieldTimes times() {
+            return value.fields;
+        }
+
+        @Override
+        public void setTimes(FieldTimes times) {
+            if (!times.equals(value.fields)) {
+                value.fields = times;
+                change();
+            }
         }
 
         private boolean isAt(int rank, byte[] row) {

@@ -3,6 +3,7 @@ package io.raftkv.kvserver.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftkv.kvserver.command.hash.Hash;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -216,8 +217,8 @@ class PageEngineTest {
         assertThat(engine.read(0, 300).contains(Key.of("k"))).isFalse();
         assertThat(engine.readAheadOfLog()).isFalse();
         assertThat(engine.size()).isEqualTo(1);
-        assertThat(engine.removeExpired(199, 10)).isZero();
-        assertThat(engine.removeExpired(200, 10)).isEqualTo(1);
+        assertThat(engine.removeExpired(0, 199, 10, Hash::removeExpired)).isZero();
+        assertThat(engine.removeExpired(0, 200, 10, Hash::removeExpired)).isEqualTo(1);
         assertThat(engine.nextDeadlineMs()).isEqualTo(View.NO_DEADLINE);
         assertThat(engine.size()).isZero();
     }

@@ -3,6 +3,7 @@ package io.raftkv.kvserver.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.raftkv.kvserver.command.hash.Hash;
 import io.raftkv.kvserver.engine.ModelDatabase.Value;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -130,7 +131,7 @@ final class RandomCommands {
                 .flatMap(each -> each.keys.values().stream())
                 .filter(value -> value.deadlineMs <= timeMs)
                 .count();
-        int removed = engine.removeExpired(timeMs, max);
+        int removed = engine.removeExpired(0, timeMs, max, Hash::removeExpired);
         assertThat(removed).isEqualTo((int) Math.min(expired, max));
         if (removed == expired) {
             for (ModelDatabase each : model) {

@@ -53,7 +53,8 @@ class LargeValuesTest {
             "unwatch",
             "spublish");
 
-    private static final Set<String> NOT_IN_REDIS = Set.of("delex", "delifeq", "digest", "rkv.bigkeys");
+    private static final Set<String> NOT_IN_REDIS =
+            Set.of("delex", "delifeq", "digest", "rkv.bigkeys", "rkv.extend", "rkv.replay");
 
     private static final int CACHE_BYTES = 32 << 20;
 

@@ -102,14 +102,14 @@ class RedisDifferenceTest extends SequenceComparison {
         assertThat(String.join("\n", found.values())).isEmpty();
     }
 
-    /** Both servers restore the values that RaftKV has dumped. */
+    /** Each server restores the values that the other one has dumped. */
     @Test
     void dumpsAreRestored() throws Exception {
         Connections pair = connect(2);
         selectCommands(pair);
         for (String name : List.copyOf(selected.keySet())) {
             if (!name.matches(
-                    "SET|MSET|APPEND|SETRANGE|INCRBY|HSET|HINCRBY|HDEL|SADD|SREM|PFADD|[LR]PUSH|ZADD|ZINCRBY|XADD|XDEL|XGROUP|XREADGROUP")) {
+                    "SET|MSET|APPEND|SETRANGE|INCRBY|HSET|HINCRBY|HDEL|HPEXPIREAT|SADD|SREM|PFADD|[LR]PUSH|ZADD|ZINCRBY|XADD|XDEL|XGROUP|XREADGROUP")) {
                 selected.remove(name);
             }
         }
@@ -117,8 +117,10 @@ class RedisDifferenceTest extends SequenceComparison {
             Set<String> keys = new LinkedHashSet<>();
             exchange(pair, sequence(new Random(seed)), keys);
             for (String key : keys) {
-                String dump = pair.raftkv().call("DUMP", key).text();
                 for (RawClient server : List.of(pair.redis(), pair.raftkv())) {
+                    String dump = (server == pair.redis() ? pair.raftkv() : pair.redis())
+                            .call("DUMP", key)
+                            .text();
                     assertThat(server.call("RESTORE", key, "0", dump, "REPLACE").text())
                             .isEqualTo("OK");
                 }

@@ -24,7 +24,7 @@ final class ExpiryModel implements Model<Call> {
 
     @Override
     public String key(Call call) {
-        return call.words().get(1);
+        return call.meaning().get(1);
     }
 
     @Override
@@ -54,12 +54,12 @@ final class ExpiryModel implements Model<Call> {
      */
     private static Step unknown(Value old, Call call) {
         boolean mayBeAbsent = old == null || old.expires();
-        boolean isLock = call.words().contains("NX");
+        boolean isLock = call.meaning().contains("NX");
         return execute(isLock && mayBeAbsent ? null : old, call, new Executed(RespValue.nil(), 0, NEVER / 2));
     }
 
     private static Step execute(Value old, Call call, Executed executed) {
-        List<String> words = call.words();
+        List<String> words = call.meaning();
         return switch (words.get(0)) {
             case "get" -> new Step(old, text(old));
             case "getdel" -> new Step(null, text(old));

@@ -15,7 +15,12 @@ class QuickSimulationTest {
 
     @Test
     void expiry() {
-        run(Simulator.of(ExpiryWorkload::new, ExpirySimulationTest.class));
+        run(Simulator.of(() -> new ExpiryWorkload(false), ExpirySimulationTest.class));
+    }
+
+    @Test
+    void expiryOfFields() {
+        run(Simulator.of(() -> new ExpiryWorkload(true), ExpirySimulationTest.class));
     }
 
     @Test

@@ -72,8 +72,8 @@ public record ServerConfig(
         @Setting(
                 name = "maxmemory",
                 text =
-                        "Memory for data and for pending requests. Above it, writes that need memory are refused with `OOM`;"
-                                + " reads and deletes continue. The rest of the heap is needed to serve.",
+                        "Memory for data and for pending requests. Above it, writes that need memory are refused with `OOM`,"
+                                + " unless `maxmemory-policy` removes keys. Reads and deletes continue. The rest of the heap is needed to serve.",
                 defaultValue = "70%")
         MemoryLimit maxMemory,
 
@@ -180,7 +180,9 @@ public record ServerConfig(
                         "The most memory for one command, transaction or script: its new data, temporary values and replies. Above it,"
                                 + " or if the heap would be more than 85 % full, the write fails and changes nothing.",
                 defaultValue = DEFAULT_WRITE_BYTES)
-        MemoryLimit maxWriteBytes) {
+        MemoryLimit maxWriteBytes,
+
+        EvictionSettings eviction) {
     static final int MIB = 1024 * 1024;
     static final int DEFAULT_WRITE_STEPS = 1_000_000_000;
     static final String DEFAULT_WRITE_BYTES = "85%";
@@ -204,7 +206,7 @@ public record ServerConfig(
         }
     }
 
-    /** Creates a configuration with the default limits of writes. Prefer {@link #builder}. */
+    /** Creates a configuration with the default limits of writes, and without eviction. Prefer {@link #builder}. */
     public ServerConfig(
             HostPort listen,
             HostPort announce,
@@ -256,7 +258,8 @@ public record ServerConfig(
                 admin,
                 insecure,
                 DEFAULT_WRITE_STEPS,
-                MemoryLimit.parse(DEFAULT_WRITE_BYTES));
+                MemoryLimit.parse(DEFAULT_WRITE_BYTES),
+                EvictionSettings.NONE);
     }
 
     /** Starts with the defaults. The setting {@code ip} has none. */

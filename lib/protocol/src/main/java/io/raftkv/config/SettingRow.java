@@ -80,6 +80,8 @@ public final class SettingRow {
             case "Secret" -> new Type("password", "PASSWORD", "allowed: any text", Secret::of);
             case "MemoryLimit" -> new Type("memory", "SIZE", MemoryLimit.ALLOWED, MemoryLimit::parse);
             case "EventClasses" -> new Type("letters", "LETTERS", EventClasses.ALLOWED, EventClasses::parse);
+            case "DatabasePolicies" ->
+                new Type("policies", "N=POLICY,...", DatabasePolicies.ALLOWED, DatabasePolicies::parse);
             case "HostPort" -> new Type("address", "ip:port", HostPort.ALLOWED, HostPort::parse);
             case "AdminAddress" -> new Type("address", "ip:port", AdminAddress.ALLOWED, AdminAddress::parse);
             case "List" -> new Type("addresses, repeated", "ip:port,...", HostPort.ALLOWED, SettingRow::remoteAddress);

@@ -95,6 +95,20 @@ public final class CoordinatorCommands {
         internal("user.delete", -2, "users", "Deletes users.");
         state("settings", 1, "servers", "Returns the settings that all KV servers share.");
         internal("settings.set", -3, "servers", "Changes settings that all KV servers share.");
+        row(
+                "backup.state",
+                1,
+                "backup",
+                "Returns what a backup keeps of services, settings and users.",
+                Set.of("@cluster"),
+                READ,
+                ADMIN);
+        cluster("backup.done", 2, "backup", "Notes when the last complete backup began.");
+        cluster(
+                "backup.counters",
+                -3,
+                "backup",
+                "Raises the fencing token, the versions of slots, and epochs to those of a backup.");
         state("level", 1, "upgrade", "Returns the feature level of the cluster.");
         state("upgrade", 1, "upgrade", "Returns the feature levels of the cluster and its servers.");
         cluster("upgrade.finish", 1, "upgrade", "Raises the feature level of the cluster.");

@@ -4,6 +4,7 @@ import static io.raftkv.protocol.KeyUse.INSERT;
 import static io.raftkv.protocol.KeyUse.LOOK;
 import static io.raftkv.protocol.KeyUse.READ_AND_UPDATE;
 import static io.raftkv.protocol.KeyUse.REMOVE;
+import static io.raftkv.protocol.KeyUse.TAKE;
 import static io.raftkv.protocol.KeyUse.UPDATE;
 
 import java.util.List;
@@ -18,13 +19,10 @@ final class HashRows {
                 .read("hmget", -3, "Returns the values of fields.", "fast")
                 .read("hgetall", 2, "Returns all fields and values of a hash.")
                 .tips("nondeterministic_output_order")
-                .differs("The fields have no particular order. Redis keeps the order of insertion in small hashes.")
                 .read("hkeys", 2, "Returns all fields of a hash.")
                 .tips("nondeterministic_output_order")
-                .differs("The fields have no particular order. Redis keeps the order of insertion in small hashes.")
                 .read("hvals", 2, "Returns all values of a hash.")
                 .tips("nondeterministic_output_order")
-                .differs("The fields have no particular order. Redis keeps the order of insertion in small hashes.")
                 .read("hlen", 2, "Returns the number of fields in a hash.", "fast")
                 .uses(LOOK)
                 .read("hstrlen", 3, "Returns the length of the value of a field.", "fast")
@@ -33,10 +31,8 @@ final class HashRows {
                 .uses(LOOK)
                 .read("hrandfield", -2, "Returns random fields of a hash.")
                 .tips("nondeterministic_output")
-                .differs("The fields have no particular order. Redis keeps the order of insertion in small hashes.")
                 .read("hscan", -3, "Returns a page of the fields and values of a hash.")
                 .tips("nondeterministic_output")
-                .differs("The fields have no particular order. Redis keeps the order of insertion in small hashes.")
                 .write("hset", -4, "Sets fields of a hash.", "denyoom", "fast")
                 .uses(UPDATE)
                 .event('h', "hset")
@@ -60,6 +56,34 @@ final class HashRows {
                         "fast")
                 .uses(READ_AND_UPDATE)
                 .event('h', "hincrbyfloat")
+                .write("hexpire", -6, "Lets fields expire after some seconds.", "fast")
+                .uses(UPDATE)
+                .event('h', "hexpire")
+                .write("hpexpire", -6, "Lets fields expire after some milliseconds.", "fast")
+                .uses(UPDATE)
+                .event('h', "hexpire")
+                .write("hexpireat", -6, "Lets fields expire at a time in seconds since 1970.", "fast")
+                .uses(UPDATE)
+                .event('h', "hexpire")
+                .write("hpexpireat", -6, "Lets fields expire at a time in milliseconds since 1970.", "fast")
+                .uses(UPDATE)
+                .event('h', "hexpire")
+                .read("httl", -5, "Returns the time to live of fields, in seconds.", "fast")
+                .tips("nondeterministic_output")
+                .read("hpttl", -5, "Returns the time to live of fields, in milliseconds.", "fast")
+                .tips("nondeterministic_output")
+                .read("hexpiretime", -5, "Returns when fields expire, in seconds since 1970.", "fast")
+                .read("hpexpiretime", -5, "Returns when fields expire, in milliseconds since 1970.", "fast")
+                .write("hpersist", -5, "Removes the deadlines of fields.", "fast")
+                .uses(UPDATE)
+                .event('h', "hpersist")
+                .write("hgetdel", -5, "Returns the values of fields, and deletes them.", "fast")
+                .uses(TAKE)
+                .event('h', "hdel")
+                .write("hgetex", -5, "Returns the values of fields, and changes their deadlines.", "fast")
+                .uses(READ_AND_UPDATE)
+                .write("hsetex", -6, "Sets fields and their deadlines.", "denyoom", "fast")
+                .uses(UPDATE)
                 .all();
     }
 }

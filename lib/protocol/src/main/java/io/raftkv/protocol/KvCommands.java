@@ -39,6 +39,7 @@ public final class KvCommands {
                         HyperLogLogRows.all(),
                         ScriptRows.all(),
                         GenericRows.all(),
+                        TransferRows.all(),
                         PubSubRows.all(),
                         SubcommandRows.all())
                 .flatMap(List::stream)

@@ -61,6 +61,13 @@ public final class ShardDump implements AutoCloseable {
         }
     }
 
+    /**
+     * What a file contains.
+     *
+     * @param isExact whether streams may have an encoding after Redis 7.0 to keep the times of their consumers
+     */
+    public record Content(Databases databases, boolean hasScripts, boolean isExact) {}
+
     /** Freezes the present state. {@link #close} has to follow. */
     public ShardDump(Engine engine, Scripts scripts, long index) {
         this.data = engine.freeze();
@@ -95,8 +102,9 @@ public final class ShardDump implements AutoCloseable {
     }
 
     /** Writes all records. The receiver may end this by an exception. */
-    public void write(Databases databases, boolean withScripts, DumpOutput out) {
-        if (withScripts) {
+    public void write(Content content, DumpOutput out) {
+        Databases databases = content.databases;
+        if (content.hasScripts) {
             for (byte[] script : scripts) {
                 out.type(RdbCode.SETTING);
                 out.string(SCRIPT);
@@ -115,26 +123,26 @@ public final class ShardDump implements AutoCloseable {
                 out.type(RdbCode.SIZES);
                 out.length(view.size());
                 out.length(0); // The keys with a deadline, which is a hint only.
-                write(view, out);
+                write(view, content.isExact, out);
             }
         });
         out.flush();
     }
 
-    private void write(View view, DumpOutput out) {
+    private void write(View view, boolean isExact, DumpOutput out) {
         List<Key> page = new ArrayList<>();
         long count = written;
         for (long at = 0; at != Position.END; ) {
             at = view.scan(at, Position.END, PAGE_KEYS, page::add);
             for (Key key : page) {
-                write(view, key, out);
+                write(view, key, isExact, out);
                 written = ++count;
             }
             page.clear();
         }
     }
 
-    private static void write(View view, Key key, DumpOutput out) {
+    private static void write(View view, Key key, boolean isExact, DumpOutput out) {
         Type type = view.type(key);
         if (type == null) {
             return; // The key has expired.
@@ -144,9 +152,10 @@ public final class ShardDump implements AutoCloseable {
             out.type(RdbCode.DEADLINE);
             out.time(deadlineMs);
         }
-        out.type(ValueDumper.codeOf(type));
+        int code = ValueDumper.codeOf(view, key, type, isExact);
+        out.type(code);
         out.string(key.bytes());
-        ValueDumper.write(out, view, key, type);
+        ValueDumper.writeInPieces(out, view, key, type, code);
     }
 
     @Override

@@ -2,64 +2,99 @@ package io.raftkv.kvserver.command.dump;
 
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Members;
+import io.raftkv.kvserver.command.hash.Hash;
 import io.raftkv.kvserver.command.stream.StreamDump;
-import io.raftkv.kvserver.command.stream.StreamEntries;
 import io.raftkv.kvserver.command.zset.SortedSet;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Rows;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.rdb.DumpOutput;
+import io.raftkv.rdb.FieldDeadlines;
 import io.raftkv.rdb.RdbCode;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes values as DUMP returns them. Each type has the simplest of the encodings that Redis reads. */
 final class ValueDumper {
     private static final int MAX_INTEGER_CHARS = 11;
+    private static final int DENSE_BYTES = 8_000;
 
     private ValueDumper() {}
 
     /** Encodes the value of a key that exists. */
-    static byte[] dump(View view, Key key, Type type) {
-        DumpOutput out = new DumpOutput(codeOf(type));
-        write(out, view, key, type);
+    static byte[] dump(View view, Key key, Type type, boolean isEarly) {
+        // The search for another encoding takes steps, which would change the results of early entries.
+        int code = isEarly && type == Type.STREAM ? RdbCode.STREAM : codeOf(view, key, type, false);
+        DumpOutput out = new DumpOutput(code);
+        write(out, view, key, type, code);
         return out.finish();
     }
 
-    /** Returns the number that stands before a value of this type. */
-    static int codeOf(Type type) {
+    /** Returns the number of the encoding for a value, see {@link ShardDump.Content}. */
+    static int codeOf(View view, Key key, Type type, boolean isExact) {
         return switch (type) {
             case STRING -> RdbCode.STRING;
             case LIST -> RdbCode.LIST;
             case SET -> RdbCode.SET;
-            case HASH -> RdbCode.HASH;
+            case HASH -> view.fieldTimes(key).isNone() ? RdbCode.HASH : RdbCode.HASH_WITH_DEADLINES;
             case ZSET -> RdbCode.ZSET;
-            case STREAM -> RdbCode.STREAM;
+            case STREAM -> StreamDump.codeOf(view, key, isExact);
         };
     }
 
     /** Writes the value of a key that exists, without the number of its type. */
-    static void write(DumpOutput out, View view, Key key, Type type) {
+    static void write(DumpOutput out, View view, Key key, Type type, int code) {
         switch (type) {
             case STRING -> {
                 byte[] value = view.get(key);
                 write(out, value == null ? new byte[0] : value);
             }
-            case HASH, SET -> members(out, Members.of(view, key, type), type == Type.HASH);
+            case HASH -> hash(out, Hash.of(view, key));
+            case SET -> set(out, Members.of(view, key, type));
             case LIST -> list(out, view.rows(key, type));
             case ZSET -> sortedSet(out, SortedSet.of(view, key));
-            case STREAM -> StreamDump.write(out, StreamEntries.get(view, key));
+            case STREAM -> StreamDump.write(out, view, key, code);
         }
     }
 
-    private static void members(DumpOutput out, Members members, boolean withValues) {
+    /** Writes a value of a file: as {@link #write}, but without a copy of a long string, and without its gaps. */
+    static void writeInPieces(DumpOutput out, View view, Key key, Type type, int code) {
+        long length = type == Type.STRING ? view.length(key) : 0;
+        if (length <= DENSE_BYTES) {
+            write(out, view, key, type, code);
+            return;
+        }
+        Iterable<byte[]> pieces = () -> LongStream.iterate(0, at -> at < length, at -> at + View.PIECE_BYTES)
+                .mapToObj(at -> view.get(key, at, Math.min(length, at + View.PIECE_BYTES)))
+                .iterator();
+        if (view.bytes(key) < length / 2) {
+            out.sparseString(length, pieces);
+        } else {
+            out.string(length, pieces);
+        }
+    }
+
+    private static void set(DumpOutput out, Members members) {
         out.length(members.size());
         for (Members.Cursor at = members.at(0); at.next(); ) {
             write(out, at.member());
-            if (withValues) {
-                write(out, at.value());
-            }
         }
+    }
+
+    private static void hash(DumpOutput out, Hash hash) {
+        if (hash.hasDeadlines()) {
+            FieldDeadlines.writeHead(out, hash.firstDeadlineMs(), hash.size());
+        } else {
+            out.length(hash.size());
+        }
+        hash.forEach(at -> {
+            if (hash.hasDeadlines()) {
+                FieldDeadlines.write(out, hash.firstDeadlineMs(), hash.deadlineMs(at.member()));
+            }
+            write(out, at.member());
+            write(out, at.value());
+        });
     }
 
     private static void sortedSet(DumpOutput out, SortedSet set) {

@@ -7,17 +7,21 @@ import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.FloatingNumber;
 import io.raftkv.kvserver.command.Members;
+import io.raftkv.kvserver.command.ReplyOrder;
 import io.raftkv.kvserver.command.ScanRequest;
 import io.raftkv.kvserver.command.string.StringCommands;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Tx;
-import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 
-/** The commands on hashes. The fields are {@link Members}, in an order that is not that of Redis. */
+/** The commands on hashes. {@link FieldCommands} has those that concern deadlines. */
 public final class HashCommands {
     private static final RespValue EMPTY_ARRAY = RespValue.array();
     private static final RespValue EMPTY_MAP = RespValue.map();
@@ -44,9 +48,9 @@ public final class HashCommands {
                 Command.read(87, "hexists", HashCommands::hexists).since(2),
                 Command.read(88, "hrandfield", HashCommands::hrandfield)
                         .replyBytes((view, args) -> Members.randomBytes(
-                                view, args.key(1), Type.HASH, args.count() == 2 ? 1 : args.integer(2)))
+                                view, args.key(1), fields(view, args).size(), args.count() == 2 ? 1 : args.integer(2)))
                         .since(2),
-                Command.read(89, "hscan", (view, args) -> ScanRequest.members(view, args, Type.HASH, true))
+                Command.read(89, "hscan", HashCommands::hscan)
                         .replyBytes((view, args) -> Math.min(view.bytes(args.key(1)), ScanRequest.MAX_REPLY_BYTES))
                         .since(2),
                 Command.write(90, "hset", HashCommands::hset).since(2),
@@ -57,8 +61,8 @@ public final class HashCommands {
                 Command.write(95, "hincrbyfloat", HashCommands::hincrbyfloat).since(2));
     }
 
-    private static Members fields(View view, Args args) {
-        return Members.of(view, args.key(1), Type.HASH);
+    private static Hash fields(View view, Args args) {
+        return Hash.of(view, args.key(1));
     }
 
     private static RespValue hget(View view, Args args) {
@@ -66,7 +70,7 @@ public final class HashCommands {
     }
 
     private static RespValue hmget(View view, Args args) {
-        Members fields = fields(view, args);
+        Hash fields = fields(view, args);
         List<RespValue> values = new ArrayList<>(args.count() - 2);
         for (int i = 2; i < args.count(); i++) {
             values.add(StringCommands.bulkOrNil(fields.get(args.get(i))));
@@ -79,7 +83,7 @@ public final class HashCommands {
         Key key = args.key(1);
         long bytes = view.bytes(key) * (args.count() - 2);
         if (bytes > SMALL_BYTES) {
-            Members fields = fields(view, args);
+            Hash fields = fields(view, args);
             bytes = 0;
             for (int i = 2; i < args.count(); i++) {
                 bytes += fields.length(args.get(i));
@@ -89,28 +93,38 @@ public final class HashCommands {
     }
 
     private static RespValue hgetall(View view, Args args) {
-        Members fields = fields(view, args);
-        if (fields.isEmpty()) {
-            return EMPTY_MAP;
-        }
         List<RespValue> all = new ArrayList<>();
-        for (Members.Cursor at = fields.at(0); at.next(); ) {
+        fields(view, args).forEach(at -> {
             all.add(RespValue.bulk(at.member()));
             all.add(RespValue.bulk(at.value()));
-        }
-        return new RespValue.MapValue(all);
+        });
+        return all.isEmpty() ? EMPTY_MAP : new RespValue.MapValue(all);
     }
 
     private static RespValue all(View view, Args args, boolean names) {
-        Members fields = fields(view, args);
-        if (fields.isEmpty()) {
-            return EMPTY_ARRAY;
-        }
         List<RespValue> all = new ArrayList<>();
-        for (Members.Cursor at = fields.at(0); at.next(); ) {
-            all.add(RespValue.bulk(names ? at.member() : at.value()));
+        fields(view, args).forEach(at -> all.add(RespValue.bulk(names ? at.member() : at.value())));
+        return all.isEmpty() ? EMPTY_ARRAY : RespValue.array(all);
+    }
+
+    private static RespValue hscan(View view, Args args) throws CommandException {
+        long cursor = ScanRequest.cursor(args.get(2), Members.END);
+        Hash hash = fields(view, args);
+        List<byte[]> words = new ArrayList<>(List.of(args.all()));
+        for (int i = 3; !args.isEarly() && i < words.size(); i += 2) {
+            while (i < words.size() && Args.is(words.get(i), "NOVALUES")) {
+                words.remove(i);
+            }
         }
-        return RespValue.array(all);
+        boolean withValues = words.size() == args.count();
+        Args rest = new Args(words.toArray(byte[][]::new), args.level(), 0);
+        RespValue page = ScanRequest.members(view, rest, cursor, hash.size(), hash::from, withValues);
+        if (!hash.isOrdered() || page.isError()) {
+            return page;
+        }
+        Map<byte[], Integer> places = new TreeMap<>(Arrays::compare);
+        hash.forEach(at -> places.put(at.member(), places.size()));
+        return ReplyOrder.ofPage(page, withValues ? 2 : 1, field -> Objects.requireNonNull(places.get(field)));
     }
 
     private static RespValue hlen(View view, Args args) {
@@ -133,12 +147,12 @@ public final class HashCommands {
         } else if (withValues && Math.abs(count) > Long.MAX_VALUE / 2) {
             throw new CommandException("ERR value is out of range");
         }
-        Members fields = fields(view, args);
-        if (fields.isEmpty()) {
+        Hash fields = fields(view, args);
+        if (fields.isAbsent()) {
             return args.count() == 2 ? RespValue.nil() : EMPTY_ARRAY;
         }
         List<RespValue> random = new ArrayList<>();
-        fields.random(view, args.random(), count, at -> {
+        fields.random(args.random(), count, at -> {
             random.add(RespValue.bulk(at.member()));
             if (withValues) {
                 random.add(RespValue.bulk(at.value()));
@@ -163,31 +177,34 @@ public final class HashCommands {
         if (args.count() % 2 != 0) {
             throw new CommandException(Errors.wrongArguments(name));
         }
-        Members fields = Members.change(tx, args.key(1), Type.HASH);
+        Hash fields = Hash.change(tx, args.key(1), args.level());
+        fields.checkRoom(Arrays.asList(args.all()).subList(2, args.count()), 2, false);
         int added = 0;
         for (int i = 2; i < args.count(); i += 2) {
-            added += fields.put(args.get(i), args.get(i + 1)) ? 1 : 0;
+            added += fields.put(args.get(i), args.get(i + 1), View.NO_DEADLINE) ? 1 : 0;
         }
+        fields.save();
         return added;
     }
 
-    private static RespValue hsetnx(Tx tx, Args args) {
+    private static RespValue hsetnx(Tx tx, Args args) throws CommandException {
         if (fields(tx, args).contains(args.get(2))) {
             return RespValue.integer(0);
         }
-        Members.change(tx, args.key(1), Type.HASH).put(args.get(2), args.get(3));
+        update(tx, args, args.get(3));
         return RespValue.integer(1);
     }
 
     private static RespValue hdel(Tx tx, Args args) {
-        if (fields(tx, args).isEmpty()) {
+        if (fields(tx, args).isAbsent()) {
             return RespValue.integer(0);
         }
-        Members fields = Members.change(tx, args.key(1), Type.HASH);
+        Hash fields = Hash.change(tx, args.key(1), args.level());
         int removed = 0;
         for (int i = 2; i < args.count(); i++) {
             removed += fields.remove(args.get(i)) ? 1 : 0;
         }
+        fields.save();
         return RespValue.integer(removed);
     }
 
@@ -196,7 +213,7 @@ public final class HashCommands {
         byte[] old = fields(tx, args).get(args.get(2));
         long before = old == null ? 0 : Decimal.parse(old, "ERR hash value is not an integer");
         long after = Decimal.add(before, difference);
-        Members.change(tx, args.key(1), Type.HASH).put(args.get(2), Decimal.bytesOf(after));
+        update(tx, args, Decimal.bytesOf(after));
         return RespValue.integer(after);
     }
 
@@ -209,7 +226,15 @@ public final class HashCommands {
         FloatingNumber before =
                 old == null ? FloatingNumber.ZERO : FloatingNumber.read(tx, old, "ERR hash value is not a float");
         byte[] after = before.plus(difference).bytes();
-        Members.change(tx, args.key(1), Type.HASH).put(args.get(2), after);
+        update(tx, args, after);
         return RespValue.bulk(after);
+    }
+
+    /** Writes the field that the command names, and keeps its deadline. */
+    private static void update(Tx tx, Args args, byte[] value) throws CommandException {
+        Hash fields = Hash.change(tx, args.key(1), args.level());
+        fields.checkRoom(List.of(args.get(2)), 1, false);
+        fields.put(args.get(2), value, fields.deadlineMs(args.get(2)));
+        fields.save();
     }
 }

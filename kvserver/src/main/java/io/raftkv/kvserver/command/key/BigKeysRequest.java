@@ -4,6 +4,7 @@ import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.Members;
+import io.raftkv.kvserver.command.hash.Hash;
 import io.raftkv.kvserver.command.stream.StreamEntries;
 import io.raftkv.kvserver.command.zset.SortedSet;
 import io.raftkv.kvserver.engine.Key;
@@ -90,7 +91,8 @@ public record BigKeysRequest(int count, int first, int last) {
     private static long elements(View view, Key key, Type type) {
         return switch (type) {
             case STRING -> 1;
-            case HASH, SET -> Members.of(view, key, type).size();
+            case HASH -> Hash.of(view, key).size();
+            case SET -> Members.of(view, key, type).size();
             case ZSET -> SortedSet.of(view, key).size();
             case LIST -> Objects.requireNonNull(view.rows(key, type)).size();
             case STREAM -> StreamEntries.get(view, key).size();

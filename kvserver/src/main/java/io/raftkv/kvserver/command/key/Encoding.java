@@ -2,6 +2,8 @@ package io.raftkv.kvserver.command.key;
 
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Members;
+import io.raftkv.kvserver.command.ScanRequest;
+import io.raftkv.kvserver.command.hash.Hash;
 import io.raftkv.kvserver.command.zset.SortedSet;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Rows;
@@ -25,7 +27,7 @@ final class Encoding {
     static String of(View view, Key key, Type type, boolean isEarly) {
         return switch (type) {
             case STRING -> ofString(view, key);
-            case HASH -> isPacked(Members.of(view, key, type)) ? "listpack" : "hashtable";
+            case HASH -> ofHash(Hash.of(view, key));
             case SET ->
                 isIntegers(Members.of(view, key, type))
                         ? "intset"
@@ -44,11 +46,15 @@ final class Encoding {
         return "raw";
     }
 
-    private static boolean isPacked(Members fields) {
-        if (fields.size() > MAX_PACKED_ROWS) {
-            return false;
+    private static String ofHash(Hash hash) {
+        if (hash.size() > MAX_PACKED_ROWS || !areShort(hash.cursor())) {
+            return "hashtable";
         }
-        for (Members.Cursor at = fields.at(0); at.next(); ) {
+        return hash.hasDeadlines() ? "listpackex" : "listpack";
+    }
+
+    private static boolean areShort(ScanRequest.Cursor at) {
+        while (at.next()) {
             if (at.member().length > MAX_PACKED_BYTES || at.value().length > MAX_PACKED_BYTES) {
                 return false;
             }
@@ -69,7 +75,7 @@ final class Encoding {
     }
 
     private static boolean isPackedSet(Members members) {
-        return members.size() <= MAX_PACKED_SCORES && isPacked(members);
+        return members.size() <= MAX_PACKED_SCORES && areShort(members.at(0));
     }
 
     private static boolean isPackedList(View view, Key key) {

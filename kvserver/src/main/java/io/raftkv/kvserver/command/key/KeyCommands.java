@@ -6,7 +6,9 @@ import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.KeyEvents;
 import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.kvserver.engine.FieldTimes;
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.engine.KeyUsage;
 import io.raftkv.kvserver.engine.Rows;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.Type;
@@ -26,7 +28,7 @@ public final class KeyCommands {
     public static List<Command> rows() {
         return List.of(
                 Command.read(40, "exists", KeyCommands::exists),
-                Command.read(41, "touch", KeyCommands::exists),
+                Command.read(41, "touch", KeyCommands::touch),
                 Command.read(42, "type", KeyCommands::type),
                 Command.write(43, "del", KeyCommands::del),
                 Command.write(44, "unlink", KeyCommands::del),
@@ -47,6 +49,17 @@ public final class KeyCommands {
         int count = 0;
         for (int i = 1; i < args.count(); i++) {
             count += view.contains(args.key(i)) ? 1 : 0;
+        }
+        return RespValue.integer(count);
+    }
+
+    private static RespValue touch(View view, Args args) {
+        int count = 0;
+        for (int i = 1; i < args.count(); i++) {
+            if (view.contains(args.key(i))) {
+                view.use(args.key(i));
+                count++;
+            }
         }
         return RespValue.integer(count);
     }
@@ -141,6 +154,7 @@ public final class KeyCommands {
                 copied.add(type == Type.LIST ? NO_ROW : at.row());
                 copied.add(at.value());
             }
+            FieldTimes times = rows.times();
             tx.select(database);
             tx.remove(to);
             Rows copy = tx.create(to, type);
@@ -151,6 +165,7 @@ public final class KeyCommands {
                     copy.put(copied.get(i), copied.get(i + 1));
                 }
             }
+            copy.setTimes(times);
         }
         tx.expireAt(to, deadlineMs);
     }
@@ -184,12 +199,33 @@ public final class KeyCommands {
         return switch (args.option(1)) {
             case "ENCODING" -> RespValue.bulk(Encoding.of(view, key, type, args.isEarly()));
             case "REFCOUNT" -> RespValue.integer(Encoding.references(view, key, type));
-            case "IDLETIME" -> RespValue.integer(0);
-            case "FREQ" ->
-                throw new CommandException(
-                        "ERR RaftKV does not note how often each key is used; RKV.HOTKEYS returns the keys that are used most");
+            case "IDLETIME" -> usage(view, key, false, args);
+            case "FREQ" -> usage(view, key, true, args);
             default -> throw new CommandException(Errors.SYNTAX);
         };
+    }
+
+    private static RespValue usage(View view, Key key, boolean asksFrequency, Args args) throws CommandException {
+        KeyUsage.Source source = view.usageSource();
+        if (source == null && !asksFrequency) {
+            return RespValue.integer(0);
+        } else if (source == null) {
+            throw new CommandException(
+                    args.isEarly()
+                            ? "ERR RaftKV does not note how often each key is used; RKV.HOTKEYS returns the keys that are used most"
+                            : "ERR only the leader knows how often a key is used; send OBJECT FREQ outside of transactions, scripts, and pipelines with writes");
+        } else if (asksFrequency != source.isByFrequency(view.database())) {
+            throw new CommandException(
+                    "ERR An LFU maxmemory policy is "
+                            + (asksFrequency
+                                    ? "not selected, access frequency not tracked"
+                                    : "selected, idle time not tracked")
+                            + ". Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.");
+        }
+        return RespValue.integer(
+                asksFrequency
+                        ? source.usage().frequency(view.database(), key, view.timeMs())
+                        : source.usage().idleMs(view.database(), key, view.timeMs()) / 1_000);
     }
 
     /** Executes MEMORY USAGE. The option SAMPLES has no effect, because the engine counts the bytes. */

@@ -1,6 +1,6 @@
 package io.raftkv.kvserver.command.key;
 
-import io.raftkv.kvserver.command.Members;
+import io.raftkv.kvserver.command.hash.Hash;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
@@ -60,7 +60,7 @@ final class SortPattern {
         if (field == null) {
             return type == Type.STRING ? view.get(key) : null;
         }
-        return type == Type.HASH ? Members.of(view, key, type).get(bytes(field)) : null;
+        return type == Type.HASH ? Hash.of(view, key).get(bytes(field)) : null;
     }
 
     private static byte[] bytes(String text) {

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.command.script;
 
+import io.raftkv.kvserver.command.Args;
 import io.raftkv.rdb.BadDumpException;
 import io.raftkv.rdb.DumpInput;
 import io.raftkv.rdb.DumpOutput;
@@ -30,9 +31,9 @@ public final class LibraryDump {
     }
 
     /** Returns the texts of the libraries. */
-    public static List<byte[]> read(byte[] payload) throws ScriptException {
+    public static List<byte[]> read(byte[] payload, int level) throws ScriptException {
         try {
-            DumpInput in = new DumpInput(payload);
+            DumpInput in = level < Args.CURRENT_LEVEL ? new DumpInput(payload).ofRedis7() : new DumpInput(payload);
             List<byte[]> texts = new ArrayList<>();
             while (!in.isAtEnd()) {
                 if (in.type() != RdbCode.LIBRARY) {

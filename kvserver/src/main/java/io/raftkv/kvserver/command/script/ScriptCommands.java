@@ -35,7 +35,7 @@ public final class ScriptCommands {
     private static final int COMPILED_BYTES_PER_STEP = 2;
     private static final int KEY_BYTES_PER_STEP = 8;
     /** Each server could have its own limit, but all replicas must refuse the same keys. */
-    private static final int MAX_KEY_BYTES = 1 << 16;
+    public static final int MAX_KEY_BYTES = 1 << 16;
 
     private static final RespValue NOT_ALLOWED = RespValue.error("ERR This Redis command is not allowed from script");
 

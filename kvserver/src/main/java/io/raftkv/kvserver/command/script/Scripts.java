@@ -187,7 +187,7 @@ public final class Scripts {
         if (policy.equals("FLUSH")) {
             restored.flushLibraries();
         }
-        for (byte[] text : LibraryDump.read(payload)) {
+        for (byte[] text : LibraryDump.read(payload, level)) {
             restored.loadLibrary(text, policy.equals("REPLACE"), level);
         }
         flushLibraries();

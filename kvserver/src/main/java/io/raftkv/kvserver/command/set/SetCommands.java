@@ -7,6 +7,7 @@ import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.KeyEvents;
 import io.raftkv.kvserver.command.Members;
+import io.raftkv.kvserver.command.ReplyOrder;
 import io.raftkv.kvserver.command.ScanRequest;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Tx;
@@ -32,9 +33,9 @@ public final class SetCommands {
                         .since(2),
                 Command.read(114, "srandmember", SetCommands::srandmember)
                         .replyBytes((view, args) -> Members.randomBytes(
-                                view, args.key(1), Type.SET, args.count() == 2 ? 1 : args.integer(2)))
+                                view, args.key(1), set(view, args).size(), args.count() == 2 ? 1 : args.integer(2)))
                         .since(2),
-                Command.read(115, "sscan", (view, args) -> ScanRequest.members(view, args, Type.SET, false))
+                Command.read(115, "sscan", SetCommands::sscan)
                         .replyBytes((view, args) -> Math.min(view.bytes(args.key(1)), ScanRequest.MAX_REPLY_BYTES))
                         .since(2),
                 Command.readValues(116, "sunion", (view, args) -> combine(view, args, SetOperation.UNION))
@@ -113,7 +114,13 @@ public final class SetCommands {
     }
 
     private static RespValue combine(View view, Args args, SetOperation operation) {
-        return new RespValue.SetValue(collect(view, args, 1, operation, RespValue::bulk));
+        List<RespValue> members = collect(view, args, 1, operation, RespValue::bulk);
+        return new RespValue.SetValue(args.isEarly() ? members : ReplyOrder.ofSet(members));
+    }
+
+    private static RespValue sscan(View view, Args args) throws CommandException {
+        RespValue page = ScanRequest.members(view, args, Type.SET, false);
+        return args.isEarly() ? page : ReplyOrder.ofSetPage(page);
     }
 
     /** Returns the result for the keys from the argument {@code first} on. */

@@ -1,19 +1,22 @@
 package io.raftkv.kvserver.command.stream;
 
-import io.raftkv.kvserver.command.CommandException;
-import io.raftkv.kvserver.command.dump.ValueRestorer;
 import io.raftkv.kvserver.command.stream.PendingEntries.Pending;
-import io.raftkv.kvserver.command.stream.StreamGroup.Consumer;
+import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.engine.View;
 import io.raftkv.rdb.DumpOutput;
 import io.raftkv.rdb.ListpackWriter;
+import io.raftkv.rdb.RdbCode;
 import io.raftkv.rdb.RdbStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
- * Encodes streams for {@link ValueDumper}, and stores decoded ones. {@link RdbStream} describes the encoding.
+ * Encodes streams for DUMP and backups. {@link RdbStream} describes the encoding.
  *
  * <p>Threads: any; this class has no state.
  */
@@ -40,9 +43,25 @@ public final class StreamDump {
         }
     }
 
+    /**
+     * Returns the oldest encoding that holds a stream, so that most servers read it.
+     *
+     * @param isExact whether it must also hold when each consumer last got an entry
+     */
+    public static int codeOf(View view, Key key, boolean isExact) {
+        StreamEntries stream = StreamEntries.get(view, key);
+        List<StreamGroup> groups = StreamGroup.all(stream);
+        if (stream.hasProducers()
+                || groups.stream().anyMatch(group -> group.pending().released() > 0)) {
+            return RdbCode.STREAM_WITH_RELEASED;
+        }
+        return isExact && !groups.isEmpty() ? RdbCode.STREAM_NEW : RdbCode.STREAM;
+    }
+
     /** Writes a stream behind its type. */
-    public static void write(DumpOutput out, StreamEntries stream) {
-        writeNodes(out, stream);
+    public static void write(DumpOutput out, View view, Key key, int code) {
+        StreamEntries stream = StreamEntries.get(view, key);
+        writeNodes(out, stream, out.hasReceiver());
         out.length(stream.size());
         write(out, stream.lastId());
         write(out, stream.firstId());
@@ -50,7 +69,26 @@ public final class StreamDump {
         out.length(stream.added());
         List<StreamGroup> groups = StreamGroup.all(stream);
         out.length(groups.size());
-        groups.forEach(group -> write(out, group));
+        groups.forEach(group -> write(out, group, code));
+        if (code == RdbCode.STREAM_WITH_RELEASED) {
+            producers(new Producers(stream, view.timeMs())).write(out);
+        }
+    }
+
+    private static RdbStream.Producers producers(Producers producers) {
+        List<RdbStream.Producer> all = new ArrayList<>();
+        for (Producers.Message message : producers.messages()) {
+            if (all.isEmpty() || !Arrays.equals(all.get(all.size() - 1).name(), message.producer())) {
+                all.add(new RdbStream.Producer(message.producer(), new ArrayList<>()));
+            }
+            all.get(all.size() - 1)
+                    .entries()
+                    .add(new RdbStream.Named(
+                            message.name(),
+                            new RdbStream.Id(message.id().ms(), message.id().sequence())));
+        }
+        Producers.State state = producers.state();
+        return new RdbStream.Producers(state.seconds(), state.most(), all, state.added(), state.repeated());
     }
 
     private static void write(DumpOutput out, StreamId id) {
@@ -58,29 +96,42 @@ public final class StreamDump {
         out.length(id.sequence());
     }
 
-    private static void writeNodes(DumpOutput out, StreamEntries stream) {
+    /** @param readsTwice whether the nodes are counted first, so that they need not fit into the memory */
+    private static void writeNodes(DumpOutput out, StreamEntries stream, boolean readsTwice) {
+        if (readsTwice) {
+            out.length(forEachNode(stream, false, entries -> {}));
+            forEachNode(stream, true, entries -> nodeOf(entries).forEach(out::string));
+        } else {
+            List<byte[]> nodes = new ArrayList<>();
+            out.length(forEachNode(stream, true, entries -> nodes.addAll(nodeOf(entries))));
+            nodes.forEach(out::string);
+        }
+    }
+
+    /** Returns the number of nodes. */
+    private static long forEachNode(StreamEntries stream, boolean withFields, Consumer<List<Entry>> visitor) {
         List<Entry> entries = new ArrayList<>();
-        List<byte[]> nodes = new ArrayList<>();
+        long nodes = 0;
         int bytes = 0;
         StreamEntries.Range at = stream.range(StreamId.MIN, StreamId.MAX, Long.MAX_VALUE, false);
         while (at.next()) {
             if (entries.size() == MAX_ENTRIES || bytes + at.length() > MAX_BYTES && !entries.isEmpty()) {
-                addNode(nodes, entries);
+                visitor.accept(entries);
                 entries.clear();
                 bytes = 0;
             }
-            entries.add(new Entry(at.id(), at.fields()));
+            nodes += entries.isEmpty() ? 1 : 0;
+            entries.add(new Entry(at.id(), withFields ? at.fields() : List.of()));
             bytes += at.length();
         }
         if (!entries.isEmpty()) {
-            addNode(nodes, entries);
+            visitor.accept(entries);
         }
-        out.length(nodes.size() / 2);
-        nodes.forEach(out::string);
+        return nodes;
     }
 
-    /** Adds the id of a node, and its listpack. */
-    private static void addNode(List<byte[]> nodes, List<Entry> entries) {
+    /** Returns the id of a node, and its listpack. */
+    private static List<byte[]> nodeOf(List<Entry> entries) {
         Entry first = entries.get(0);
         List<byte[]> names = new ArrayList<>();
         for (int i = 0; i < first.fields.size(); i += 2) {
@@ -106,14 +157,15 @@ public final class StreamDump {
             }
             node.number(items + 3);
         }
-        nodes.add(ByteBuffer.allocate(2 * Long.BYTES)
-                .putLong(first.id.ms())
-                .putLong(first.id.sequence())
-                .array());
-        nodes.add(node.toBytes());
+        return List.of(
+                ByteBuffer.allocate(2 * Long.BYTES)
+                        .putLong(first.id.ms())
+                        .putLong(first.id.sequence())
+                        .array(),
+                node.toBytes());
     }
 
-    private static void write(DumpOutput out, StreamGroup group) {
+    private static void write(DumpOutput out, StreamGroup group, int code) {
         out.string(group.name());
         write(out, group.lastId());
         out.length(group.read());
@@ -124,51 +176,29 @@ public final class StreamDump {
             out.time(pending.deliveredMs());
             out.length(pending.deliveries());
         }
-        List<Consumer> consumers = group.consumers();
+        List<StreamGroup.Consumer> consumers = group.consumers();
         out.length(consumers.size());
-        for (Consumer consumer : consumers) {
+        for (StreamGroup.Consumer consumer : consumers) {
             out.string(consumer.name());
             out.time(consumer.usedMs());
+            if (code >= RdbCode.STREAM_NEW) {
+                out.time(consumer.activeMs());
+            }
             out.length(group.pending().count(consumer));
             for (PendingEntries.Range at = group.pending().range(consumer, StreamId.MIN, StreamId.MAX); at.next(); ) {
                 out.pair(at.id().ms(), at.id().sequence());
             }
         }
-    }
-
-    /** Prepares a decoded stream for its key. */
-    public static ValueRestorer.Value read(RdbStream source) throws CommandException {
-        for (RdbStream.Group group : source.groups()) {
-            StreamGroup.checkName(group.name());
-            for (RdbStream.Consumer consumer : group.consumers()) {
-                StreamGroup.checkName(consumer.name());
+        if (code == RdbCode.STREAM_WITH_RELEASED) {
+            long released = group.pending().released();
+            out.length(released);
+            Iterator<Pending> queue = released == 0
+                    ? Collections.emptyIterator()
+                    : group.pending().queue().iterator();
+            for (; released > 0; released--) {
+                StreamId id = queue.next().id();
+                out.pair(id.ms(), id.sequence());
             }
         }
-        return (tx, key) -> {
-            StreamEntries stream = StreamEntries.create(tx, key);
-            source.entries().forEach(entry -> stream.add(id(entry.id()), entry.fields()));
-            stream.remember(id(source.lastId()), id(source.highestDeletedId()), source.added());
-            stream.save();
-            source.groups().forEach(group -> store(group, source.isOld(), stream));
-        };
-    }
-
-    private static StreamId id(RdbStream.Id id) {
-        return new StreamId(id.ms(), id.sequence());
-    }
-
-    private static void store(RdbStream.Group source, boolean isOld, StreamEntries stream) {
-        StreamId lastId = id(source.lastId());
-        StreamGroup group = StreamGroup.create(
-                stream, source.name(), lastId, isOld ? EarlyStreams.addedUpTo(stream, lastId) : source.read());
-        for (RdbStream.Consumer owner : source.consumers()) {
-            Consumer consumer = group.put(owner.name(), owner.usedMs(), owner.usedMs());
-            for (RdbStream.Pending pending : owner.pending()) {
-                group.pending()
-                        .put(new Pending(
-                                id(pending.id()), consumer.number(), pending.deliveredMs(), pending.deliveries()));
-            }
-        }
-        group.save();
     }
 }

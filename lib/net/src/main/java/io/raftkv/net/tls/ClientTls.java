@@ -1,16 +1,20 @@
 package io.raftkv.net.tls;
 
 import io.netty.channel.Channel;
+import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +46,18 @@ public final class ClientTls {
      */
     public static ClientTls open(@Nullable Path trusted, @Nullable Path certificate, @Nullable Path key)
             throws IOException {
+        return open(trusted, certificate, key, Tls13.VERSION);
+    }
+
+    /** As {@link #open}, for a server of another product, which may have only TLS 1.2. */
+    public static ClientTls openForOthers(@Nullable Path trusted, @Nullable Path certificate, @Nullable Path key)
+            throws IOException {
+        return open(trusted, certificate, key, Tls13.VERSION, "TLSv1.2");
+    }
+
+    private static ClientTls open(
+            @Nullable Path trusted, @Nullable Path certificate, @Nullable Path key, String... versions)
+            throws IOException {
         List<Path> paths = new ArrayList<>();
         if (trusted != null) {
             paths.add(trusted);
@@ -60,7 +76,7 @@ public final class ClientTls {
                 Identity identity = Identity.of(pems.get(own), pems.get(own + 1));
                 builder.keyManager(identity.key(), identity.chainArray());
             }
-            return Tls13.build(builder);
+            return Tls13.build(builder, versions);
         });
         return new ClientTls(files::value);
     }
@@ -90,5 +106,17 @@ public final class ClientTls {
         });
         channel.pipeline().addFirst(handler);
         return result;
+    }
+
+    /** Makes the handshake on a socket that blocks. The certificate of the server must be valid for {@code host}. */
+    public Socket start(Socket socket, String host, int port) throws IOException {
+        JdkSslContext jdk = (JdkSslContext) context.get();
+        SSLSocket encrypted = (SSLSocket) jdk.context().getSocketFactory().createSocket(socket, host, port, true);
+        SSLParameters parameters = encrypted.getSSLParameters();
+        parameters.setEndpointIdentificationAlgorithm(
+                "HTTPS"); // Otherwise the name in the certificate would not matter.
+        encrypted.setSSLParameters(parameters);
+        encrypted.startHandshake();
+        return encrypted;
     }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** What all TLS connections have in common: the version, the provider, and the threads for handshakes. */
 final class Tls13 {
-    /** The only version of the protocol that is accepted. */
+    /** The only version of the protocol that RaftKV accepts, and that its clients use. */
     static final String VERSION = "TLSv1.3";
 
     /** How long the closing of a connection may wait for the other side to read the end of the data. */
@@ -92,8 +92,12 @@ final class Tls13 {
     }
 
     static SslContext build(SslContextBuilder builder) throws IOException {
+        return build(builder, VERSION);
+    }
+
+    static SslContext build(SslContextBuilder builder, String... versions) throws IOException {
         try {
-            return builder.sslProvider(SslProvider.JDK).protocols(VERSION).build();
+            return builder.sslProvider(SslProvider.JDK).protocols(versions).build();
         } catch (SSLException | IllegalArgumentException e) {
             throw new IOException("a certificate cannot be used: " + Reasons.of(e), e);
         }

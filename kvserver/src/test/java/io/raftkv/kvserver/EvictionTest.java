@@ -1,0 +1,207 @@
+package io.raftkv.kvserver;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftkv.config.EvictionPolicy;
+import io.raftkv.config.StorageEngine;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import redis.clients.jedis.CommandArguments;
+import redis.clients.jedis.Connection;
+import redis.clients.jedis.Jedis;
+import redis.clients.jedis.Pipeline;
+import redis.clients.jedis.Protocol;
+import redis.clients.jedis.params.SetParams;
+
+/** Fills servers beyond {@code maxmemory}, through the plain port. */
+@Timeout(value = 3, unit = TimeUnit.MINUTES)
+class EvictionTest {
+    private static final int MAX_BYTES = 4 << 20;
+    private static final String VALUE = "x".repeat(2_000);
+    /** About as many keys fit. */
+    private static final int FITTING = MAX_BYTES / VALUE.length();
+
+    private static final int PRECIOUS = 100;
+
+    @TempDir
+    static Path folder;
+
+    private static TestCluster one;
+    private Jedis cache;
+
+    @BeforeAll
+    static void start() throws IOException {
+        one = new TestCluster(folder, 1, 1).startAll();
+    }
+
+    @AfterAll
+    static void stop() {
+        one.close();
+    }
+
+    private static Jedis connect(TestCluster cluster, int server, int database) {
+        Jedis jedis =
+                new Jedis(cluster.plain(server).host(), cluster.plain(server).port(), 60_000);
+        jedis.select(database);
+        return jedis;
+    }
+
+    @BeforeEach
+    void clear() {
+        cache = connect(one, 0, 1);
+        await().ignoreExceptions().until(() -> cache.flushAll().equals("OK"));
+        configure(cache, "noeviction", "none");
+    }
+
+    @AfterEach
+    void close() {
+        cache.close();
+    }
+
+    /** Either limit applies, depending on the engine of the test. */
+    private static void configure(Jedis client, String policy, String overrides) {
+        client.configSet(Map.of("maxmemory-policy", policy, "maxmemory-policy-overrides", overrides));
+        client.configSet("maxdisk-mb", Integer.toString(MAX_BYTES >> 20));
+        if (TestEngine.of(0) == StorageEngine.MEMORY) {
+            client.configSet("maxmemory", Integer.toString(MAX_BYTES));
+        }
+    }
+
+    /** Writes keys with a deadline, and fails if one is refused. */
+    private static void write(Jedis client, String prefix, int from, int to, long seconds) {
+        try (Pipeline pipeline = client.pipelined()) {
+            IntStream.range(from, to)
+                    .forEach(i -> pipeline.set(
+                            prefix + i, VALUE, seconds == 0 ? new SetParams() : new SetParams().ex(seconds)));
+            assertThat(pipeline.syncAndReturnAll()).containsOnly("OK");
+        }
+    }
+
+    private static String[] names(String prefix, int count) {
+        return IntStream.range(0, count).mapToObj(i -> prefix + i).toArray(String[]::new);
+    }
+
+    private static long info(Jedis client, String name) {
+        return client.info()
+                .lines()
+                .filter(line -> line.startsWith(name + ":"))
+                .mapToLong(line -> Long.parseLong(line.split(":")[1]))
+                .sum();
+    }
+
+    @ParameterizedTest
+    @EnumSource(value = EvictionPolicy.class, names = "NOEVICTION", mode = EnumSource.Mode.EXCLUDE)
+    void eachPolicyKeepsWhatItValues(EvictionPolicy policy) {
+        configure(cache, policy.toString(), "none");
+        long before = info(cache, "evicted_keys");
+        long lasting = policy == EvictionPolicy.VOLATILE_RANDOM ? 0 : 20_000;
+        write(cache, "precious", 0, PRECIOUS, lasting);
+        for (int from = 0; from < 3 * FITTING; from += 100) {
+            if (policy.toString().endsWith("lrm")) {
+                write(cache, "precious", 0, PRECIOUS, lasting);
+            } else if (policy.toString().matches(".*(lru|lfu)")) {
+                cache.touch(names("precious", PRECIOUS));
+            }
+            write(cache, "k", from, from + 100, 10_000);
+        }
+
+        await().untilAsserted(() -> assertThat(cache.dbSize()).isBetween(FITTING / 2L, (long) FITTING));
+        assertThat(info(cache, "evicted_keys") - before).isGreaterThan(FITTING);
+        assertThat(cache.exists(names("precious", PRECIOUS)))
+                .matches(kept ->
+                        policy == EvictionPolicy.ALLKEYS_RANDOM ? kept < PRECIOUS / 2 : kept > PRECIOUS * 9 / 10);
+    }
+
+    @Test
+    void withoutCandidatesWritesAreRefused() {
+        cache.configSet(Map.of("maxmemory-policy", "volatile-lru", "maxmemory", Integer.toString(MAX_BYTES)));
+        write(cache, "expiring", 0, 100, 10_000);
+        assertThatThrownBy(() -> IntStream.range(0, 100 * FITTING).forEach(i -> cache.set("k" + i, VALUE.repeat(20))))
+                .hasMessageStartingWith("OOM");
+        assertThat(cache.exists(names("expiring", 100))).isZero();
+        assertThat(cache.exists(names("k", 50))).isEqualTo(50);
+    }
+
+    @Test
+    void objectTellsWhatThePolicyUses() {
+        configure(cache, "allkeys-lfu", "2=allkeys-lru");
+        cache.set("k", "v");
+        cache.objectFreq("k");
+        IntStream.range(0, 300).forEach(i -> cache.get("k"));
+        assertThat(cache.objectFreq("k")).isBetween(7L, 20L);
+        assertThatThrownBy(() -> cache.objectIdletime("k")).hasMessageContaining("An LFU maxmemory policy is selected");
+        assertThat(cache.info("memory")).contains("maxmemory_policy:allkeys-lfu");
+
+        cache.select(2);
+        cache.set("k", "v");
+        assertThat(cache.info("memory")).contains("maxmemory_policy:allkeys-lru");
+        await().until(() -> cache.exists("k") && cache.objectIdletime("k") >= 1);
+        cache.get("k");
+        assertThat(cache.objectIdletime("k")).isZero();
+    }
+
+    @Test
+    void clientsLearnOfEvictedKeysAndExpiredFields() throws Exception {
+        configure(cache, "allkeys-random", "none");
+        cache.configSet("notify-keyspace-events", "Eehg");
+        try (Jedis listener = connect(one, 0, 1)) {
+            Connection connection = listener.getConnection();
+            connection.executeCommand(new CommandArguments(Protocol.Command.PSUBSCRIBE).add("__keyevent@1__:*"));
+            Supplier<String> next = () ->
+                    new String((byte[]) ((List<?>) connection.getOne()).get(2), StandardCharsets.UTF_8).split(":")[1];
+            cache.hset("h", "f", "v");
+            cache.hpexpire("h", 1, "f");
+            assertThat(Stream.generate(next).limit(4)).containsExactly("hset", "hexpire", "hexpired", "del");
+            write(cache, "k", 0, 2 * FITTING, 0);
+            assertThat(next.get()).isEqualTo("evicted");
+        } finally {
+            cache.configSet("notify-keyspace-events", "");
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void aQueueBesideTheCacheLosesNothingWhenTheLeaderStops(@TempDir Path root) throws Exception {
+        try (TestCluster three = new TestCluster(root, 3, 1).startAll();
+                RoutingClient routing = new RoutingClient()) {
+            int leader = three.leader(routing, "k");
+            try (Jedis client = connect(three, (leader + 1) % 3, 1);
+                    Jedis queue = connect(three, (leader + 2) % 3, 0)) {
+                configure(client, "noeviction", "1=allkeys-lru");
+                int rounds = 10 * FITTING / 100;
+                for (int round = 0; round < rounds; round++) {
+                    write(client, "k", 100 * round, 100 * round + 100, 0);
+                    queue.eval(
+                            "redis.call('SET', 'job' .. ARGV[1], 'x') return redis.call('LPUSH', 'jobs', ARGV[1])",
+                            0,
+                            Integer.toString(round));
+                    if (round == rounds / 2) {
+                        three.stop(leader);
+                    }
+                }
+                assertThat(queue.llen("jobs")).isEqualTo(rounds);
+                assertThat(queue.dbSize()).isEqualTo(rounds + 1);
+                await().untilAsserted(() -> assertThat(client.dbSize()).isBetween(FITTING / 2L, (long) FITTING));
+            }
+        }
+    }
+}
