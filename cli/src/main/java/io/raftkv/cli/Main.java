@@ -2,7 +2,6 @@ package io.raftkv.cli;
 
 import io.raftkv.cli.backup.BackupCommand;
 import io.raftkv.cli.backup.ExportCommand;
-import io.raftkv.cli.backup.ImportCommand;
 import io.raftkv.cli.backup.RestoreCommand;
 import io.raftkv.cli.bench.BenchCommand;
 import io.raftkv.cli.certs.CertsCommand;
@@ -11,6 +10,8 @@ import io.raftkv.cli.log.LogCommand;
 import io.raftkv.cli.node.CoordinatorCommand;
 import io.raftkv.cli.node.DevCommand;
 import io.raftkv.cli.node.ServerCommand;
+import io.raftkv.cli.redis.CompareCommand;
+import io.raftkv.cli.redis.ImportCommand;
 import io.raftkv.cli.role.ElectCommand;
 import io.raftkv.cli.role.LockCommand;
 import io.raftkv.cli.shell.ShellCommand;
@@ -128,6 +129,7 @@ public final class Main {
                 .add("restore", () -> new RestoreCommand(console))
                 .add("export", () -> new ExportCommand(console))
                 .add("import", () -> new ImportCommand(console))
+                .add("compare", () -> new CompareCommand(console))
                 .add("log", () -> new LogCommand(console))
                 .add("certs", () -> new CertsCommand(console))
                 .addMethod("version", this);

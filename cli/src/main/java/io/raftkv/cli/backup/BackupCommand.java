@@ -4,20 +4,19 @@ import io.raftkv.cli.ClusterOptions;
 import io.raftkv.cli.Console;
 import io.raftkv.cli.ExitCode;
 import io.raftkv.cli.Units;
-import io.raftkv.net.OwnerOnly;
+import io.raftkv.cli.transfer.ClusterServers;
+import io.raftkv.cli.transfer.Inspection;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -25,13 +24,12 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "backup",
         description = {
-            "Copy all data of the cluster into a folder, while the cluster serves.",
-            "The backup has every write that was acknowledged before it began. The files are RDB files, which Redis can load too. If"
-                    + " the command is interrupted, repeat it with the same folder."
+            "Copy the keys, scripts, users, settings and services of the cluster into a folder or to S3, while the cluster serves.",
+            "The backup has every write that was acknowledged before it began. The keys are in RDB files, which Redis can load too. If"
+                    + " the command is interrupted, repeat it."
         },
-        footer = {"", "Example: raftkv backup /backups/monday"})
+        footer = {"", "Examples: raftkv backup /backups/monday", "          raftkv backup --keep 7 s3://bucket/raftkv"})
 public final class BackupCommand implements Callable<Integer> {
-
     private final Console console;
 
     @Spec
@@ -41,11 +39,30 @@ public final class BackupCommand implements Callable<Integer> {
     @Mixin
     private final ClusterOptions options = new ClusterOptions();
 
+    @Mixin
+    private final StoreOptions store = new StoreOptions();
+
+    @Option(
+            names = "--keep",
+            paramLabel = "N",
+            description =
+                    "Make the backup in a new folder within FOLDER. Then delete all but the N newest backups of this cluster there.")
+    private @Nullable Integer keep;
+
+    @Option(names = "--keys-only", description = "Leave out users, settings and services.")
+    private boolean hasOnlyKeys;
+
+    @Option(
+            names = "--spool",
+            paramLabel = "FOLDER",
+            description = "Where the file of one shard is kept until S3 has it. Default: raftkv-backup.")
+    private Path spool = Path.of("raftkv-backup");
+
     @Parameters(
             paramLabel = "FOLDER",
             arity = "0..1",
-            description = "An empty folder, or one with an interrupted backup.")
-    private @Nullable Path folder;
+            description = StoreOptions.FOLDER + " It must be empty, or have an interrupted backup.")
+    private @Nullable String location;
 
     public BackupCommand(Console console) {
         this.console = console;
@@ -53,109 +70,51 @@ public final class BackupCommand implements Callable<Integer> {
 
     @Command(
             name = "verify",
-            description = "Read all files of a backup, and compare their checksums.",
+            description = "Read a whole backup as restore does, without a cluster: all checksums, and each value.",
             footer = {"", "Example: raftkv backup verify /backups/monday"})
-    int verify(@Parameters(paramLabel = "FOLDER", description = "The folder of the backup.") Path backup)
+    int verify(
+            @Mixin StoreOptions access,
+            @Parameters(paramLabel = "FOLDER", description = StoreOptions.FOLDER) String named)
             throws IOException {
-        Manifest manifest = BackupFolder.verify(backup, console);
-        console.out()
-                .println(String.format(
-                        Locale.ROOT,
-                        "sound: %,d keys in %d files (%s), begun at %s",
-                        manifest.keys(),
-                        manifest.files().size(),
-                        Units.bytes(manifest.bytes()),
-                        manifest.created()));
+        try (BackupStore folder = access.open(named, console)) {
+            StoredBackup backup = StoredBackup.open(folder, console);
+            long keys =
+                    Inspection.check(backup.source(false), console) + Inspection.check(backup.source(true), console);
+            Manifest manifest = backup.manifest();
+            console.out()
+                    .println(String.format(
+                            Locale.ROOT,
+                            "sound: %,d keys in %d files (%s), begun at %s; %s",
+                            keys,
+                            manifest.files().size(),
+                            Units.bytes(manifest.bytes()),
+                            manifest.created(),
+                            backup.coordinator() == null
+                                    ? "without users, settings and services"
+                                    : backup.coordinator()));
+        }
         return ExitCode.OK;
     }
 
     @Override
     public Integer call() throws IOException {
-        Path target = folder;
-        if (target == null) {
+        if (location == null) {
             throw new picocli.CommandLine.ParameterException(spec.commandLine(), "name a folder for the backup");
+        } else if (keep != null && keep < 1) {
+            throw new IllegalArgumentException("--keep " + keep + " would keep no backup; allowed: 1 or more");
         }
         Instant now = Clock.systemUTC().instant().truncatedTo(ChronoUnit.MILLIS);
-        try (ClusterServers cluster = new ClusterServers(options.resolve(console));
-                TransferProgress progress = new TransferProgress(console, "backup")) {
-            Manifest manifest = begin(target, cluster, now);
-            long[] bytes = {0};
-            for (int i = 0; i < manifest.shards(); i++) {
-                int shard = i;
-                for (String databases : List.of(ShardCopy.KEYS, ShardCopy.DATABASES)) {
-                    if (!manifest.contains(shard, databases)) {
-                        double before = shard + (databases.equals(ShardCopy.KEYS) ? 0 : 0.5);
-                        double shards = manifest.shards();
-                        Manifest.@Nullable Part file = copy(target, cluster, shard, databases, (part, more) -> {
-                            bytes[0] += more;
-                            progress.show((before + part / 2) / shards, bytes[0]);
-                        });
-                        if (file != null) {
-                            manifest = manifest.with(file);
-                            manifest.write(target);
-                        }
-                    }
-                }
-            }
-            manifest.completed().write(target);
-            progress.end();
+        try (BackupStore folder = store.open(location, spool, console);
+                ClusterServers cluster = new ClusterServers(options.resolve(console))) {
+            BackupSeries series = new BackupSeries(folder);
+            String id = cluster.id();
             console.out()
-                    .println(String.format(
-                            Locale.ROOT,
-                            "saved %,d keys in %s (%s)",
-                            manifest.keys(),
-                            target,
-                            Units.bytes(manifest.bytes())));
+                    .println(new BackupRun(console, cluster, keep == null ? folder : series.next(id, now), now)
+                            .run(hasOnlyKeys));
+            if (keep != null) {
+                series.keep(keep, id, console);
+            }
         }
         return ExitCode.OK;
-    }
-
-    /** Returns the manifest of an interrupted backup, or a new one. */
-    private Manifest begin(Path target, ClusterServers cluster, Instant now) throws IOException {
-        Manifest known = Manifest.read(target);
-        String id = cluster.id();
-        if (known == null) {
-            OwnerOnly.createFolder(target);
-            try (Stream<Path> files = Files.list(target)) {
-                if (files.anyMatch(file -> !file.toString().endsWith(".tmp"))) {
-                    throw new IllegalArgumentException(target + " is not empty; choose another folder");
-                }
-            }
-            Manifest manifest = new Manifest(id, now, cluster.routing().map().shards(), false, List.of());
-            manifest.write(target);
-            return manifest;
-        } else if (known.isComplete()) {
-            throw new IllegalArgumentException(
-                    target + " has a complete backup of " + known.created() + "; choose another folder");
-        } else if (!known.cluster().equals(id)) {
-            throw new IllegalArgumentException(
-                    target + " has an interrupted backup of another cluster; choose another folder");
-        }
-        console.err().println("continuing the backup that began at " + known.created());
-        return known;
-    }
-
-    /** Returns null if the shard has none of the databases, as most have. */
-    private static Manifest.@Nullable Part copy(
-            Path target, ClusterServers cluster, int shard, String databases, ShardCopy.Listener listener)
-            throws IOException {
-        String name = (databases.equals(ShardCopy.KEYS) ? "keys-" : "databases-") + shard + ".rdb";
-        Path path = target.resolve(name);
-        try (RdbFile file = new RdbFile(path)) {
-            ShardCopy.Facts facts = new ShardCopy(cluster, shard, databases, true).copyTo(file, listener);
-            if (databases.equals(ShardCopy.DATABASES) && facts.keys() == 0) {
-                return null;
-            }
-            long bytes = file.finish();
-            return new Manifest.Part(
-                    name,
-                    shard,
-                    databases,
-                    facts.index(),
-                    Instant.ofEpochMilli(facts.timeMs()),
-                    facts.keys(),
-                    bytes,
-                    Manifest.sha256(path));
-        }
     }
 }

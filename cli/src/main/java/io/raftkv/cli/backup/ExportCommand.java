@@ -4,9 +4,14 @@ import io.raftkv.cli.ClusterOptions;
 import io.raftkv.cli.Console;
 import io.raftkv.cli.ExitCode;
 import io.raftkv.cli.Units;
+import io.raftkv.cli.transfer.ClusterServers;
+import io.raftkv.cli.transfer.DatabaseOptions;
+import io.raftkv.cli.transfer.ShardCopy;
+import io.raftkv.cli.transfer.TransferProgress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -44,30 +49,27 @@ public final class ExportCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        databases.check();
+
         if (Files.exists(file) && !replaces) {
             throw new IllegalArgumentException(file + " exists; choose another name, or use --replace");
         }
         try (ClusterServers cluster = new ClusterServers(options.resolve(console));
                 RdbFile out = new RdbFile(file);
                 TransferProgress progress = new TransferProgress(console, "exporting")) {
-            int shards = cluster.routing().map().shards();
-            long keys = 0;
+            List<ShardCopy> shards = databases.in(cluster, false).shards();
+            FileCopy copy = new FileCopy(out);
             long[] bytes = {0};
-            for (int i = 0; i < shards; i++) {
-                int shard = i;
-                ShardCopy copy =
-                        new ShardCopy(cluster, shard, databases.part(), shard == 0); // All have the same scripts.
-                keys += copy.copyTo(out, (part, more) -> {
-                            bytes[0] += more;
-                            progress.show((shard + part) / shards, bytes[0]);
-                        })
-                        .keys();
+            for (ShardCopy shard : shards) {
+                copy.add(shard, (records, part) -> {
+                    bytes[0] += records.length;
+                    progress.show((shard.shard() + part) / shards.size(), bytes[0]);
+                });
             }
             long size = out.finish();
             progress.end();
             console.out()
-                    .println(String.format(Locale.ROOT, "exported %,d keys to %s (%s)", keys, file, Units.bytes(size)));
+                    .println(String.format(
+                            Locale.ROOT, "exported %,d keys to %s (%s)", copy.keys(), file, Units.bytes(size)));
         }
         return ExitCode.OK;
     }

@@ -1,16 +1,16 @@
 package io.raftkv.cli.backup;
 
+import static io.raftkv.cli.backup.JsonFields.map;
+import static io.raftkv.cli.backup.JsonFields.number;
+import static io.raftkv.cli.backup.JsonFields.text;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.raftkv.overview.Json;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,10 +24,20 @@ import org.jspecify.annotations.Nullable;
  * @param created when the backup began. Every write that was acknowledged before is contained
  * @param shards the number of shards of the cluster
  * @param isComplete whether all files are there
+ * @param coordinator the SHA-256 of the file {@value CoordinatorBackup#NAME}, or null if the backup has none
  */
-record Manifest(String cluster, Instant created, int shards, boolean isComplete, List<Part> files) {
+record Manifest(
+        String cluster,
+        Instant created,
+        int shards,
+        boolean isComplete,
+        List<Part> files,
+        @Nullable String coordinator) {
     static final String NAME = "backup.json";
-    private static final long FORMAT = 1;
+    /** Format 1 has no file of the coordinator, and no type after Redis 7.0. */
+    private static final long FORMAT = 2;
+
+    private static final String PART_NAME = "[a-z]+-\\d+\\.rdb";
 
     /**
      * A file.
@@ -47,11 +57,20 @@ record Manifest(String cluster, Instant created, int shards, boolean isComplete,
     Manifest with(Part file) {
         List<Part> all = new ArrayList<>(files);
         all.add(file);
-        return new Manifest(cluster, created, shards, isComplete, all);
+        return withFiles(all);
     }
 
-    Manifest completed() {
-        return new Manifest(cluster, created, shards, true, files);
+    Manifest withFiles(List<Part> others) {
+        return new Manifest(cluster, created, shards, false, others, null);
+    }
+
+    /** Returns whether a file with this name may belong to a backup, besides the manifest. */
+    static boolean isData(String name) {
+        return name.matches(PART_NAME) || name.equals(CoordinatorBackup.NAME);
+    }
+
+    Manifest completed(@Nullable String ofCoordinator) {
+        return new Manifest(cluster, created, shards, true, files, ofCoordinator);
     }
 
     boolean contains(int shard, String databases) {
@@ -67,15 +86,16 @@ record Manifest(String cluster, Instant created, int shards, boolean isComplete,
     }
 
     /** Reads the manifest of a folder, or returns null if there is none. */
-    static @Nullable Manifest read(Path folder) throws IOException {
-        Path path = folder.resolve(NAME);
-        if (!Files.exists(path)) {
+    static @Nullable Manifest read(BackupStore folder) throws IOException {
+        if (!folder.files().containsKey(NAME)) {
             return null;
         }
-        try {
-            Map<?, ?> map = map(Json.parse(Files.readString(path)));
-            if (number(map, "format") != FORMAT) {
-                throw new IOException(path + " has the format " + map.get("format") + "; this release reads " + FORMAT);
+        String path = folder.location(NAME);
+        try (InputStream in = folder.open(NAME)) {
+            Map<?, ?> map = map(Json.parse(new String(in.readAllBytes(), StandardCharsets.UTF_8)));
+            if (number(map, "format") < 1 || number(map, "format") > FORMAT) {
+                throw new IOException(
+                        path + " has the format " + map.get("format") + "; this release reads 1 to " + FORMAT);
             }
             List<Part> files = new ArrayList<>();
             if (map.get("files") instanceof List<?> list) {
@@ -88,7 +108,8 @@ record Manifest(String cluster, Instant created, int shards, boolean isComplete,
                     Instant.parse(text(map, "created")),
                     (int) number(map, "shards"),
                     Boolean.TRUE.equals(map.get("complete")),
-                    files);
+                    files,
+                    map.get("coordinator") == null ? null : text(map, "coordinator"));
         } catch (JsonProcessingException | RuntimeException e) {
             throw new IOException(path + " is damaged: " + e.getMessage(), e);
         }
@@ -96,7 +117,7 @@ record Manifest(String cluster, Instant created, int shards, boolean isComplete,
 
     private static Part part(Map<?, ?> map) {
         String name = text(map, "name");
-        if (!name.matches("[a-z]+-\\d+\\.rdb")) {
+        if (!name.matches(PART_NAME)) {
             throw new IllegalArgumentException("'" + name + "' is no file of a backup");
         }
         return new Part(
@@ -110,40 +131,20 @@ record Manifest(String cluster, Instant created, int shards, boolean isComplete,
                 text(map, "sha256"));
     }
 
-    private static Map<?, ?> map(@Nullable Object value) {
-        if (value instanceof Map<?, ?> map) {
-            return map;
-        }
-        throw new IllegalArgumentException("an object is missing");
-    }
-
-    private static String text(Map<?, ?> map, String name) {
-        if (map.get(name) instanceof String text) {
-            return text;
-        }
-        throw new IllegalArgumentException("the text '" + name + "' is missing");
-    }
-
-    private static long number(Map<?, ?> map, String name) {
-        if (map.get(name) instanceof Long number) {
-            return number;
-        }
-        throw new IllegalArgumentException("the number '" + name + "' is missing");
-    }
-
     /** Replaces the manifest of a folder. */
-    void write(Path folder) throws IOException {
+    void write(BackupStore folder) throws IOException {
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("format", FORMAT);
         map.put("cluster", cluster);
         map.put("created", created);
         map.put("shards", shards);
         map.put("complete", isComplete);
-        map.put("files", files.stream().map(Manifest::map).toList());
-        WholeFile.write(folder.resolve(NAME), Json.of(map).replace("{\"name\"", "\n  {\"name\"") + "\n");
+        map.put("coordinator", coordinator);
+        map.put("files", files.stream().map(Manifest::fields).toList());
+        folder.write(NAME, Json.of(map).replace("{\"name\"", "\n  {\"name\"") + "\n");
     }
 
-    private static Map<String, Object> map(Part file) {
+    private static Map<String, Object> fields(Part file) {
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("name", file.name);
         map.put("shard", file.shard);
@@ -154,22 +155,5 @@ record Manifest(String cluster, Instant created, int shards, boolean isComplete,
         map.put("bytes", file.bytes);
         map.put("sha256", file.sha256);
         return map;
-    }
-
-    /** Returns the SHA-256 of a file, in hexadecimal digits. */
-    static String sha256(Path file) throws IOException {
-        MessageDigest digest;
-        try {
-            digest = MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has SHA-256", e);
-        }
-        byte[] buffer = new byte[1 << 16];
-        try (InputStream in = Files.newInputStream(file)) {
-            for (int count = in.read(buffer); count > 0; count = in.read(buffer)) {
-                digest.update(buffer, 0, count);
-            }
-        }
-        return HexFormat.of().formatHex(digest.digest());
     }
 }

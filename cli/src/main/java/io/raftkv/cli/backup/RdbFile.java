@@ -1,5 +1,6 @@
 package io.raftkv.cli.backup;
 
+import io.raftkv.cli.transfer.WholeFile;
 import io.raftkv.net.OwnerOnly;
 import io.raftkv.rdb.RdbWriter;
 import java.io.BufferedOutputStream;
@@ -20,15 +21,6 @@ final class RdbFile implements AutoCloseable {
     private final FileChannel channel;
     private final OutputStream out;
     private final RdbWriter writer;
-
-    /** The disk has refused the data. Another server would not help. */
-    static final class WriteFailed extends IOException {
-        private static final long serialVersionUID = 1L;
-
-        WriteFailed(Path path, IOException cause) {
-            super(path + " could not be written: " + cause.getMessage(), cause);
-        }
-    }
 
     RdbFile(Path path) throws IOException {
         this.path = path;
@@ -65,7 +57,7 @@ final class RdbFile implements AutoCloseable {
         try {
             writer.write(records);
         } catch (IOException e) {
-            throw new WriteFailed(path, e);
+            throw new IOException(path + " could not be written: " + e.getMessage(), e);
         }
     }
 

@@ -1,14 +1,14 @@
 package io.raftkv.cli.backup;
 
-import io.raftkv.callback.ClientConfig;
 import io.raftkv.cli.ClusterOptions;
 import io.raftkv.cli.Console;
 import io.raftkv.cli.ExitCode;
+import io.raftkv.cli.transfer.ClusterServers;
+import io.raftkv.cli.transfer.Keyspace;
+import io.raftkv.cli.transfer.Transfer;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.function.IntUnaryOperator;
+import java.util.function.LongUnaryOperator;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -19,7 +19,8 @@ import picocli.CommandLine.Parameters;
         name = "restore",
         description = {
             "Write a backup to a cluster, which may have other servers and another number of shards.",
-            "All files are checked before anything is written. Keys that exist are kept, so an interrupted command can be repeated."
+            "All files are checked before anything is written, and compared with the cluster at the end. What exists is kept, so an"
+                    + " interrupted command can be repeated."
         },
         footer = {"", "Example: raftkv restore /backups/monday"})
 public final class RestoreCommand implements Callable<Integer> {
@@ -28,12 +29,23 @@ public final class RestoreCommand implements Callable<Integer> {
     @Mixin
     private final ClusterOptions options = new ClusterOptions();
 
-    @Option(names = "--replace", description = "Replace keys that exist.")
+    @Option(names = "--replace", description = "Replace the keys, users, settings and slots that exist.")
     private boolean replaces;
 
-    @Parameters(paramLabel = "FOLDER", description = "The folder of the backup.")
+    @Option(names = "--keys-only", description = "Leave out users, settings and services.")
+    private boolean hasOnlyKeys;
+
+    @Option(names = "--no-compare", description = "Do not compare the keys with the backup at the end.")
+    private boolean skipsComparison;
+
+    @Mixin
+    private final StoreOptions store = new StoreOptions();
+
+    @Parameters(
+            paramLabel = "FOLDER",
+            description = StoreOptions.FOLDER + " If it has several backups, the newest one is restored.")
     @SuppressWarnings("NullAway.Init") // picocli sets it
-    private Path folder;
+    private String location;
 
     public RestoreCommand(Console console) {
         this.console = console;
@@ -41,37 +53,38 @@ public final class RestoreCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Manifest manifest = BackupFolder.verify(folder, console);
-        List<Manifest.Part> keys = files(manifest, ShardCopy.KEYS);
-        List<Manifest.Part> databases = files(manifest, ShardCopy.DATABASES);
-        ClientConfig config = options.resolve(console);
-        long failures = 0;
-        try (ClusterServers cluster = new ClusterServers(config)) {
-            if (databases.stream().anyMatch(file -> file.keys() > 0)) {
-                try (Destination plain = new PlainDestination(cluster)) {
-                    failures += restore("databases", databases, plain, database -> database);
+        try (BackupStore folder = store.open(location, console)) {
+            StoredBackup backup = StoredBackup.open(folder, console);
+            CoordinatorBackup state = hasOnlyKeys ? null : backup.coordinator();
+            try (ClusterServers cluster = new ClusterServers(options.resolve(console));
+                    CoordinatorRestore coordinator =
+                            state == null ? null : new CoordinatorRestore(state, cluster, replaces);
+                    Transfer databases =
+                            backup.source(true).files().isEmpty() ? null : transfer(backup, cluster, true);
+                    Transfer keys = transfer(backup, cluster, false)) {
+                if (databases != null) {
+                    databases.check();
                 }
-            }
-            try (Destination destination = new ClusterDestination(config)) {
-                failures += restore("cluster keys", keys, destination, database -> 0);
+                keys.check();
+                keys.writeScripts(); // The files of the databases have the same.
+                boolean isSound = databases == null || restore("databases", databases);
+                isSound &= restore("cluster keys", keys);
+                if (coordinator != null) {
+                    console.out().println("coordinator: " + coordinator.run());
+                }
+                return isSound ? ExitCode.OK : ExitCode.FAILED;
             }
         }
-        return failures == 0 ? ExitCode.OK : ExitCode.FAILED;
     }
 
-    private static List<Manifest.Part> files(Manifest manifest, String databases) {
-        return manifest.files().stream()
-                .filter(file -> file.databases().equals(databases))
-                .toList();
+    private Transfer transfer(StoredBackup backup, ClusterServers cluster, boolean isPlain) throws IOException {
+        return new Transfer(console, backup.source(isPlain), new Keyspace(cluster, isPlain, null));
     }
 
-    private long restore(String what, List<Manifest.Part> files, Destination destination, IntUnaryOperator databases)
-            throws IOException {
-        RdbImport run = new RdbImport(console, destination, replaces, 0);
-        for (Manifest.Part file : files) {
-            run.run(folder.resolve(file.name()), databases);
-        }
-        console.out().println(what + ": " + run.summary());
-        return run.failures();
+    private boolean restore(String what, Transfer transfer) throws IOException {
+        transfer.write(replaces, Transfer.Change.NONE);
+        boolean isSound = skipsComparison ? transfer.hasSucceeded() : transfer.prove(LongUnaryOperator.identity());
+        console.out().println(what + ": " + transfer.summary());
+        return isSound;
     }
 }

@@ -1,7 +1,5 @@
 /**
- * Copies the data of a cluster to files and back, while the cluster serves: {@code backup}, {@code restore}, {@code export} and {@code import}.
- *
- * <p>Threads: the main thread, unless a class says otherwise.
+ * {@code raftkv backup}, {@code restore} and {@code export}: the data of a cluster as files, in a folder or in S3.
  */
 @NullMarked
 package io.raftkv.cli.backup;

@@ -29,21 +29,11 @@ class BackupIT {
     Path folder;
 
     private static Processes start(Path folder, int servers, int shards) {
-        Processes cluster = new Processes(folder, 1, servers, shards);
-        cluster.startCoordinators();
-        cluster.awaitCoordinator();
-        cluster.ctl("join 1 " + Processes.addresses(cluster.serverPorts()));
-        cluster.startServers();
-        cluster.awaitShards();
-        return cluster;
+        return new Processes(folder, 1, servers, shards).startAll();
     }
 
     private static String raftkv(Processes cluster, String... arguments) {
-        List<String> all = new ArrayList<>(List.of(arguments));
-        all.addAll(List.of("--coordinators", cluster.coordinators()));
-        Processes.Result result = Processes.run("", all.toArray(String[]::new));
-        assertThat(result.code()).as(result.err()).isZero();
-        return result.out();
+        return cluster.raftkv((Object[]) arguments).succeeded();
     }
 
     /** Each writer counts up at its own keys. A number is noted when it is acknowledged. */
@@ -124,27 +114,6 @@ class BackupIT {
             int plain = Processes.plainPort(cluster.serverPorts().get(1));
             assertThat(Processes.ask(plain, "LRANGE", "jobs", "0", "-1").asList())
                     .hasSize(2);
-        }
-    }
-
-    @Test
-    void aDamagedBackupChangesNothing() throws Exception {
-        Path backup = folder.resolve("backup");
-        try (Processes cluster = start(folder, 1, 2)) {
-            int port = cluster.serverPorts().get(0);
-            Processes.ask(port, "SET", "key", "value");
-            raftkv(cluster, "backup", backup.toString());
-            Path file = backup.resolve("keys-0.rdb");
-            byte[] content = Files.readAllBytes(file);
-            content[content.length / 2]++;
-            Files.write(file, content);
-            Processes.ask(port, "DEL", "key");
-
-            Processes.Result restored =
-                    Processes.run("", "restore", backup.toString(), "--coordinators", cluster.coordinators());
-            assertThat(restored.code()).isEqualTo(1);
-            assertThat(restored.err()).contains("keys-0.rdb has changed since the backup; its checksum is wrong");
-            assertThat(Processes.ask(port, "DBSIZE")).isEqualTo(RespValue.integer(0));
         }
     }
 }

@@ -56,6 +56,7 @@ public final class Processes implements AutoCloseable {
     private String level = "";
 
     private Build build = Build.PRESENT;
+    private List<String> commonOptions = List.of();
     /** The engine of all servers. If it is empty, every second server keeps its shards on disk. */
     private String engine = System.getProperty("raftkv.engine", "");
 
@@ -173,13 +174,48 @@ public final class Processes implements AutoCloseable {
         level = " -Draftkv.level=" + featureLevel;
     }
 
+    /** Gives the processes that start from now on a peer key, so that the cluster can have users. */
+    void usePeerKey() {
+        Path certificates = folder.resolve("certs");
+        assertThat(run("", "certs", certificates.toString()).code()).isZero();
+        commonOptions = List.of("--peer-key", certificates.resolve("peers.pem").toString());
+    }
+
+    /** Starts all processes as one group, and waits until they serve. */
+    Processes startAll() {
+        try {
+            startCoordinators();
+            startServers();
+            awaitCoordinator();
+            ctl("join 1 " + addresses(serverPorts));
+            awaitShards();
+            return this;
+        } catch (RuntimeException | AssertionError e) {
+            close();
+            throw e;
+        }
+    }
+
+    /** Runs {@code raftkv <arguments>} for this cluster, in this process. */
+    Result raftkv(Object... arguments) {
+        return run("", withCoordinators(arguments));
+    }
+
+    String[] withCoordinators(Object... arguments) {
+        return Stream.concat(Stream.of(arguments), Stream.of("--coordinators", coordinators()))
+                .map(String::valueOf)
+                .toArray(String[]::new);
+    }
+
     /** Lets the processes that start from now on run this build. */
     void setBuild(Build next) {
         build = next;
     }
 
     private void start(int port, String javaOptions, String... arguments) {
-        running.put(port, build.start(log(port), javaOptions + level, arguments));
+        String[] all =
+                Stream.concat(Stream.of(arguments), commonOptions.stream()).toArray(String[]::new);
+        running.put(port, build.start(log(port), javaOptions + level, all));
     }
 
     private Path log(int port) {
@@ -224,7 +260,19 @@ public final class Processes implements AutoCloseable {
     }
 
     /** The result of {@code raftkv <arguments>} in this process. */
-    public record Result(int code, String out, String err) {}
+    public record Result(int code, String out, String err) {
+        /** Returns the standard output of a command that must have succeeded. */
+        String succeeded() {
+            assertThat(code).as(out + err).isZero();
+            return out;
+        }
+
+        /** Returns the messages of a command that must have failed with this code. */
+        String failed(int expected) {
+            assertThat(code).as(out + err).isEqualTo(expected);
+            return err;
+        }
+    }
 
     public static Result run(String in, String... arguments) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();

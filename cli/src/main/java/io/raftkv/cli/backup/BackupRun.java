@@ -1,0 +1,191 @@
+package io.raftkv.cli.backup;
+
+import io.raftkv.cli.Console;
+import io.raftkv.cli.Units;
+import io.raftkv.cli.transfer.Capacity;
+import io.raftkv.cli.transfer.ClusterServers;
+import io.raftkv.cli.transfer.Destination;
+import io.raftkv.cli.transfer.ServerLink;
+import io.raftkv.cli.transfer.ShardCopy;
+import io.raftkv.cli.transfer.TransferProgress;
+import io.raftkv.cli.transfer.Uploader;
+import io.raftkv.cli.transfer.WholeFile;
+import io.raftkv.resp.RespValue;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes one backup, or completes an interrupted one. The manifest names a file as soon as its draft is complete, and is marked complete
+ * last.
+ *
+ * <p>Threads: one.
+ */
+final class BackupRun {
+    private final Console console;
+    private final ClusterServers cluster;
+    private final BackupStore folder;
+    private Manifest manifest;
+    private long bytes;
+
+    BackupRun(Console console, ClusterServers cluster, BackupStore folder, Instant now) throws IOException {
+        this.console = console;
+        this.cluster = cluster;
+        this.folder = folder;
+        this.manifest = begin(now);
+    }
+
+    /** Returns the manifest of an interrupted backup, or a new one. */
+    private Manifest begin(Instant now) throws IOException {
+        Manifest known = Manifest.read(folder);
+        String id = cluster.id();
+        String location = folder.location("");
+        if (known == null) {
+            if (!folder.files().isEmpty() || !folder.children().isEmpty()) {
+                throw new IllegalArgumentException(
+                        location + " is not empty; choose another folder, or use --keep for several backups in one");
+            }
+            Manifest empty = new Manifest(id, now, cluster.routing().map().shards(), false, List.of(), null);
+            empty.write(folder);
+            return empty;
+        } else if (known.isComplete()) {
+            throw new IllegalArgumentException(
+                    location + " has a complete backup of " + known.created() + "; choose another folder");
+        } else if (!known.cluster().equals(id)) {
+            throw new IllegalArgumentException(
+                    location + " has an interrupted backup of another cluster; choose another folder");
+        }
+        console.err().println("continuing the backup that began at " + known.created());
+        Map<String, Long> stored = folder.files();
+        List<Manifest.Part> usable = new ArrayList<>();
+        for (Manifest.Part file : known.files()) {
+            if (Objects.equals(stored.get(file.name()), file.bytes()) || putDraft(file)) {
+                usable.add(file);
+            }
+        }
+        return known.withFiles(usable);
+    }
+
+    /** Completes the upload of a file. Returns false if its draft is lost. */
+    private boolean putDraft(Manifest.Part file) throws IOException {
+        Path draft = folder.draft(file.name());
+        if (!Files.exists(draft) || !CheckedFile.sha256(draft).equals(file.sha256())) {
+            return false;
+        }
+        console.err().println("continuing the upload of " + file.name());
+        folder.put(file.name());
+        return true;
+    }
+
+    /** Returns one line about the complete backup. */
+    String run(boolean hasOnlyKeys) throws IOException {
+        // Servers of an earlier level know only the format of Redis 7.0, and have no more than it holds.
+        List<String> options = cluster.level() < Capacity.LEVEL ? List.of("SCRIPTS") : List.of("SCRIPTS", "EXACT");
+        try (TransferProgress progress = new TransferProgress(console, "backup")) {
+            for (int shard = 0; shard < manifest.shards(); shard++) {
+                for (String databases : List.of(ShardCopy.KEYS, ShardCopy.DATABASES)) {
+                    if (!manifest.contains(shard, databases)) {
+                        copy(new ShardCopy(cluster, shard, databases, options), progress);
+                    }
+                }
+            }
+        }
+        String more = hasOnlyKeys ? complete(null) : completeWithCoordinator();
+        return String.format(
+                Locale.ROOT,
+                "saved %,d keys in %s (%s)%s",
+                manifest.keys(),
+                folder.location(""),
+                Units.bytes(manifest.bytes()),
+                more);
+    }
+
+    private void copy(ShardCopy shard, TransferProgress progress) throws IOException {
+        boolean isPlain = shard.databases().equals(ShardCopy.DATABASES);
+        String name = (isPlain ? "databases-" : "keys-") + shard.shard() + ".rdb";
+        Path draft = folder.draft(name);
+        try (RdbFile file = new RdbFile(draft)) {
+            FileCopy copy = new FileCopy(file);
+            ShardCopy.Facts facts = copy.add(shard, (records, part) -> {
+                bytes += records.length;
+                progress.show((shard.shard() + ((isPlain ? 1 : 0) + part) / 2) / manifest.shards(), bytes);
+            });
+            if (isPlain && copy.keys() == 0) {
+                return; // Most shards have no databases.
+            }
+            long length = file.finish();
+            manifest = manifest.with(new Manifest.Part(
+                    name,
+                    shard.shard(),
+                    shard.databases(),
+                    facts.index(),
+                    Instant.ofEpochMilli(facts.timeMs()),
+                    copy.keys(),
+                    length,
+                    CheckedFile.sha256(draft)));
+        }
+        manifest.write(folder);
+        folder.put(name);
+    }
+
+    /** The coordinator comes last, so that its counters are at least those that the keys contain. */
+    private String completeWithCoordinator() throws IOException {
+        Destination nodes = reach();
+        if (nodes == null) {
+            return complete(null);
+        }
+        try (Uploader coordinator = new Uploader(nodes)) {
+            CoordinatorBackup state;
+            try {
+                state = CoordinatorBackup.of(coordinator);
+            } catch (IOException e) {
+                warn(e);
+                return complete(null);
+            }
+            String more = complete(state);
+            RespValue noted = coordinator.ask(
+                    0,
+                    ServerLink.bytes(
+                            "BACKUP.DONE", Long.toString(manifest.created().toEpochMilli())));
+            if (noted.isError()) {
+                console.err().println("the coordinator has not noted the time of this backup: " + noted.errorMessage());
+            }
+            return more;
+        }
+    }
+
+    private @Nullable Destination reach() {
+        try {
+            return cluster.coordinator();
+        } catch (IOException e) {
+            warn(e);
+            return null;
+        }
+    }
+
+    /** The keys are worth a backup also while the coordinator is down. */
+    private void warn(IOException why) {
+        console.err().println("WARNING: users, settings and services are not in this backup: " + why.getMessage());
+    }
+
+    /** Returns the end of the last message. */
+    private String complete(@Nullable CoordinatorBackup state) throws IOException {
+        String sha256 = null;
+        if (state != null) {
+            Path draft = folder.draft(CoordinatorBackup.NAME);
+            WholeFile.write(draft, state.toJson());
+            sha256 = CheckedFile.sha256(draft);
+            folder.put(CoordinatorBackup.NAME);
+        }
+        manifest = manifest.completed(sha256);
+        manifest.write(folder);
+        return state == null ? ", WITHOUT users, settings and services" : ", and " + state;
+    }
+}

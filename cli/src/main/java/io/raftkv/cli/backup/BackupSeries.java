@@ -1,0 +1,104 @@
+package io.raftkv.cli.backup;
+
+import io.raftkv.cli.Console;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** A folder with several backups, each in a folder that is named after the time at which it began. */
+record BackupSeries(BackupStore folder) {
+    private static final DateTimeFormatter NAME =
+            DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH-mm-ss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+    /** An older interrupted backup is not continued: its first files would be too old for a backup of today. */
+    private static final Duration RECENT = Duration.ofHours(6);
+
+    private record Member(BackupStore folder, Manifest manifest) {}
+
+    /** Returns the backups, the newest first. Folders with other names do not belong to the series. */
+    private List<Member> members() throws IOException {
+        List<Member> members = new ArrayList<>();
+        for (String name : folder.children()) {
+            Manifest manifest = name.matches("\\d{4}-\\d\\d-\\d\\dT\\d\\d-\\d\\d-\\d\\dZ")
+                    ? Manifest.read(folder.child(name))
+                    : null;
+            if (manifest != null) {
+                members.add(0, new Member(folder.child(name), manifest));
+            }
+        }
+        return members;
+    }
+
+    /** Returns the folder for the next backup: that of a recent interrupted one, or a new one. */
+    BackupStore next(String cluster, Instant now) throws IOException {
+        if (Manifest.read(folder) != null) {
+            throw new IllegalArgumentException(
+                    folder.location("") + " has a single backup; --keep needs a folder for several");
+        }
+        List<Member> own = ofCluster(cluster);
+        if (!own.isEmpty()
+                && !own.get(0).manifest.isComplete()
+                && own.get(0).manifest.created().isAfter(now.minus(RECENT))) {
+            return own.get(0).folder;
+        }
+        Set<String> used = folder.children();
+        return folder.child(Stream.iterate(now, time -> time.plusSeconds(1))
+                .map(NAME::format)
+                .filter(name -> !used.contains(name))
+                .findFirst()
+                .orElseThrow());
+    }
+
+    private List<Member> ofCluster(String cluster) throws IOException {
+        return members().stream()
+                .filter(member -> member.manifest.cluster().equals(cluster))
+                .toList();
+    }
+
+    /**
+     * Deletes all but the newest complete backups of a cluster. Those of other clusters stay: otherwise the timer of a new, empty cluster would
+     * delete the backups of the lost one.
+     */
+    void keep(int count, String cluster, Console console) throws IOException {
+        int kept = 0;
+        for (Member member : ofCluster(cluster)) {
+            if (kept < count && member.manifest.isComplete()) {
+                kept++;
+            } else if (kept > 0) {
+                // So it never looks complete while files are missing, and a later run finds the rest.
+                member.manifest.withFiles(List.of()).write(member.folder);
+                member.folder.delete(Manifest::isData);
+                member.folder.delete(Manifest.NAME::equals);
+                console.err().println("deleted " + member.folder.location(""));
+            }
+        }
+    }
+
+    /** Returns the folder of the newest complete backup. */
+    BackupStore newest(Console console) throws IOException {
+        Map<String, Member> byCluster = new LinkedHashMap<>();
+        members().stream()
+                .filter(member -> member.manifest.isComplete())
+                .forEach(member -> byCluster.putIfAbsent(member.manifest.cluster(), member));
+        List<String> locations = byCluster.values().stream()
+                .map(member -> member.folder.location(""))
+                .toList();
+        if (locations.isEmpty()) {
+            throw new IOException(folder.location("") + " has no backup: the file " + Manifest.NAME + " is missing");
+        } else if (locations.size() > 1) {
+            throw new IllegalArgumentException(
+                    folder.location("") + " has backups of several clusters; name one. The newest of each: "
+                            + String.join(", ", locations));
+        }
+        console.err().println("the newest backup is " + locations.get(0));
+        return byCluster.values().iterator().next().folder;
+    }
+}

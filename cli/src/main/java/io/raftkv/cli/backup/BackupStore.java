@@ -1,0 +1,48 @@
+package io.raftkv.cli.backup;
+
+import io.raftkv.cli.transfer.WholeFile;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.function.Predicate;
+
+/**
+ * A folder that has the files of a backup, or several such folders: on this machine, or in S3.
+ *
+ * <p>Threads: one.
+ */
+interface BackupStore extends AutoCloseable {
+    /** Returns the name by which users know the folder, or one of its files if {@code name} is not empty. */
+    String location(String name);
+
+    /** Returns a folder within this one, which needs no closing. */
+    BackupStore child(String name);
+
+    /** Returns the names of the folders within this one. */
+    SortedSet<String> children() throws IOException;
+
+    /** Returns the length of each file by its name. */
+    SortedMap<String, Long> files() throws IOException;
+
+    InputStream open(String name) throws IOException;
+
+    /** Returns where to write a file on this machine, before {@link #put}. */
+    Path draft(String name) throws IOException;
+
+    /** Stores the complete draft of a file durably, or continues to do so. */
+    void put(String name) throws IOException;
+
+    /** Deletes the files with such names, their drafts and their parts. Then the folder is gone if it has no others. */
+    void delete(Predicate<String> names) throws IOException;
+
+    /** Stores a short file. */
+    default void write(String name, String text) throws IOException {
+        WholeFile.write(draft(name), text);
+        put(name);
+    }
+
+    @Override
+    void close() throws IOException;
+}

@@ -1,0 +1,55 @@
+package io.raftkv.cli.backup;
+
+import io.raftkv.cli.transfer.Inspection;
+import io.raftkv.cli.transfer.ShardCopy;
+import io.raftkv.cli.transfer.Visitor;
+import io.raftkv.rdb.RdbRecord;
+import io.raftkv.rdb.RdbWriter;
+import java.io.IOException;
+
+/**
+ * Writes shards into an RDB file, and decodes each value on the way. So a file that is complete can be restored.
+ *
+ * <p>Threads: one.
+ */
+final class FileCopy implements Visitor {
+    private final RdbFile file;
+    private RdbWriter.Mark mark;
+    private long keys;
+    private long keysAtMark;
+
+    FileCopy(RdbFile file) {
+        this.file = file;
+        this.mark = file.mark();
+    }
+
+    /** Adds a shard to the file. */
+    ShardCopy.Facts add(ShardCopy shard, ShardCopy.Listener progress) throws IOException {
+        return shard.read(this, (records, part) -> {
+            file.write(records);
+            progress.received(records, part);
+        });
+    }
+
+    long keys() {
+        return keys;
+    }
+
+    @Override
+    public void value(int database, RdbRecord.Value value) throws IOException {
+        Inspection.decode(value);
+        keys += value.isLast() ? 1 : 0;
+    }
+
+    @Override
+    public void mark() {
+        mark = file.mark();
+        keysAtMark = keys;
+    }
+
+    @Override
+    public void withdraw() throws IOException {
+        file.reset(mark);
+        keys = keysAtMark;
+    }
+}

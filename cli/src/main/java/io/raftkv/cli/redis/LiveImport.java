@@ -1,0 +1,181 @@
+package io.raftkv.cli.redis;
+
+import io.raftkv.cli.Console;
+import io.raftkv.cli.ProgressLine;
+import io.raftkv.cli.Units;
+import io.raftkv.cli.transfer.Capacity;
+import io.raftkv.cli.transfer.Keyspace;
+import io.raftkv.cli.transfer.RdbFiles;
+import io.raftkv.cli.transfer.Transfer;
+import io.raftkv.cli.transfer.WholeFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Imports a running Redis or Redis Cluster, and follows its writes as a replica does, until an operator ends this.
+ *
+ * <ol>
+ *   <li>A {@link Feed} receives the snapshot of each primary, and everything that it writes since.
+ *   <li>A {@link Transfer} checks and stores the snapshots, and a {@link Replay} executes the writes of each feed.
+ *   <li>{@link FinalComparison} proves the result, and gives the keys their real deadlines.
+ * </ol>
+ *
+ * <p>Threads: one; each feed has its own receiver.
+ */
+final class LiveImport implements AutoCloseable {
+    private static final int IDLE_MS = 200;
+    /** Of one feed, before the next one has its turn. */
+    private static final int TURN_BYTES = 1 << 20;
+
+    private final Console console;
+    private final RedisSource.Nodes source;
+    private final Keyspace target;
+    private final Options options;
+    private final List<Feed> feeds = new ArrayList<>();
+
+    /**
+     * @param spool the folder for the data of the source
+     * @param follows whether the import lasts until {@code shouldEnd}. The source must have no writes then
+     */
+    record Options(Path spool, boolean replaces, boolean compares, boolean follows, BooleanSupplier shouldEnd) {}
+
+    LiveImport(Console console, RedisSource.Nodes source, Keyspace target, Options options) {
+        this.console = console;
+        this.source = source;
+        this.target = target;
+        this.options = options;
+    }
+
+    /** Returns if everything was imported. After an exception, the next run continues. */
+    void run() throws IOException {
+        Replay.requireLevel(Capacity.of(target.cluster()));
+        if (!Files.exists(options.spool)) {
+            ImportMarker.requireEmpty(target, options.replaces); // Before Redis makes a snapshot in vain.
+        }
+        List<RdbFiles.File> snapshots = new ArrayList<>();
+        for (RedisSource node : source.all()) {
+            Feed feed = new Feed(node, options.spool, console);
+            feeds.add(feed);
+            snapshots.add(feed.snapshot());
+        }
+        try (Transfer transfer = new Transfer(console, new RdbFiles(source.name(), snapshots), target)) {
+            ImportMarker marker = new ImportMarker(
+                    target, transfer.uploader(), feeds.stream().map(Feed::id).collect(Collectors.joining("+")));
+            ImportMarker.Phase phase = marker.phase();
+            if (phase.compareTo(ImportMarker.Phase.REPLAYING) < 0) {
+                load(transfer, marker);
+            } else {
+                console.err().println("continuing the import from " + source.name());
+            }
+            String result = "";
+            if (phase != ImportMarker.Phase.ENDED) {
+                result = followToEnd(marker, transfer.capacity());
+                marker.set(ImportMarker.Phase.ENDED);
+            }
+            marker.delete();
+            deleteSpool();
+            console.out().println("imported everything from " + source.name() + result);
+        }
+    }
+
+    private void load(Transfer transfer, ImportMarker marker) throws IOException {
+        try {
+            transfer.check();
+        } catch (IOException | IllegalArgumentException e) {
+            deleteSpool(); // The next attempt needs a new snapshot.
+            throw e;
+        }
+        marker.load(transfer, options.replaces, false, console);
+        for (Feed feed : feeds) {
+            feed.noteLoaded();
+        }
+        marker.set(ImportMarker.Phase.REPLAYING);
+    }
+
+    /** Returns the end of the last message. */
+    private String followToEnd(ImportMarker marker, Capacity capacity) throws IOException {
+        List<Replay> replays = feeds.stream()
+                .map(feed -> new Replay(marker, capacity, feed.name(), !source.isCluster()))
+                .toList();
+        Instant end;
+        try (ProgressLine line = new ProgressLine(console)) {
+            for (boolean isAnnounced = false; options.follows && !options.shouldEnd.getAsBoolean(); ) {
+                takeTurns(replays, line);
+                // Under load, the next writes are always on their way.
+                if (!isAnnounced && lag() < TURN_BYTES / 4 && interruption().isEmpty()) {
+                    isAnnounced = true;
+                    line.end();
+                    console.err()
+                            .println("everything that " + source.name()
+                                    + " has is imported, and its writes are followed."
+                                    + " To switch: stop the writes there, then press Enter here");
+                }
+            }
+            end = Clock.systemUTC().instant().truncatedTo(ChronoUnit.MILLIS);
+            for (Feed feed : feeds) {
+                for (long offset = feed.askOffset(target.cluster().loops());
+                        feed.cursor().offset() < offset; ) {
+                    takeTurns(replays, line);
+                }
+            }
+        }
+        String proof = new FinalComparison(console, source, feeds, marker, options.follows).run(options.compares);
+        return String.format(Locale.ROOT, " until %s (%,d writes in this run); %s", end, writes(replays), proof);
+    }
+
+    private void takeTurns(List<Replay> replays, ProgressLine line) throws IOException {
+        int waitMs = lag() > 0 ? 0 : IDLE_MS / feeds.size() + 1;
+        for (int i = 0; i < feeds.size(); i++) {
+            Feed.Cursor cursor = feeds.get(i).cursor();
+            cursor.read(cursor.offset() + TURN_BYTES, waitMs, replays.get(i)::add);
+            replays.get(i).flush();
+            feeds.get(i).noteExecuted();
+        }
+        line.show(String.format(
+                Locale.ROOT,
+                "following %s: %,d writes imported, %s behind%s",
+                source.name(),
+                writes(replays),
+                Units.bytes(lag()),
+                interruption().map(why -> "; no connection: " + why).orElse("")));
+    }
+
+    private static long writes(List<Replay> replays) {
+        return replays.stream().mapToLong(Replay::writes).sum();
+    }
+
+    private long lag() {
+        return feeds.stream().mapToLong(Feed::lag).sum();
+    }
+
+    private Optional<String> interruption() {
+        return feeds.stream()
+                .flatMap(feed -> Stream.ofNullable(feed.interruption()))
+                .findFirst();
+    }
+
+    private void deleteSpool() throws IOException {
+        for (Feed feed : feeds) {
+            feed.delete();
+        }
+        WholeFile.deleteIfEmpty(options.spool);
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (Feed feed : feeds) {
+            feed.close();
+        }
+    }
+}

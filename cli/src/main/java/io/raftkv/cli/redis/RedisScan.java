@@ -1,0 +1,220 @@
+package io.raftkv.cli.redis;
+
+import static io.raftkv.cli.transfer.ServerLink.word;
+
+import io.netty.channel.EventLoopGroup;
+import io.raftkv.cli.transfer.ServerLink;
+import io.raftkv.cli.transfer.Source;
+import io.raftkv.cli.transfer.TransferProgress;
+import io.raftkv.cli.transfer.Visitor;
+import io.raftkv.rdb.BadDumpException;
+import io.raftkv.rdb.DumpInput;
+import io.raftkv.rdb.RdbReader;
+import io.raftkv.rdb.RdbRecord;
+import io.raftkv.resp.RespValue;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Reads the keys of a running Redis, or of a server that behaves as one, by SCAN and DUMP.
+ *
+ * <p>Threads: one.
+ */
+final class RedisScan implements Source {
+    /** Redis 6 tells only the time that is left, and replicates it in this form too. */
+    private static final long RELATIVE_ERROR_MS = 2_000;
+
+    private static final int MAX_WINDOW = 1_000;
+    private static final long WINDOW_BYTES = 8 << 20;
+
+    private final RedisSource.Nodes nodes;
+    private final EventLoopGroup loops;
+    private long deadlineErrorMs;
+    /** How many keys are requested at once. Follows their size, so that the replies take little memory. */
+    private int window = 1;
+
+    private long bytes;
+
+    RedisScan(RedisSource.Nodes nodes, EventLoopGroup loops) {
+        this.nodes = nodes;
+        this.loops = loops;
+    }
+
+    @Override
+    public String name() {
+        return nodes.name();
+    }
+
+    @Override
+    public long deadlineErrorMs() {
+        return deadlineErrorMs;
+    }
+
+    @Override
+    public void read(int partBytes, Visitor visitor, TransferProgress progress) throws IOException {
+        bytes = 0;
+        for (int i = 0; i < nodes.all().size(); i++) {
+            try (ServerLink link = nodes.all().get(i).connect(loops)) {
+                Node node = new Node(link, partBytes, visitor);
+                node.readFunctions();
+                SortedMap<Integer, Long> sizes = sizes(link);
+                double total =
+                        sizes.values().stream().mapToLong(Long::longValue).sum();
+                long done = 0;
+                for (int database : sizes.keySet()) {
+                    node.select(database);
+                    String cursor = "0";
+                    do {
+                        List<RespValue> page =
+                                link.call("SCAN", cursor, "COUNT", "1000").asList();
+                        cursor = page.get(0).asText();
+                        List<byte[]> keys = page.get(1).asList().stream()
+                                .map(key -> ((RespValue.Bulk) key).bytes())
+                                .toList();
+                        node.read(keys);
+                        done += keys.size();
+                        progress.show(
+                                (i + Math.min(1, done / total)) / nodes.all().size(), bytes);
+                    } while (!cursor.equals("0"));
+                }
+            }
+        }
+    }
+
+    /** Returns a source with only some keys, by database. */
+    Source only(Map<Integer, List<byte[]>> keys) {
+        return new Source() {
+            @Override
+            public String name() {
+                return "some keys of " + nodes.name();
+            }
+
+            @Override
+            public void read(int partBytes, Visitor visitor, TransferProgress progress) throws IOException {
+                for (RedisSource server : nodes.all()) {
+                    try (ServerLink link = server.connect(loops)) {
+                        Node node = new Node(link, partBytes, visitor);
+                        node.readFunctions();
+                        for (Map.Entry<Integer, List<byte[]>> some : keys.entrySet()) {
+                            node.select(some.getKey());
+                            node.read(some.getValue());
+                        }
+                    }
+                }
+            }
+        };
+    }
+
+    /** Returns the number of keys in each database that has some. */
+    static SortedMap<Integer, Long> sizes(ServerLink link) throws IOException {
+        SortedMap<Integer, Long> sizes = new TreeMap<>();
+        link.info("keyspace").forEach((name, counts) -> {
+            Matcher keys = Pattern.compile("keys=([1-9]\\d*).*").matcher(counts);
+            if (name.matches("db\\d+") && keys.matches()) {
+                sizes.put(Integer.valueOf(name.substring(2)), Long.valueOf(keys.group(1)));
+            }
+        });
+        return sizes;
+    }
+
+    private final class Node {
+        private final ServerLink link;
+        private final int partBytes;
+        private final Visitor visitor;
+        private final boolean tellsDeadlines;
+        private int database;
+
+        Node(ServerLink link, int partBytes, Visitor visitor) throws IOException {
+            this.link = link;
+            this.partBytes = partBytes;
+            this.visitor = visitor;
+            tellsDeadlines =
+                    !link.info("server").getOrDefault("redis_version", "").matches("[1-6]\\..*");
+            deadlineErrorMs = tellsDeadlines ? deadlineErrorMs : RELATIVE_ERROR_MS;
+        }
+
+        void select(int number) throws IOException {
+            if (number != database) {
+                link.call("SELECT", Integer.toString(number));
+                database = number;
+            }
+        }
+
+        void readFunctions() throws IOException {
+            RespValue reply = link.replyTo(link.send(word("FUNCTION"), word("DUMP")));
+            if (reply instanceof RespValue.Error error) {
+                if (!error.message().startsWith("ERR unknown")) { // As before Redis 7.
+                    throw new ServerLink.ErrorReply(link.server(), error);
+                }
+                return;
+            }
+            try {
+                DumpInput in = new DumpInput(((RespValue.Bulk) reply).bytes());
+                while (!in.isAtEnd()) {
+                    in.type();
+                    visitor.other(0, new RdbRecord.Library(in.string()));
+                }
+            } catch (BadDumpException e) {
+                throw new IOException(link.server() + " has sent functions that cannot be read", e);
+            }
+        }
+
+        /** Keys that are missing, or that belong to another node, are not passed. */
+        void read(List<byte[]> keys) throws IOException {
+            for (int from = 0; from < keys.size(); ) {
+                List<byte[]> some = keys.subList(from, Math.min(keys.size(), from + window));
+                long before = bytes;
+                readAtOnce(some);
+                from += some.size();
+                long fitting = WINDOW_BYTES * some.size() / (1 + bytes - before);
+                window = (int) Math.max(1, Math.min(fitting, Math.min(2L * window, MAX_WINDOW)));
+            }
+        }
+
+        private void readAtOnce(List<byte[]> keys) throws IOException {
+            Queue<CompletableFuture<RespValue>> replies = new ArrayDeque<>();
+            for (byte[] key : keys) {
+                replies.add(deadlineOf(key));
+                replies.add(link.send(word("DUMP"), key));
+            }
+            for (byte[] key : keys) {
+                RespValue deadline = link.replyTo(replies.remove());
+                RespValue dump = link.replyTo(replies.remove());
+                if ((deadline.isError() ? deadline : dump) instanceof RespValue.Error error) {
+                    if (!error.code().equals("MOVED") && !error.code().equals("ASK")) {
+                        throw new ServerLink.ErrorReply(link.server(), error);
+                    }
+                } else if (dump instanceof RespValue.Bulk payload) {
+                    long deadlineMs = deadline.asLong() < 0
+                            ? RdbRecord.NO_DEADLINE
+                            : Math.min(deadline.asLong(), RdbRecord.NO_DEADLINE - 1);
+                    bytes += payload.bytes().length;
+                    RdbReader.readDump(key, deadlineMs, payload.bytes(), partBytes, visitor.from(database));
+                }
+            }
+        }
+
+        private CompletableFuture<RespValue> deadlineOf(byte[] key) {
+            if (tellsDeadlines) {
+                return link.send(word("PEXPIRETIME"), key);
+            }
+            // With the clock of the server, which may differ from this one.
+            return link.send(word("TIME")).thenCombine(link.send(word("PTTL"), key), (time, left) -> {
+                if (time.isError() || left.isError() || left.asLong() < 0) {
+                    return time.isError() ? time : left;
+                }
+                long nowMs = 1_000 * Long.parseLong(time.asList().get(0).asText())
+                        + Long.parseLong(time.asList().get(1).asText()) / 1_000;
+                return RespValue.integer(nowMs + Math.min(left.asLong(), Long.MAX_VALUE - nowMs));
+            });
+        }
+    }
+}

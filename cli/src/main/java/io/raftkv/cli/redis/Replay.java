@@ -1,0 +1,202 @@
+package io.raftkv.cli.redis;
+
+import static io.raftkv.cli.transfer.ServerLink.word;
+
+import io.raftkv.cli.transfer.Capacity;
+import io.raftkv.cli.transfer.Keyspace;
+import io.raftkv.cli.transfer.OwnKeys;
+import io.raftkv.cli.transfer.ServerLink;
+import io.raftkv.cli.transfer.Uploader;
+import io.raftkv.config.DatabaseLayout;
+import io.raftkv.protocol.KeySlot;
+import io.raftkv.resp.CommandSpec;
+import io.raftkv.resp.RespValue;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Executes the writes of one server in the cluster, each one once, also if they are added again after a restart.
+ *
+ * <p>Each write belongs to a <i>lane</i>: its database at the plain port, its hash slot at the cluster port. A lane has a key with the offset
+ * of its last write, which {@code RKV.REPLAY} changes together with the data. Lanes do not wait for each other, except for the few commands
+ * that use several databases.
+ *
+ * <p>Threads: one.
+ */
+final class Replay {
+    private static final String OFFSETS = "offsets";
+    private static final int MAX_BYTES = 1 << 20;
+    /** What a word costs besides its bytes. */
+    private static final int WORD_BYTES = 24;
+
+    private final ImportMarker marker;
+    private final Keyspace target;
+    private final Uploader uploader;
+    private final Capacity capacity;
+    private final String source;
+    private final boolean isOnlySource;
+    /** The arguments of the next request of each lane. */
+    private final Map<Integer, List<byte[]>> lanes = new HashMap<>();
+
+    private long waitingBytes;
+    private long writes;
+
+    /** @param source the name of the server, which may be one of several */
+    Replay(ImportMarker marker, Capacity capacity, String source, boolean isOnlySource) {
+        this.marker = marker;
+        this.target = marker.target();
+        this.uploader = marker.uploader();
+        this.capacity = capacity;
+        this.source = source;
+        this.isOnlySource = isOnlySource;
+    }
+
+    /** Throws if the cluster is too old. */
+    static void requireLevel(Capacity capacity) throws IOException {
+        if (capacity.level() < Capacity.LEVEL) {
+            throw new IOException("this import " + capacity.needsLevel());
+        }
+    }
+
+    /** Returns the number of writes that were added. */
+    long writes() {
+        return writes;
+    }
+
+    /** Throws if the cluster cannot execute a write. */
+    void check(StreamCommand command) throws IOException {
+        String problem = command.isAboutScripts() ? null : problemOf(command);
+        if (problem != null) {
+            throw new IOException(source + " has " + command + ", which " + problem);
+        }
+    }
+
+    private @Nullable String problemOf(StreamCommand command) {
+        CommandSpec spec = command.spec();
+        List<Integer> others = command.otherDatabases();
+        if (spec == null || spec.group().equals("scripting")) {
+            return "RaftKV cannot replay";
+        } else if (command.database() >= DatabaseLayout.COUNT
+                || others.stream().anyMatch(other -> other >= DatabaseLayout.COUNT)) {
+            return "has no place: the databases are 0 to " + (DatabaseLayout.COUNT - 1);
+        } else if (!capacity.allows(command.bytes())) {
+            return "is longer than the " + capacity.maxValueBytes()
+                    + " bytes that the servers accept (maxValueBytes, at most 1/32 of their heap)";
+        }
+        List<byte[]> keys = command.keys();
+        if (keys.isEmpty() && !isOnlySource) {
+            return "concerns only the keys of this node. Delete the folder of the import, and start again with --replace";
+        } else if (!target.hasDatabases()
+                && (keys.isEmpty() || !others.isEmpty() || !isOnlySource && command.database() != 0)) {
+            return "needs all databases; use --plain";
+        }
+        return target.isPlain() || keys.stream().map(KeySlot::of).distinct().count() == 1
+                ? null
+                : "has keys of several hash slots; use --plain";
+    }
+
+    /** Adds a write. It is executed by the next {@link #flush} at the latest. */
+    void add(StreamCommand command) throws IOException {
+        check(command);
+        writes++;
+        if (command.isAboutScripts()) {
+            changeScripts(command);
+            return;
+        }
+        long bytes = command.bytes() + (long) WORD_BYTES * command.words().length;
+        boolean usesOthers = !command.otherDatabases().isEmpty();
+        if (usesOthers || waitingBytes + bytes > Math.min(MAX_BYTES, capacity.maxValueBytes())) {
+            flush();
+        }
+        waitingBytes += bytes;
+        switch (command.name()) {
+            case "flushall" ->
+                IntStream.range(0, DatabaseLayout.COUNT).forEach(database -> clear(database, command.offset()));
+            case "flushdb" -> clear(command.database(), command.offset());
+            case "swapdb" -> swap(command);
+            default -> {
+                int lane = target.isPlain()
+                        ? target.databaseFor(command.database())
+                        : KeySlot.of(command.keys().get(0));
+                queue(
+                        lane,
+                        command.offset(),
+                        ShiftedDeadlines.shifted(command.withoutLimit(), System.currentTimeMillis()));
+            }
+        }
+        if (usesOthers) {
+            flush();
+        }
+    }
+
+    private void clear(int database, long offset) {
+        queue(database, offset, ServerLink.bytes("FLUSHDB"));
+        if (database == marker.database()) {
+            queue(database, offset, ServerLink.bytes(marker.command(ImportMarker.Phase.REPLAYING)));
+        }
+    }
+
+    /** The keys of the lanes change places too, so they must be equal before. */
+    private void swap(StreamCommand command) throws IOException {
+        command.otherDatabases()
+                .forEach(database -> queue(database, command.offset() - 1, ServerLink.bytes("EXISTS", OwnKeys.NAME)));
+        flush();
+        queue(marker.database(), command.offset(), ServerLink.bytes("DEL", OwnKeys.NAME));
+        queue(marker.database(), command.offset(), command.words());
+        queue(marker.database(), command.offset(), ServerLink.bytes(marker.command(ImportMarker.Phase.REPLAYING)));
+    }
+
+    private void queue(int lane, long offset, byte[][] words) {
+        List<byte[]> request = lanes.computeIfAbsent(
+                lane, absent -> new ArrayList<>(List.of(word("RKV.REPLAY"), keyOf(target, lane), word(source))));
+        request.add(word(offset));
+        request.add(word(words.length));
+        Collections.addAll(request, words);
+    }
+
+    private static byte[] keyOf(Keyspace target, int lane) {
+        return target.isPlain() ? word(OwnKeys.NAME + ":" + OFFSETS) : OwnKeys.inSlot(lane, OFFSETS);
+    }
+
+    /** Returns when the cluster has executed all writes. */
+    void flush() throws IOException {
+        for (Map.Entry<Integer, List<byte[]>> lane : lanes.entrySet()) {
+            uploader.require(
+                    target.isPlain() ? lane.getKey() : 0, lane.getValue().toArray(byte[][]::new));
+        }
+        uploader.finish();
+        lanes.clear();
+        waitingBytes = 0;
+    }
+
+    /** These have no offset. Repeated in their order, they end with the same state. */
+    private void changeScripts(StreamCommand command) throws IOException {
+        byte[][] words = command.words();
+        String subcommand = words.length > 2 && command.name().equals("function") ? StreamCommand.option(words[1]) : "";
+        if (subcommand.equals("LOAD")) {
+            words = new byte[][] {words[0], words[1], word("REPLACE"), words[words.length - 1]};
+        } else if (subcommand.equals("RESTORE")
+                && !StreamCommand.option(words[words.length - 1]).equals("FLUSH")) {
+            words = new byte[][] {words[0], words[1], words[2], word("REPLACE")};
+        }
+        RespValue reply = uploader.ask(0, words);
+        if (reply.isError() && !reply.errorMessage().equals("ERR Library not found")) {
+            throw new IOException(
+                    source + " has " + command + ", which the cluster has refused: " + reply.errorMessage());
+        }
+    }
+
+    /** Deletes the keys of all lanes. */
+    static void deleteMarkers(Keyspace target, Uploader uploader) throws IOException {
+        for (int lane = 0; lane < (target.isPlain() ? DatabaseLayout.COUNT : KeySlot.SLOTS); lane++) {
+            uploader.require(target.databaseFor(lane), word("DEL"), keyOf(target, lane));
+        }
+        uploader.finish();
+    }
+}

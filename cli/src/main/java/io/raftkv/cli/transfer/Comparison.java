@@ -1,0 +1,224 @@
+package io.raftkv.cli.transfer;
+
+import io.raftkv.rdb.RdbRecord;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.IntUnaryOperator;
+import java.util.function.LongUnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares a source with a cluster: keys, values, deadlines and functions. The two are read one after the other, so what expires meanwhile
+ * is no difference.
+ *
+ * <p>Threads: one; {@link #excuse} any.
+ */
+public final class Comparison implements AutoCloseable {
+    /** In place of a database, for libraries of functions. */
+    public static final int FUNCTIONS = -1;
+    /** By so much the clocks of both sides and of this machine may differ. */
+    private static final long CLOCK_ERROR_MS = 2_000;
+
+    private static final int MAX_KEPT = 100_000;
+    private static final int SHOWN = 10;
+    private static final int EXCUSED = 0;
+
+    private final Ledger ledger = new Ledger();
+    /** The batches of notes that describe the cluster. */
+    private final BitSet ofCluster = new BitSet();
+
+    private final BitSet withdrawn = new BitSet();
+    private int lastBatch = EXCUSED;
+
+    /** A key that differs. */
+    @SuppressWarnings("ArrayRecordComponent") // Never compared.
+    public record Difference(int database, byte[] key, String what) {
+        @Override
+        public String toString() {
+            return (database == FUNCTIONS
+                            ? "library " + ServerLink.shown(key)
+                            : "key " + ServerLink.shown(key) + " of database " + database)
+                    + " " + what;
+        }
+    }
+
+    /**
+     * The result.
+     *
+     * @param equal the number of keys that are equal
+     * @param excused the number of keys that were not compared
+     * @param first the first differences, or all of them
+     */
+    public record Result(long equal, long excused, long different, List<Difference> first) {
+        /** Prints some differences. */
+        public void print(PrintStream out) {
+            first.stream().limit(SHOWN).forEach(out::println);
+            if (different > SHOWN) {
+                out.println(String.format(Locale.ROOT, "and %,d more", different - SHOWN));
+            }
+        }
+    }
+
+    /** Notes the content of one side. */
+    public final class Side implements Visitor {
+        private final boolean isCluster;
+        private final IntUnaryOperator databases;
+        private final LongUnaryOperator deadlines;
+        private int batch;
+        private @Nullable ValueDigest digest;
+        private final Set<Integer> used = new TreeSet<>();
+
+        private Side(boolean isCluster, IntUnaryOperator databases, LongUnaryOperator deadlines) {
+            this.isCluster = isCluster;
+            this.databases = databases;
+            this.deadlines = deadlines;
+            mark();
+        }
+
+        @Override
+        public void value(int database, RdbRecord.Value value) throws IOException {
+            if (digest == null || value.isFirst()) {
+                digest = new ValueDigest(deadlines);
+                used.add(database);
+            }
+            Inspection.add(value, digest);
+            if (value.isLast() && !OwnKeys.contain(value.key())) {
+                ledger.add(
+                        databases.applyAsInt(database),
+                        value.key(),
+                        new Ledger.Note(batch, deadlines.applyAsLong(value.deadlineMs()), digest.result()));
+            }
+        }
+
+        @Override
+        public void other(int database, RdbRecord next) throws IOException {
+            if (next instanceof RdbRecord.Library library) {
+                byte[] head = ServerLink.word(new String(library.text(), StandardCharsets.UTF_8)
+                        .lines()
+                        .findFirst()
+                        .orElse(""));
+                ledger.add(
+                        FUNCTIONS,
+                        head,
+                        new Ledger.Note(batch, RdbRecord.NO_DEADLINE, ValueDigest.ofText(library.text())));
+            } else if (next instanceof RdbRecord.ModuleData data && data.key() != null) {
+                ledger.add(
+                        databases.applyAsInt(database),
+                        data.key(),
+                        new Ledger.Note(
+                                batch,
+                                RdbRecord.NO_DEADLINE,
+                                new ValueDigest.Result('m', 1, 0, RdbRecord.NO_DEADLINE)));
+            }
+        }
+
+        /** Returns the databases in which this side has keys. */
+        public Set<Integer> databases() {
+            return used;
+        }
+
+        @Override
+        public void mark() {
+            batch = ++lastBatch;
+            ofCluster.set(batch, isCluster);
+        }
+
+        @Override
+        public void withdraw() {
+            withdrawn.set(batch);
+        }
+    }
+
+    /** Returns the visitor for a source, whose keys should be in this keyspace. */
+    public Side source(Keyspace target) {
+        return new Side(false, target::databaseFor, LongUnaryOperator.identity());
+    }
+
+    /** @param deadlines returns the real deadline for a stored one */
+    public Side cluster(LongUnaryOperator deadlines) {
+        return new Side(true, IntUnaryOperator.identity(), deadlines);
+    }
+
+    /** Says that a key of the cluster may differ. */
+    public void excuse(int database, byte[] key) throws IOException {
+        ledger.add(database, key, new Ledger.Note(EXCUSED, 0, new ValueDigest.Result(' ', 0, 0, 0)));
+    }
+
+    /**
+     * Compares both sides, once.
+     *
+     * @param allowsMore whether the cluster may have further keys. It may always have further functions
+     * @param deadlineErrorMs see {@link Source#deadlineErrorMs}
+     */
+    public Result result(boolean allowsMore, long deadlineErrorMs) throws IOException {
+        long expiredMs = System.currentTimeMillis() + CLOCK_ERROR_MS;
+        long[] counts = new long[3];
+        List<Difference> first = new ArrayList<>();
+        ledger.read((name, notes) -> {
+            Ledger.Note source = last(notes, false);
+            Ledger.Note cluster = last(notes, true);
+            if (notes.stream().anyMatch(note -> note.batch() == EXCUSED)) {
+                counts[1]++;
+            } else if (source != null || !allowsMore && name.database() != FUNCTIONS) {
+                String what = difference(source, cluster, expiredMs, deadlineErrorMs);
+                if (what == null) {
+                    counts[0] += source != null && cluster != null && name.database() != FUNCTIONS ? 1 : 0;
+                } else if (++counts[2] <= MAX_KEPT) {
+                    first.add(new Difference(name.database(), name.key().array(), what));
+                }
+            }
+        });
+        return new Result(counts[0], counts[1], counts[2], first);
+    }
+
+    private Ledger.@Nullable Note last(List<Ledger.Note> notes, boolean isCluster) {
+        Ledger.Note last = null;
+        for (Ledger.Note note : notes) {
+            if (note.batch() != EXCUSED && !withdrawn.get(note.batch()) && ofCluster.get(note.batch()) == isCluster) {
+                last = note;
+            }
+        }
+        return last;
+    }
+
+    private static @Nullable String difference(
+            Ledger.@Nullable Note source, Ledger.@Nullable Note cluster, long expiredMs, long deadlineErrorMs) {
+        if (source == null || cluster == null) {
+            Ledger.Note only = source == null ? cluster : source;
+            boolean mayHaveExpired = only == null
+                    || only.deadlineMs() <= expiredMs
+                    || only.value().sum() == 0 && only.value().firstDeadlineMs() <= expiredMs;
+            return mayHaveExpired ? null : source == null ? "is only in the cluster" : "is missing in the cluster";
+        }
+        ValueDigest.Result expected = source.value();
+        ValueDigest.Result found = cluster.value();
+        boolean fieldsHaveExpired = Math.min(expected.firstDeadlineMs(), found.firstDeadlineMs()) <= expiredMs;
+        if (expected.type() != found.type()) {
+            return "has another type in the cluster";
+        } else if (expected.sum() != found.sum()
+                || !fieldsHaveExpired && expected.expiringSum() != found.expiringSum()) {
+            return "has another value in the cluster";
+        }
+        return Math.abs(source.deadlineMs() - cluster.deadlineMs()) <= deadlineErrorMs
+                ? null
+                : "expires " + when(cluster.deadlineMs()) + " in the cluster, and " + when(source.deadlineMs())
+                        + " in the source";
+    }
+
+    private static String when(long deadlineMs) {
+        return deadlineMs == RdbRecord.NO_DEADLINE ? "never" : "at " + Instant.ofEpochMilli(deadlineMs);
+    }
+
+    @Override
+    public void close() throws IOException {
+        ledger.close();
+    }
+}

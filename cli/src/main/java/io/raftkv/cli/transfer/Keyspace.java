@@ -1,0 +1,104 @@
+package io.raftkv.cli.transfer;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keys of a cluster that a command reads or writes: those of cluster clients, all databases of the plain port, or one of them.
+ *
+ * <p>Threads: one.
+ *
+ * @param database the only database of the plain port, or null
+ */
+public record Keyspace(
+        ClusterServers cluster, boolean isPlain, @Nullable Integer database) {
+    /** Returns whether the databases of a source keep their numbers. Otherwise the source may use only one. */
+    public boolean hasDatabases() {
+        return isPlain && database == null;
+    }
+
+    /** Returns the database for the keys of a database of the source. */
+    public int databaseFor(int ofSource) {
+        return database != null ? database : isPlain ? ofSource : 0;
+    }
+
+    /** Throws if a source has more databases. */
+    public void requireRoomFor(Source source, Set<Integer> databases) {
+        if (!hasDatabases() && databases.size() > 1) {
+            throw new IllegalArgumentException(source.name() + " has keys in the databases " + databases
+                    + ", and the target is one database; use --plain");
+        }
+    }
+
+    /** Returns the way to write here. The caller closes it. */
+    public Uploader uploader() throws IOException {
+        return new Uploader(
+                isPlain
+                        ? new ServerDestination(cluster, cluster.plainEndpoints())
+                        : new ClusterDestination(cluster.config()));
+    }
+
+    /** Returns one copy for each shard. The first one has the scripts, which all shards share. */
+    public List<ShardCopy> shards() throws IOException {
+        String databases = database != null ? database.toString() : isPlain ? ShardCopy.DATABASES : ShardCopy.KEYS;
+        return IntStream.range(0, cluster.routing().map().shards())
+                .mapToObj(
+                        shard -> new ShardCopy(cluster, shard, databases, shard == 0 ? List.of("SCRIPTS") : List.of()))
+                .toList();
+    }
+
+    /** Reads all keys. Those of each shard are from one moment. */
+    public void read(Visitor visitor, TransferProgress progress) throws IOException {
+        List<ShardCopy> shards = shards();
+        long[] bytes = {0};
+        for (ShardCopy copy : shards) {
+            copy.read(visitor, (records, part) -> {
+                bytes[0] += records.length;
+                progress.show((copy.shard() + part) / shards.size(), bytes[0]);
+            });
+        }
+    }
+
+    /** Returns whether there is a key that has not expired. */
+    public boolean hasKeys() throws IOException {
+        try {
+            for (ShardCopy copy : shards()) {
+                copy.read(
+                        (number, value) -> {
+                            throw new Found();
+                        },
+                        (records, part) -> {});
+            }
+            return false;
+        } catch (Found e) {
+            return true;
+        }
+    }
+
+    private static final class Found extends IOException {
+        private static final long serialVersionUID = 1L;
+    }
+
+    /** Deletes all keys. */
+    public void clear(Uploader uploader) throws IOException {
+        if (isPlain) {
+            uploader.call(databaseFor(0), database == null ? "FLUSHALL" : "FLUSHDB");
+        } else {
+            cluster.sendToAll("FLUSHALL"); // Each server clears the shards that it leads.
+        }
+        if (hasKeys()) {
+            throw new IOException("some keys remain in " + name()
+                    + " after they were deleted; stop the clients, and repeat the command");
+        }
+    }
+
+    /** Returns the name for messages. */
+    public String name() {
+        return database != null
+                ? "database " + database
+                : isPlain ? "the databases of --plain" : "the keys of cluster clients";
+    }
+}

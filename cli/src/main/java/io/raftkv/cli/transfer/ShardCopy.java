@@ -1,0 +1,185 @@
+package io.raftkv.cli.transfer;
+
+import io.raftkv.config.HostPort;
+import io.raftkv.rdb.RdbReader;
+import io.raftkv.resp.Fields;
+import io.raftkv.resp.RespValue;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads databases of one shard, as they were at one moment. {@code RKV.BACKUP} describes the requests.
+ *
+ * @param databases {@link #KEYS}, {@link #DATABASES}, or the number of a database
+ * @param options further arguments of {@code RKV.BACKUP OPEN}
+ */
+public record ShardCopy(ClusterServers cluster, int shard, String databases, List<String> options) {
+    /** The keys of cluster clients. */
+    public static final String KEYS = "KEYS";
+    /** All databases of clients without cluster support. */
+    public static final String DATABASES = "DATABASES";
+
+    private static final int MAX_RECONNECTS = 5;
+    /** Makes a file of the records. This version has no checksum. */
+    private static final byte[] HEAD = ServerLink.word("REDIS0004");
+
+    /**
+     * What was copied.
+     *
+     * @param index that of the last log entry whose effects are contained
+     * @param timeMs the time of this entry, in ms since 1970
+     */
+    public record Facts(long index, long timeMs) {}
+
+    /** Receives the bytes of the records as they arrive. */
+    @FunctionalInterface
+    public interface Listener {
+        /** @param part of this shard, from 0 to 1 */
+        void received(byte[] records, double part) throws IOException;
+    }
+
+    /** Another server may do better. */
+    private static final class ServerFailure extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        ServerFailure(IOException cause) {
+            super(cause.getMessage(), cause);
+        }
+    }
+
+    /** Reads from the first server that can do it, a follower if possible. */
+    public Facts read(Visitor visitor, Listener listener) throws IOException {
+        Throwable last = new IOException("it has no servers");
+        for (HostPort server : ClusterServers.serversOf(cluster.routing(), shard)) {
+            visitor.mark();
+            try (Records records = new Records(server, listener)) {
+                RdbReader.read(records, Source.PART_BYTES, visitor.from(0));
+                return Objects.requireNonNull(records.facts);
+            } catch (ServerFailure e) {
+                visitor.withdraw();
+                last = Objects.requireNonNull(e.getCause());
+            }
+        }
+        throw new IOException(
+                "shard " + shard + " could not be read from any of its servers; the last failure: " + last.getMessage(),
+                last);
+    }
+
+    /** The records of one server, as a file. */
+    private final class Records extends InputStream {
+        private final HostPort server;
+        private final Listener listener;
+        private @Nullable ServerLink link;
+        private @Nullable Facts facts;
+        private String backup = "";
+        private long keys;
+        private long nextPart;
+        private double done;
+        private boolean hasEnded;
+        private ByteArrayInputStream present = new ByteArrayInputStream(HEAD);
+
+        Records(HostPort server, Listener listener) {
+            this.server = server;
+            this.listener = listener;
+        }
+
+        @Override
+        public int read() throws IOException {
+            fill();
+            return present.read();
+        }
+
+        @Override
+        public int read(byte[] bytes, int from, int length) throws IOException {
+            fill();
+            return present.read(bytes, from, length);
+        }
+
+        private void fill() throws IOException {
+            while (present.available() == 0 && !hasEnded) {
+                byte[] records;
+                try {
+                    records = next();
+                } catch (IOException e) {
+                    throw new ServerFailure(e);
+                }
+                hasEnded = records == null;
+                present = new ByteArrayInputStream(records == null ? new byte[] {(byte) 0xff} : records);
+                if (records != null) {
+                    listener.received(records, done);
+                }
+            }
+        }
+
+        /** Returns the next part, or null at the end. */
+        private byte @Nullable [] next() throws IOException {
+            if (facts == null) {
+                List<String> open = new ArrayList<>(List.of("RKV.BACKUP", "OPEN", Integer.toString(shard), databases));
+                open.addAll(options);
+                Fields opened = Fields.of(link().call(open.toArray(String[]::new)));
+                facts = new Facts(opened.number("index"), opened.number("time"));
+                backup = Long.toString(opened.number("backup"));
+                keys = opened.number("keys");
+            }
+            RespValue reply = part(nextPart++);
+            if (reply.isNull()) {
+                return null;
+            }
+            List<RespValue> fields = reply.asList();
+            byte[] records = ((RespValue.Bulk) fields.get(0)).bytes();
+            CRC32C sum = new CRC32C();
+            sum.update(records, 0, records.length);
+            if (sum.getValue() != fields.get(1).asLong()) {
+                throw new IOException("the data from " + server + " were damaged on the way");
+            }
+            done = keys == 0 ? 1 : (double) fields.get(2).asLong() / keys;
+            return records;
+        }
+
+        private RespValue part(long number) throws IOException {
+            for (int reconnects = 0; ; reconnects++) {
+                try {
+                    return link().call("RKV.BACKUP", "READ", backup, Long.toString(number));
+                } catch (IOException e) {
+                    if (e instanceof ServerLink.ErrorReply || reconnects == MAX_RECONNECTS) {
+                        throw e;
+                    }
+                    disconnect(); // The server keeps the last part.
+                }
+            }
+        }
+
+        private ServerLink link() throws IOException {
+            if (link == null) {
+                link = cluster.connect(server);
+            }
+            return link;
+        }
+
+        private void disconnect() {
+            if (link != null) {
+                link.close();
+                link = null;
+            }
+        }
+
+        @Override
+        public void close() {
+            try {
+                if (facts != null && link != null) {
+                    link.call("RKV.BACKUP", "CLOSE", backup);
+                }
+            } catch (IOException e) {
+                // The server releases the state by itself after a minute.
+            } finally {
+                disconnect();
+            }
+        }
+    }
+}

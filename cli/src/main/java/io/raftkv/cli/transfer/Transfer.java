@@ -1,0 +1,188 @@
+package io.raftkv.cli.transfer;
+
+import static io.raftkv.cli.transfer.ServerLink.word;
+
+import io.raftkv.cli.Console;
+import io.raftkv.cli.transfer.KeyUploader.Outcome;
+import io.raftkv.rdb.RdbRecord;
+import io.raftkv.resp.RespValue;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.EnumMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongUnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Brings a source into a cluster in three steps: {@link #check} it, {@link #write} it, and {@link #prove} the result. It may be repeated:
+ * keys that exist are kept, or replaced by the same value.
+ *
+ * <p>Threads: one calls; replies arrive on others.
+ */
+public final class Transfer implements AutoCloseable {
+    private static final int SHOWN_FAILURES = 10;
+
+    private final Console console;
+    private final Source source;
+    private final Keyspace target;
+    private final Capacity capacity;
+    private final Uploader uploader;
+    private final Comparison comparison = new Comparison();
+    private final Inspection inspection;
+    private final Map<Outcome, LongAdder> outcomes = new EnumMap<>(Outcome.class);
+    private volatile @Nullable IOException failure;
+    private String proof = "";
+
+    public Transfer(Console console, Source source, Keyspace target) throws IOException {
+        this.console = console;
+        this.source = source;
+        this.target = target;
+        this.capacity = Capacity.of(target.cluster());
+        this.uploader = target.uploader();
+        this.inspection = new Inspection(capacity, comparison.source(target));
+        Stream.of(Outcome.values()).forEach(outcome -> outcomes.put(outcome, new LongAdder()));
+    }
+
+    /** Returns the way to the cluster, for further commands. */
+    public Uploader uploader() {
+        return uploader;
+    }
+
+    public Capacity capacity() {
+        return capacity;
+    }
+
+    /** Reads the whole source, and throws unless the cluster can keep all of it. Returns the databases that have keys. */
+    public Set<Integer> check() throws IOException {
+        inspection.read(source, console);
+        inspection.refuse(source);
+        requireRoomFor(inspection.databases());
+        return inspection.databases();
+    }
+
+    /** Throws if the target has fewer databases. */
+    public void requireRoomFor(Set<Integer> databases) {
+        target.requireRoomFor(source, databases);
+    }
+
+    /** Stores the functions and scripts. Only the cluster can check them, so this comes before any key is written or deleted. */
+    public void writeScripts() throws IOException {
+        for (ByteBuffer library : inspection.libraries()) {
+            writeScript("library", word("FUNCTION"), word("LOAD"), word("REPLACE"), library.array());
+        }
+        for (ByteBuffer script : inspection.scripts()) {
+            writeScript("script", word("SCRIPT"), word("LOAD"), script.array());
+        }
+    }
+
+    private void writeScript(String what, byte[]... command) throws IOException {
+        RespValue reply = uploader.ask(0, command);
+        if (reply.isError()) {
+            throw new IOException("the " + what + " " + ServerLink.shown(command[command.length - 1])
+                    + " was refused, and no key was changed: " + reply.errorMessage());
+        }
+    }
+
+    /** Changes a value on its way. */
+    @FunctionalInterface
+    public interface Change {
+        Change NONE = value -> value;
+
+        RdbRecord.Value apply(RdbRecord.Value value) throws IOException;
+    }
+
+    /** Writes the keys of a source that was checked. Returns when each has a reply. */
+    public void write(boolean replaces, Change change) throws IOException {
+        KeyUploader keys = new KeyUploader(uploader, capacity.maxValueBytes(), replaces, this::ended);
+        try (TransferProgress progress = new TransferProgress(console, "writing " + source.name())) {
+            source.read(
+                    capacity.partBytes(),
+                    (database, value) -> keys.store(target.databaseFor(database), change.apply(value)),
+                    progress);
+            uploader.finish();
+        }
+        if (failure != null) {
+            throw failure;
+        }
+    }
+
+    private synchronized void ended(int database, byte[] key, Outcome outcome, String error) {
+        counter(outcome).increment();
+        if (outcome == Outcome.FAILED && count(outcome) <= SHOWN_FAILURES) {
+            console.err().println("key " + ServerLink.shown(key) + " was not imported: " + error);
+        } else if (outcome == Outcome.KEPT || outcome == Outcome.EXPIRED) {
+            try {
+                comparison.excuse(database, key);
+            } catch (IOException e) {
+                failure = e;
+            }
+        }
+    }
+
+    /**
+     * Reads the cluster, and compares it with what {@link #check} has read. Returns whether each key has arrived.
+     *
+     * @param deadlines returns the real deadline for a stored one
+     */
+    public boolean prove(LongUnaryOperator deadlines) throws IOException {
+        if (!hasSucceeded() || count(Outcome.STORED) == 0) {
+            return hasSucceeded();
+        }
+        try (TransferProgress progress = new TransferProgress(console, "comparing")) {
+            target.read(comparison.cluster(deadlines), progress);
+        } catch (IOException e) {
+            if (!(e.getCause() instanceof ServerLink.ErrorReply refusal
+                    && refusal.code().equals("NOPERM"))) {
+                throw e;
+            }
+            proof = "; NOT compared, because this user has no right to RKV.BACKUP";
+            return true;
+        }
+        Comparison.Result result = comparison.result(true, source.deadlineErrorMs());
+        result.print(console.err());
+        proof = result.different() == 0
+                ? "; compared, no difference"
+                : String.format(
+                        Locale.ROOT,
+                        "; %,d DIFFER from the source; has a client written to either side?",
+                        result.different());
+        return result.different() == 0;
+    }
+
+    /** Returns whether the cluster has refused no key. */
+    public boolean hasSucceeded() {
+        return count(Outcome.FAILED) == 0;
+    }
+
+    private LongAdder counter(Outcome outcome) {
+        return Objects.requireNonNull(outcomes.get(outcome));
+    }
+
+    private long count(Outcome outcome) {
+        return counter(outcome).sum();
+    }
+
+    /** Returns one line about the result. */
+    public String summary() {
+        return String.format(Locale.ROOT, "imported %,d keys", count(Outcome.STORED))
+                + describe(Outcome.KEPT, "; kept %,d that existed (--replace replaces them)")
+                + describe(Outcome.EXPIRED, "; %,d have expired")
+                + describe(Outcome.FAILED, "; %,d FAILED")
+                + proof;
+    }
+
+    private String describe(Outcome outcome, String format) {
+        return count(outcome) == 0 ? "" : String.format(Locale.ROOT, format, count(outcome));
+    }
+
+    @Override
+    public void close() throws IOException {
+        uploader.close();
+        comparison.close();
+    }
+}

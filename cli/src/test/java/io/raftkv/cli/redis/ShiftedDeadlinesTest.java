@@ -1,0 +1,56 @@
+package io.raftkv.cli.redis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftkv.cli.transfer.ServerLink;
+import java.io.IOException;
+import java.util.Locale;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ShiftedDeadlinesTest {
+    /** The time is 5,000 ms. {@code D} stands for the shifted deadline 7,000. */
+    @ParameterizedTest
+    @CsvSource({
+        "PEXPIREAT k 7000, PEXPIREAT k D",
+        "PEXPIREAT k 7000 GT, PEXPIREAT k D GT",
+        "PEXPIREAT k 9223372036854774808, PEXPIREAT k 9223372036854774808",
+        "EXPIREAT k 7, PEXPIREAT k D",
+        "expire k 2, PEXPIREAT k D",
+        "PEXPIRE k 2000, PEXPIREAT k D",
+        "SET k v PXAT 7000, SET k v PXAT D",
+        "SET k v NX EX 2, SET k v NX PXAT D",
+        "SET k EX KEEPTTL, SET k EX KEEPTTL",
+        "SET k v IFEQ EX GET, SET k v IFEQ EX GET",
+        "SETEX k 2 v, SET k v PXAT D",
+        "PSETEX k 2000 v, SET k v PXAT D",
+        "GETEX k PX 2000, GETEX k PXAT D",
+        "GETEX k PERSIST, GETEX k PERSIST",
+        "MSETEX 1 EX 2 EX 2, MSETEX 1 EX 2 PXAT D",
+        "HPEXPIREAT k 7000 FIELDS 1 f, HPEXPIREAT k D FIELDS 1 f",
+        "HSETEX k EX 2 FIELDS 1 EX 2, HSETEX k PXAT D FIELDS 1 EX 2",
+        "HGETEX k FIELDS 2 EX 2 EX 2, HGETEX k FIELDS 2 EX 2 PXAT D",
+        "RESTORE k 0 x REPLACE, RESTORE k 0 x REPLACE",
+        "RESTORE k 7000 x ABSTTL, RESTORE k D x ABSTTL",
+        "RESTORE-ASKING k 2000 x REPLACE, RESTORE k D x ABSTTL REPLACE",
+        "INCR k, INCR k"
+    })
+    void shiftsTheTimesInCommands(String text, String expected) throws IOException {
+        String[] words = text.split(" ");
+        StreamCommand command = new StreamCommand(words[0].toLowerCase(Locale.ROOT), 0, 0, ServerLink.bytes(words));
+
+        assertThat(ShiftedDeadlines.shifted(command, 5_000))
+                .isDeepEqualTo(ServerLink.bytes(
+                        expected.replaceAll("\\bD\\b", Long.toString(7_000 + ShiftedDeadlines.SHIFT_MS))
+                                .split(" ")));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            longs = {0, 1_800_000_000_000L, (1L << 44) - 1, 1L << 44, (1L << 46) - 1, (1L << 53) - 1, Long.MAX_VALUE})
+    void theRealDeadlineComesBack(long deadlineMs) {
+        assertThat(ShiftedDeadlines.shifted(deadlineMs)).isGreaterThanOrEqualTo(1L << 44);
+        assertThat(ShiftedDeadlines.real(ShiftedDeadlines.shifted(deadlineMs))).isEqualTo(deadlineMs);
+    }
+}
