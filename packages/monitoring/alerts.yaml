@@ -76,7 +76,9 @@ groups:
           description: "A full disk refuses writes. Free space, or move shards to other servers."
 
       - alert: RaftKVMemoryNearlyFull
-        expr: raftkv_memory_used_bytes / raftkv_memory_max_bytes > 0.85
+        expr: >-
+          raftkv_memory_used_bytes / raftkv_memory_max_bytes > 0.85
+          unless on (job) increase(raftkv_evicted_keys_total[1d]) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -113,6 +115,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has too many clients, and refuses new ones"
           description: "Look for clients that leak connections (CLIENT LIST), or raise maxConnections."
+
+      - alert: RaftKVBackupIsOld
+        expr: time() - max by (job) (raftkv_last_backup_timestamp_seconds > 0) > 26 * 3600
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The last complete backup began {{ $value | humanizeDuration }} ago"
+          description: "Read the log of raftkv-backup.service, or of the CronJob."
 
       - alert: RaftKVMixedReleases
         expr: count by (job) (count by (job, server_version) (raftkv_server_version)) > 1

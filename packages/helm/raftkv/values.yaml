@@ -38,5 +38,15 @@ server:
 plain:
   port: 6379
 
+backup:
+  target: "" # s3://BUCKET/FOLDER; without it there are no backups
+  schedule: "0 3 * * *"
+  keep: 7
+  secret: "" # its keys become variables: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_ENDPOINT_URL
+  serviceAccount: "" # in place of keys: an account that has a role at AWS
+  resources:
+    requests: {cpu: 500m, memory: 1Gi}
+    limits: {memory: 1Gi}
+
 # The end of the names of all services.
 clusterDomain: cluster.local
