@@ -24,6 +24,7 @@ import org.redisson.Redisson;
 import org.redisson.api.RLock;
 import org.redisson.api.RMap;
 import org.redisson.api.RMapCache;
+import org.redisson.api.RMapCacheNative;
 import org.redisson.api.RRateLimiter;
 import org.redisson.api.RTopic;
 import org.redisson.api.RateType;
@@ -119,6 +120,7 @@ class RedissonTest {
     void objectsKeepTheirState(Cluster cluster) throws Exception {
         RMap<String, String> stock = first.getMap("{objects}:stock");
         RMapCache<String, String> offers = first.getMapCache("{objects}:offers");
+        RMapCacheNative<String, String> codes = first.getMapCacheNative("{objects}:codes");
         RRateLimiter limiter = first.getRateLimiter("{objects}:orders");
         limiter.trySetRate(RateType.OVERALL, 50, Duration.ofHours(1));
         RTopic news = second.getTopic("news");
@@ -133,6 +135,7 @@ class RedissonTest {
             String item = "item-" + i;
             done(() -> stock.fastPut(item, "in stock"));
             done(() -> offers.fastPut(item, "cheap", item.endsWith("7") ? 3 : 600, TimeUnit.SECONDS));
+            done(() -> codes.fastPut(item, "valid", Duration.ofSeconds(item.endsWith("7") ? 3 : 600)));
             permits += reply(limiter::tryAcquire) ? 1 : 0;
         }
         patiently().until(() -> {
@@ -145,5 +148,9 @@ class RedissonTest {
         RMapCache<String, String> sameOffers = second.getMapCache("{objects}:offers");
         patiently().until(() -> sameOffers.get("item-97") == null);
         assertThat(reply(sameOffers::readAllKeySet)).hasSize(90);
+        RMapCacheNative<String, String> sameCodes = second.getMapCacheNative("{objects}:codes");
+        patiently().until(() -> sameCodes.get("item-97") == null);
+        assertThat(reply(sameCodes::readAllKeySet)).hasSize(90);
+        assertThat(reply(() -> sameCodes.remainTimeToLive("item-0"))).isBetween(1L, 600_000L);
     }
 }

@@ -1,0 +1,51 @@
+# shellcheck shell=bash
+# For scripts that need a small cluster. They continue in a temporary folder. At their end, it is removed with all started programs.
+# Server N has the ports 741N and 841N. The variable `engine` chooses the engine.
+
+raftkv=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)/bin/raftkv
+work=$(mktemp -d "${TMPDIR:-/tmp}/${0##*/}.XXXXXX")
+cd "$work" || exit
+declare -A pids
+start() { # name, command ...
+    "${@:2}" >> "$1.log" 2>&1 &
+    pids[$1]=$!
+}
+end() {
+    exec 2> /dev/null # The shell reports each killed process.
+    kill -s KILL "${pids[@]}" || true
+    wait
+    rm -rf "$work"
+}
+trap end EXIT
+fail() {
+    tail -n 40 -- *.log >&2
+    echo "${0##*/}: $*" >&2
+    exit 1
+}
+await() { # command ...
+    local deadline=$((SECONDS + 180))
+    until "$@" 2> /dev/null; do
+        [ $SECONDS -lt $deadline ] || fail "waited in vain for: $*"
+        sleep 0.1
+    done
+}
+
+# ------------------------------------------------------------------------------------------------------------- the servers
+export RAFTKV_COORDINATORS=127.0.0.1:7410
+server() { # number
+    start "server-$1" "$raftkv" server --listen "127.0.0.1:741$1" --plain "841$1" --data "server-$1" --engine "${engine:-memory}"
+}
+ctl() { "$raftkv" ctl "$@" > ctl.log 2>&1 || fail "ctl $* has failed"; }
+status() { redis-cli -p "741$1" RKV.STATUS | sed -n "/^$2\$/{n;p}"; } # server, field
+find_leader() { for leader in 1 2 3; do ! leads $leader || return 0; done && false; }
+leads() { [ "$(status "$1" state)" = serving ]; } # server
+start_cluster() { # servers, shards
+    start coordinator "$raftkv" coordinator --listen 127.0.0.1:7410 --cluster-size 1 --data coordinator --shards "${2:-1}"
+    for i in $(seq "$1"); do server "$i"; done
+    ctl setup --for 180s 1 "$(seq -s , -f :741%g "$1")"
+}
+stop_at_once() { # name
+    kill -s KILL "${pids[$1]}"
+    wait "${pids[$1]}" 2> /dev/null || true
+    unset "pids[$1]"
+}
