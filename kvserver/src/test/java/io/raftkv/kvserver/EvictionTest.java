@@ -142,6 +142,16 @@ class EvictionTest {
     }
 
     @Test
+    void aCacheTakesWritesWhileItsDeletedValuesAreFreed() {
+        cache.configSet("maxmemory", "0");
+        cache.eval("for i = 1, 200000 do redis.call('SET', i, ARGV[1]) end", 0, "x".repeat(200));
+        cache.flushAll();
+        configure(cache, "allkeys-lru", "none");
+        write(cache, "k", 0, 100, 0);
+        assertThat(cache.dbSize()).isEqualTo(100);
+    }
+
+    @Test
     void objectTellsWhatThePolicyUses() {
         configure(cache, "allkeys-lfu", "2=allkeys-lru");
         cache.set("k", "v");

@@ -186,11 +186,11 @@ public final class Inspection implements Visitor {
         return keys.keySet();
     }
 
-    Set<ByteBuffer> scripts() {
-        return scripts;
+    List<byte[]> scripts() {
+        return scripts.stream().map(ByteBuffer::array).toList();
     }
 
-    Set<ByteBuffer> libraries() {
-        return libraries;
+    List<byte[]> libraries() {
+        return libraries.stream().map(ByteBuffer::array).toList();
     }
 }

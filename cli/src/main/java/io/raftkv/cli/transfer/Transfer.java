@@ -7,7 +7,6 @@ import io.raftkv.cli.transfer.KeyUploader.Outcome;
 import io.raftkv.rdb.RdbRecord;
 import io.raftkv.resp.RespValue;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
@@ -72,11 +71,11 @@ public final class Transfer implements AutoCloseable {
 
     /** Stores the functions and scripts. Only the cluster can check them, so this comes before any key is written or deleted. */
     public void writeScripts() throws IOException {
-        for (ByteBuffer library : inspection.libraries()) {
-            writeScript("library", word("FUNCTION"), word("LOAD"), word("REPLACE"), library.array());
+        for (byte[] library : inspection.libraries()) {
+            writeScript("library", word("FUNCTION"), word("LOAD"), word("REPLACE"), library);
         }
-        for (ByteBuffer script : inspection.scripts()) {
-            writeScript("script", word("SCRIPT"), word("LOAD"), script.array());
+        for (byte[] script : inspection.scripts()) {
+            writeScript("script", word("SCRIPT"), word("LOAD"), script);
         }
     }
 

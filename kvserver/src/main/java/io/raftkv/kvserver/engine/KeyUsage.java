@@ -22,6 +22,8 @@ public final class KeyUsage {
     private static final long TIME_MASK = (1L << 40) - 1;
     private static final int TAG_SHIFT = 48;
     private static final int MIN_ENTRIES = 1 << 10;
+    /** With more entries for each key, the table shrinks. */
+    private static final int SPARSE = 8;
 
     // The frequency is logarithmic, and falls with time. The numbers are the defaults of Redis.
     private static final int NEW_FREQUENCY = 5;
@@ -57,13 +59,35 @@ public final class KeyUsage {
         return heapBytes;
     }
 
-    /** Makes room for so many keys. Each half of the new table begins as a copy; the entries in the wrong half age and are replaced. */
-    public void growFor(long keys) {
-        while (keys > entries.length / 4 * 3 && 2 * entries.length <= maxEntries) {
+    /** Returns the most memory that a table keeps after {@link #resizeFor}. */
+    public static long maxBytesFor(long keys) {
+        return Math.max(MIN_ENTRIES, SPARSE * (keys + 1)) * Long.BYTES;
+    }
+
+    /** Adapts the table to so many keys. Each half of a larger table begins as a copy; the entries in the wrong half age and are replaced. */
+    public void resizeFor(long keys) {
+        while (keys < entries.length / SPARSE && entries.length > MIN_ENTRIES) {
+            halve();
+        }
+        while (keys > entries.length / 4 * 3L && 2 * entries.length <= maxEntries) {
             int half = entries.length;
             entries = Arrays.copyOf(entries, 2 * half);
             System.arraycopy(entries, 0, entries, half, half);
-            heapBytes = (long) entries.length * Long.BYTES;
+        }
+        heapBytes = (long) entries.length * Long.BYTES;
+    }
+
+    private void halve() {
+        long[] old = entries;
+        entries = new long[old.length / 2];
+        for (int from = 0; from < old.length; from++) {
+            long entry = old[from];
+            int place = placeOf((entry >>> TAG_SHIFT << TAG_SHIFT) + from / WAYS);
+            if (timeMs(entry) > timeMs(entries[place])) {
+                entry = entries[place];
+                entries[place] = old[from];
+            }
+            forgottenUntilMs = Math.max(forgottenUntilMs, timeMs(entry));
         }
     }
 

@@ -99,6 +99,11 @@ public final class CacheBudget {
         return isOn() && level.getAsInt() >= Evictions.LEVEL && sum(Share::evictableBytes) > 0;
     }
 
+    /** Returns whether a policy keeps the memory of this server below its limit. */
+    boolean limitsMemory() {
+        return !isOnDisk && isOn();
+    }
+
     /** Returns whether eviction can free memory of this server. */
     boolean canFreeMemory() {
         return !isOnDisk && hasCandidates();

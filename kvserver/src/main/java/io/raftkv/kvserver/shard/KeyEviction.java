@@ -94,7 +94,7 @@ final class KeyEviction implements CacheBudget.Share, KeyUsage.Source {
         KeyUsage table =
                 usage == null ? new KeyUsage(group.clusterTimeMs(), memory.heapBytes() / PART_FOR_USAGE) : usage;
         usage = table;
-        table.growFor(state.engine().size());
+        table.resizeFor(state.engine().size());
         state.engine().track(table);
         return table;
     }
@@ -192,7 +192,8 @@ final class KeyEviction implements CacheBudget.Share, KeyUsage.Source {
     @Override
     public long passingBytes() {
         Engine engine = state.engine();
-        return heapPerByte == 0 ? 0 : Math.max(0, engine.heapBytes() - (long) (heapPerByte * engine.bytes()));
+        long spareUsage = Math.max(0, heapBytes() - KeyUsage.maxBytesFor(engine.size()));
+        return spareUsage + Math.max(0, engine.heapBytes() - (long) (heapPerByte() * engine.bytes()));
     }
 
     @Override

@@ -45,7 +45,7 @@ public final class ServerMemory {
     private final AtomicLong heldBytes = new AtomicLong();
     private final List<LongSupplier> parts = new CopyOnWriteArrayList<>();
     private volatile long usedBytes;
-    /** The part of these that is lastingly in use. Less only while keys can be evicted. */
+    /** The part of these that is lastingly in use. Less only with an eviction policy. */
     private volatile long liveBytes;
 
     private final CacheBudget cache = new CacheBudget();
@@ -148,7 +148,7 @@ public final class ServerMemory {
     long countLiveBytes() {
         countedNanos = System.nanoTime();
         long used = usedBytes();
-        long live = cache.canFreeMemory()
+        long live = cache.limitsMemory()
                 ? used
                         - cache.passingBytes()
                         - passing.stream().mapToLong(LongSupplier::getAsLong).sum()
