@@ -26,6 +26,8 @@ public final class CacheBudget {
     private volatile EvictionSettings settings = EvictionSettings.NONE;
     private volatile IntSupplier level = FeatureLevel::own;
     private volatile boolean isOnDisk;
+    /** Of the calls of {@link #together}. */
+    private int depth;
     /** The policy of each database of the engine; empty while no key may be evicted. */
     private volatile List<EvictionPolicy> policies = List.of();
 
@@ -58,13 +60,27 @@ public final class CacheBudget {
         return settings;
     }
 
-    public synchronized void change(UnaryOperator<EvictionSettings> change) {
-        EvictionSettings next = change.apply(settings);
+    public void change(UnaryOperator<EvictionSettings> change) {
+        together(() -> settings = change.apply(settings));
+    }
+
+    /** Lets several changes take effect at once. Between two of them, a database might be without its protection. */
+    public synchronized void together(Runnable changes) {
+        depth++;
+        try {
+            changes.run();
+        } finally {
+            if (--depth == 0) {
+                use(settings);
+            }
+        }
+    }
+
+    private void use(EvictionSettings next) {
         List<EvictionPolicy> all = IntStream.rangeClosed(0, PlainDatabases.COUNT)
                 .mapToObj(database -> next.policyOf(PlainDatabases.forClients(database)))
                 .toList();
         policies = all.stream().allMatch(EvictionPolicy.NOEVICTION::equals) ? List.of() : all;
-        settings = next;
     }
 
     /** Returns whether some database has a policy. */

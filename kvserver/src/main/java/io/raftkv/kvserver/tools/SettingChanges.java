@@ -3,6 +3,7 @@ package io.raftkv.kvserver.tools;
 import io.raftkv.kvserver.cluster.SharedSettings;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.pubsub.PeerMessages;
+import io.raftkv.kvserver.shard.CacheBudget;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
@@ -41,8 +42,10 @@ final class SettingChanges {
     private final Settings settings;
     private final SharedSettings shared;
     private final PeerMessages peers;
+    private final CacheBudget cache;
 
-    SettingChanges(Settings settings, SharedSettings shared, PeerMessages peers) {
+    SettingChanges(Settings settings, SharedSettings shared, PeerMessages peers, CacheBudget cache) {
+        this.cache = cache;
         this.settings = settings;
         this.shared = shared;
         this.peers = peers;
@@ -50,7 +53,7 @@ final class SettingChanges {
 
     /** Uses the settings of the cluster from now on. They replace those of the configuration file. */
     void follow() {
-        shared.follow(values -> values.forEach(this::use));
+        shared.follow(values -> cache.together(() -> values.forEach(this::use)));
     }
 
     private void use(String name, String value) {
@@ -71,7 +74,7 @@ final class SettingChanges {
      * @param isPlain whether the client sees one Redis. If the cluster cannot store the settings, they are still passed to all servers
      */
     CompletableFuture<?> set(List<Map.Entry<String, String>> changes, boolean isPlain) throws CommandException {
-        settings.check(changes).run();
+        cache.together(settings.check(changes));
         Map<String, String> ofCluster = new TreeMap<>();
         Map<String, String> limits = new TreeMap<>();
         for (Map.Entry<String, String> change : changes) {

@@ -58,7 +58,8 @@ public final class ToolCommands {
         this.messages = messages;
         this.gate = gate;
         Settings all = ServerSettings.of(shards, config, statistics, activity, messages.notifier(), gate);
-        this.changes = new SettingChanges(all, shared, messages.peers());
+        this.changes = new SettingChanges(
+                all, shared, messages.peers(), shards.table.memory().cache());
         this.settings = new ConfigCommands(all, changes, new PasswordSetting(gate), statistics);
         this.plainClients = new PlainClientList(shards.levels, messages.peers());
     }

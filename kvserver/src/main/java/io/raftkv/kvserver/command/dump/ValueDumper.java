@@ -12,6 +12,7 @@ import io.raftkv.kvserver.engine.View;
 import io.raftkv.rdb.DumpOutput;
 import io.raftkv.rdb.FieldDeadlines;
 import io.raftkv.rdb.RdbCode;
+import java.util.Arrays;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 final class ValueDumper {
     private static final int MAX_INTEGER_CHARS = 11;
     private static final int DENSE_BYTES = 8_000;
+
+    private static final int SAMPLES = 32;
+    private static final int SAMPLE_BYTES = 64;
 
     private ValueDumper() {}
 
@@ -68,11 +72,21 @@ final class ValueDumper {
         Iterable<byte[]> pieces = () -> LongStream.iterate(0, at -> at < length, at -> at + View.PIECE_BYTES)
                 .mapToObj(at -> view.get(key, at, Math.min(length, at + View.PIECE_BYTES)))
                 .iterator();
-        if (view.bytes(key) < length / 2) {
+        if (isSparse(view, key, length)) {
             out.sparseString(length, pieces);
         } else {
             out.string(length, pieces);
         }
+    }
+
+    /** Returns whether most of some samples are zeros. */
+    private static boolean isSparse(View view, Key key, long length) {
+        byte[] zeros = new byte[SAMPLE_BYTES];
+        return LongStream.range(0, SAMPLES)
+                        .map(i -> i * (length - SAMPLE_BYTES) / SAMPLES)
+                        .filter(at -> Arrays.equals(view.get(key, at, at + SAMPLE_BYTES), zeros))
+                        .count()
+                > SAMPLES / 2;
     }
 
     private static void set(DumpOutput out, Members members) {
