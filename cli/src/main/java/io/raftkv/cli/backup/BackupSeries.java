@@ -65,13 +65,16 @@ record BackupSeries(BackupStore folder) {
 
     /**
      * Deletes all but the newest complete backups of a cluster. Those of other clusters stay: otherwise the timer of a new, empty cluster would
-     * delete the backups of the lost one.
+     * delete the backups of the lost one. The newest backup with users and services stays too.
      */
     void keep(int count, String cluster, Console console) throws IOException {
         int kept = 0;
+        boolean keepsCoordinator = false;
         for (Member member : ofCluster(cluster)) {
-            if (kept < count && member.manifest.isComplete()) {
+            boolean hasCoordinator = member.manifest.isComplete() && member.manifest.coordinator() != null;
+            if (kept < count && member.manifest.isComplete() || hasCoordinator && !keepsCoordinator) {
                 kept++;
+                keepsCoordinator |= hasCoordinator;
             } else if (kept > 0) {
                 // So it never looks complete while files are missing, and a later run finds the rest.
                 member.manifest.withFiles(List.of()).write(member.folder);

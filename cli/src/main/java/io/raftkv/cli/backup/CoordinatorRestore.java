@@ -66,6 +66,11 @@ final class CoordinatorRestore implements AutoCloseable {
             slots.put(service, restoreSlots(service, slotsOf(before, service)));
         }
         Map<String, String> settings = missing("setting ", backup.settings(), before.settings());
+        if (!replaces
+                && before.settings().keySet().stream().anyMatch(CoordinatorRestore::isPolicy)
+                && settings.keySet().removeIf(CoordinatorRestore::isPolicy)) {
+            kept.add("the eviction policies");
+        }
         restoreSettings(settings);
         CoordinatorBackup after = CoordinatorBackup.of(coordinator);
         require(after.settings().entrySet().containsAll(settings.entrySet()), "the settings");
@@ -85,6 +90,11 @@ final class CoordinatorRestore implements AutoCloseable {
                                 "; kept %,d that differ, such as %s (--replace replaces them)",
                                 kept.size(),
                                 kept.get(0)));
+    }
+
+    /** A mix of two clusters' policies could evict the keys of a database that each of them protects. */
+    private static boolean isPolicy(String setting) {
+        return setting.startsWith("maxmemory-policy");
     }
 
     private static void require(boolean isStored, String what) throws IOException {

@@ -53,7 +53,8 @@ final class AppendOnlyImport {
      * @param ofSnapshot the databases that have keys in it
      */
     void run(Set<Integer> ofSnapshot, boolean replaces, boolean compares) throws IOException {
-        Replay.requireLevel(snapshot.capacity());
+        Replay.requireFit(marker.target(), snapshot.capacity());
+        snapshot.requireNoOwnKey();
         check(new TreeSet<>(ofSnapshot));
         ImportMarker.Phase phase = marker.phase();
         if (phase.compareTo(ImportMarker.Phase.REPLAYING) < 0) {

@@ -72,6 +72,7 @@ record ImportMarker(Keyspace target, Uploader uploader, String id) {
      */
     void load(Transfer snapshot, boolean replaces, boolean compares, Console console) throws IOException {
         requireEmpty(target, replaces || phase() == Phase.LOADING);
+
         snapshot.writeScripts();
         target.clear(uploader);
         set(Phase.LOADING);

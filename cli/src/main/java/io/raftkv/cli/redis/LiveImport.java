@@ -59,7 +59,7 @@ final class LiveImport implements AutoCloseable {
 
     /** Returns if everything was imported. After an exception, the next run continues. */
     void run() throws IOException {
-        Replay.requireLevel(Capacity.of(target.cluster()));
+        Replay.requireFit(target, Capacity.of(target.cluster()));
         if (!Files.exists(options.spool)) {
             ImportMarker.requireEmpty(target, options.replaces); // Before Redis makes a snapshot in vain.
         }
@@ -92,6 +92,7 @@ final class LiveImport implements AutoCloseable {
     private void load(Transfer transfer, ImportMarker marker) throws IOException {
         try {
             transfer.check();
+            transfer.requireNoOwnKey();
         } catch (IOException | IllegalArgumentException e) {
             deleteSpool(); // The next attempt needs a new snapshot.
             throw e;

@@ -1,6 +1,7 @@
 package io.raftkv.cli.redis;
 
 import io.netty.channel.EventLoopGroup;
+import io.raftkv.cli.transfer.ClusterServers;
 import io.raftkv.cli.transfer.ServerLink;
 import io.raftkv.config.HostPort;
 import io.raftkv.net.tls.ClientTls;
@@ -70,7 +71,13 @@ record RedisSource(
     }
 
     /** The servers that have the keys of a Redis. */
-    record Nodes(String name, boolean isCluster, List<RedisSource> all) {}
+    record Nodes(String name, boolean isCluster, List<RedisSource> all) {
+        boolean belongTo(ClusterServers cluster) throws IOException {
+            try (ServerLink link = all.get(0).connect(cluster.loops())) {
+                return cluster.id().equals(link.info("raft").get("raft_cluster_id"));
+            }
+        }
+    }
 
     /** Opens a connection whose bytes the caller reads. */
     Raw connectRaw() throws IOException {

@@ -57,10 +57,14 @@ final class Replay {
         this.isOnlySource = isOnlySource;
     }
 
-    /** Throws if the cluster is too old. */
-    static void requireLevel(Capacity capacity) throws IOException {
+    /** Throws if the cluster is too old, or if it might evict keys between two writes. */
+    static void requireFit(Keyspace target, Capacity capacity) throws IOException {
         if (capacity.level() < Capacity.LEVEL) {
             throw new IOException("this import " + capacity.needsLevel());
+        } else if (target.mayEvict()) {
+            throw new IOException(
+                    "an eviction policy could remove some of " + target.name()
+                            + " during this import. Until its end: CONFIG SET maxmemory-policy noeviction maxmemory-policy-overrides none");
         }
     }
 
@@ -90,7 +94,11 @@ final class Replay {
                     + " bytes that the servers accept (maxValueBytes, at most 1/32 of their heap)";
         }
         List<byte[]> keys = command.keys();
-        if (keys.isEmpty() && !isOnlySource) {
+        if (keys.stream().anyMatch(key -> key.length > capacity.maxKeyBytes())) {
+            return "has a key that is longer than " + capacity.maxKeyBytes() + " bytes (maxKeyBytes)";
+        } else if (keys.stream().anyMatch(OwnKeys::contain)) {
+            return "uses a key that the import needs for itself";
+        } else if (keys.isEmpty() && !isOnlySource) {
             return "concerns only the keys of this node. Delete the folder of the import, and start again with --replace";
         } else if (!target.hasDatabases()
                 && (keys.isEmpty() || !others.isEmpty() || !isOnlySource && command.database() != 0)) {
@@ -107,6 +115,8 @@ final class Replay {
         writes++;
         if (command.isAboutScripts()) {
             changeScripts(command);
+            return;
+        } else if (command.isRepetition()) {
             return;
         }
         long bytes = command.bytes() + (long) WORD_BYTES * command.words().length;
@@ -166,11 +176,19 @@ final class Replay {
 
     /** Returns when the cluster has executed all writes. */
     void flush() throws IOException {
-        for (Map.Entry<Integer, List<byte[]>> lane : lanes.entrySet()) {
-            uploader.require(
-                    target.isPlain() ? lane.getKey() : 0, lane.getValue().toArray(byte[][]::new));
+        try {
+            for (Map.Entry<Integer, List<byte[]>> lane : lanes.entrySet()) {
+                uploader.require(
+                        target.isPlain() ? lane.getKey() : 0, lane.getValue().toArray(byte[][]::new));
+            }
+            uploader.finish();
+        } catch (IOException e) {
+            // The server speaks of one request.
+            throw new IOException(
+                    String.valueOf(e.getMessage()).replace("; nothing was changed", "")
+                            + ". The import is NOT complete; the cluster has a part of it",
+                    e);
         }
-        uploader.finish();
         lanes.clear();
         waitingBytes = 0;
     }

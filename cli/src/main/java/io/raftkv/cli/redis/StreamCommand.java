@@ -89,6 +89,27 @@ record StreamCommand(String name, int database, long offset, byte[][] words) {
         return this;
     }
 
+    /** Redis logs an idempotent XADD also if it was a repetition, and added nothing. Only then it leaves the id open. */
+    boolean isRepetition() {
+        boolean isIdempotent = false;
+        for (int i = 2; name.equals("xadd") && i < words.length; i++) {
+            String option = option(words[i]);
+            switch (option) {
+                case "NOMKSTREAM", "KEEPREF", "DELREF", "ACKED" -> {}
+                case "IDMP", "IDMPAUTO" -> {
+                    isIdempotent = true;
+                    i += option.equals("IDMP") ? 2 : 1;
+                }
+                case "MAXLEN", "MINID", "LIMIT" ->
+                    i += i + 1 < words.length && option(words[i + 1]).matches("[=~]") ? 2 : 1;
+                default -> {
+                    return isIdempotent && option.equals("*");
+                }
+            }
+        }
+        return false;
+    }
+
     long bytes() {
         return Arrays.stream(words).mapToLong(word -> word.length).sum();
     }

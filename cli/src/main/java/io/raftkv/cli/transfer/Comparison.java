@@ -32,6 +32,7 @@ public final class Comparison implements AutoCloseable {
     private static final int EXCUSED = 0;
 
     private final Ledger ledger = new Ledger();
+    private final long begunMs = System.currentTimeMillis();
     /** The batches of notes that describe the cluster. */
     private final BitSet ofCluster = new BitSet();
 
@@ -86,11 +87,11 @@ public final class Comparison implements AutoCloseable {
         @Override
         public void value(int database, RdbRecord.Value value) throws IOException {
             if (digest == null || value.isFirst()) {
-                digest = new ValueDigest(deadlines);
+                digest = new ValueDigest(deadlines, begunMs);
                 used.add(database);
             }
             Inspection.add(value, digest);
-            if (value.isLast() && !OwnKeys.contain(value.key())) {
+            if (value.isLast()) {
                 ledger.add(
                         databases.applyAsInt(database),
                         value.key(),
@@ -113,10 +114,7 @@ public final class Comparison implements AutoCloseable {
                 ledger.add(
                         databases.applyAsInt(database),
                         data.key(),
-                        new Ledger.Note(
-                                batch,
-                                RdbRecord.NO_DEADLINE,
-                                new ValueDigest.Result('m', 1, 0, RdbRecord.NO_DEADLINE)));
+                        new Ledger.Note(batch, RdbRecord.NO_DEADLINE, new ValueDigest.Result('m', 1)));
             }
         }
 
@@ -149,7 +147,7 @@ public final class Comparison implements AutoCloseable {
 
     /** Says that a key of the cluster may differ. */
     public void excuse(int database, byte[] key) throws IOException {
-        ledger.add(database, key, new Ledger.Note(EXCUSED, 0, new ValueDigest.Result(' ', 0, 0, 0)));
+        ledger.add(database, key, new Ledger.Note(EXCUSED, 0, new ValueDigest.Result(' ', 0)));
     }
 
     /**
@@ -167,7 +165,10 @@ public final class Comparison implements AutoCloseable {
             Ledger.Note cluster = last(notes, true);
             if (notes.stream().anyMatch(note -> note.batch() == EXCUSED)) {
                 counts[1]++;
-            } else if (source != null || !allowsMore && name.database() != FUNCTIONS) {
+            } else if (source != null
+                    || !allowsMore
+                            && name.database() != FUNCTIONS
+                            && !OwnKeys.contain(name.key().array())) {
                 String what = difference(source, cluster, expiredMs, deadlineErrorMs);
                 if (what == null) {
                     counts[0] += source != null && cluster != null && name.database() != FUNCTIONS ? 1 : 0;
@@ -189,13 +190,15 @@ public final class Comparison implements AutoCloseable {
         return last;
     }
 
-    private static @Nullable String difference(
+    private @Nullable String difference(
             Ledger.@Nullable Note source, Ledger.@Nullable Note cluster, long expiredMs, long deadlineErrorMs) {
         if (source == null || cluster == null) {
             Ledger.Note only = source == null ? cluster : source;
             boolean mayHaveExpired = only == null
                     || only.deadlineMs() <= expiredMs
-                    || only.value().sum() == 0 && only.value().firstDeadlineMs() <= expiredMs;
+                    || only.value().sum() == 0
+                            && only.value().firstDeadlineMs() <= expiredMs
+                            && only.value().sumAfter(expiredMs - begunMs) == 0;
             return mayHaveExpired ? null : source == null ? "is only in the cluster" : "is missing in the cluster";
         }
         ValueDigest.Result expected = source.value();
@@ -204,7 +207,9 @@ public final class Comparison implements AutoCloseable {
         if (expected.type() != found.type()) {
             return "has another type in the cluster";
         } else if (expected.sum() != found.sum()
-                || !fieldsHaveExpired && expected.expiringSum() != found.expiringSum()) {
+                || (fieldsHaveExpired
+                        ? expected.sumAfter(expiredMs - begunMs) != found.sumAfter(expiredMs - begunMs)
+                        : expected.expiringSum() != found.expiringSum())) {
             return "has another value in the cluster";
         }
         return Math.abs(source.deadlineMs() - cluster.deadlineMs()) <= deadlineErrorMs

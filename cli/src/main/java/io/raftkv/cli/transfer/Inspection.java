@@ -18,7 +18,6 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +39,7 @@ public final class Inspection implements Visitor {
     private final List<String> problems = new ArrayList<>();
     private long problemCount;
     private boolean isKeyRefused;
+    private byte @Nullable [] ownKey;
 
     /** @param next receives the content too, and decodes each value */
     Inspection(Capacity capacity, Visitor next) {
@@ -53,11 +53,10 @@ public final class Inspection implements Visitor {
      * @return the number of its keys
      */
     public static long check(Source source, Console console) throws IOException {
-        Inspection inspection = new Inspection(
-                Capacity.LARGEST, (database, value) -> add(value, new ValueDigest(LongUnaryOperator.identity())));
+        Inspection inspection = new Inspection(Capacity.LARGEST, (database, value) -> add(value, new ValueDigest()));
         inspection.read(source, console);
         inspection.refuse(source);
-        return inspection.keys.values().stream().mapToLong(Long::longValue).sum();
+        return inspection.keyCount();
     }
 
     /** A value whose bytes make no sense. */
@@ -105,6 +104,7 @@ public final class Inspection implements Visitor {
         if (value.isFirst()) {
             keys.merge(database, 1L, Long::sum);
             isKeyRefused = false;
+            ownKey = OwnKeys.contain(value.key()) ? value.key() : ownKey;
         }
         if (isKeyRefused) {
             return;
@@ -184,6 +184,15 @@ public final class Inspection implements Visitor {
     /** Returns the databases that have keys. */
     public Set<Integer> databases() {
         return keys.keySet();
+    }
+
+    long keyCount() {
+        return keys.values().stream().mapToLong(Long::longValue).sum();
+    }
+
+    /** Returns one of the {@link OwnKeys} that the source has, or null. */
+    byte @Nullable [] ownKey() {
+        return ownKey;
     }
 
     List<byte[]> scripts() {

@@ -1,7 +1,12 @@
 package io.raftkv.cli.transfer;
 
+import io.raftkv.config.DatabaseLayout;
+import io.raftkv.config.DatabasePolicies;
+import io.raftkv.config.EvictionPolicy;
+import io.raftkv.config.EvictionSettings;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +36,18 @@ public record Keyspace(
             throw new IllegalArgumentException(source.name() + " has keys in the databases " + databases
                     + ", and the target is one database; use --plain");
         }
+    }
+
+    /** Returns whether some of these keys have an eviction policy. A user who may not read the settings gets false. */
+    public boolean mayEvict() throws IOException {
+        EvictionSettings settings = new EvictionSettings(
+                EvictionPolicy.parse(Objects.requireNonNullElse(cluster.setting("maxmemory-policy"), "noeviction")),
+                DatabasePolicies.parse(
+                        Objects.requireNonNullElse(cluster.setting("maxmemory-policy-overrides"), "none")),
+                0);
+        return IntStream.range(0, DatabaseLayout.COUNT)
+                .map(number -> isPlain ? databaseFor(number) : DatabasePolicies.CLUSTER)
+                .anyMatch(number -> settings.policyOf(number) != EvictionPolicy.NOEVICTION);
     }
 
     /** Returns the way to write here. The caller closes it. */

@@ -23,7 +23,7 @@ import java.util.zip.CRC32C;
 final class Ledger implements AutoCloseable {
     private static final int FILES = 64;
     private static final long ROUND_BYTES = 8 << 20;
-    private static final int FIXED_BYTES = 48;
+    private static final int FIXED_BYTES = 52;
 
     private final FileChannel[] files = new FileChannel[FILES];
     private final OutputStream[] outputs = new OutputStream[FILES];
@@ -47,8 +47,9 @@ final class Ledger implements AutoCloseable {
             outputs[file] = new BufferedOutputStream(Channels.newOutputStream(files[file]), 1 << 15);
         }
         ValueDigest.Result value = note.value;
-        outputs[file].write(ByteBuffer.allocate(FIXED_BYTES + key.length)
+        ByteBuffer bytes = ByteBuffer.allocate(FIXED_BYTES + key.length + Long.BYTES * value.laterSums().length)
                 .putInt(key.length)
+                .putInt(value.laterSums().length)
                 .putInt(database)
                 .putInt(note.batch)
                 .putLong(note.deadlineMs)
@@ -56,8 +57,9 @@ final class Ledger implements AutoCloseable {
                 .putLong(value.sum())
                 .putLong(value.expiringSum())
                 .putLong(value.firstDeadlineMs())
-                .put(key)
-                .array());
+                .put(key);
+        bytes.asLongBuffer().put(value.laterSums());
+        outputs[file].write(bytes.array());
     }
 
     private static int hash(byte[] key) {
@@ -91,14 +93,18 @@ final class Ledger implements AutoCloseable {
             in.readFully(fixed.clear().array());
             byte[] key = new byte[fixed.getInt()];
             in.readFully(key);
-            left -= FIXED_BYTES + key.length;
+            long[] laterSums = new long[fixed.getInt()];
+            for (int i = 0; i < laterSums.length; i++) {
+                laterSums[i] = in.readLong();
+            }
+            left -= FIXED_BYTES + key.length + (long) Long.BYTES * laterSums.length;
             if (hash(key) / FILES % rounds == round) {
                 Name name = new Name(fixed.getInt(), ByteBuffer.wrap(key));
                 Note note = new Note(
                         fixed.getInt(),
                         fixed.getLong(),
                         new ValueDigest.Result(
-                                (char) fixed.getInt(), fixed.getLong(), fixed.getLong(), fixed.getLong()));
+                                (char) fixed.getInt(), fixed.getLong(), fixed.getLong(), fixed.getLong(), laterSums));
                 notes.computeIfAbsent(name, absent -> new ArrayList<>(2)).add(note);
             }
         }

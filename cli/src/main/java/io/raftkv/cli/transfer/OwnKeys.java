@@ -1,8 +1,9 @@
 package io.raftkv.cli.transfer;
 
 import io.raftkv.protocol.KeySlot;
-import java.util.Arrays;
+import java.nio.charset.StandardCharsets;
 import java.util.UUID;
+import java.util.regex.Pattern;
 
 /**
  * The keys that an import or a restore needs in the cluster until it ends.
@@ -13,7 +14,7 @@ public final class OwnKeys {
     /** The name of one key, and the beginning of all others. */
     public static final String NAME = "raftkv-import";
 
-    private static final byte[] PREFIX = ServerLink.word(NAME + ":");
+    private static final Pattern ALL = Pattern.compile(NAME + "(:offsets|:\\{\\d+}:(offsets|[0-9a-f-]{36}))?");
     /** For each hash slot, a number that belongs to it. */
     private static final int[] TAGS = tags();
 
@@ -41,8 +42,9 @@ public final class OwnKeys {
         return inSlot(KeySlot.of(key), UUID.nameUUIDFromBytes(key).toString());
     }
 
-    static boolean contain(byte[] key) {
-        int length = Math.min(key.length, PREFIX.length);
-        return length >= NAME.length() && Arrays.equals(key, 0, length, PREFIX, 0, length);
+    public static boolean contain(byte[] key) {
+        return key.length >= NAME.length()
+                && key[0] == NAME.charAt(0)
+                && ALL.matcher(new String(key, StandardCharsets.ISO_8859_1)).matches();
     }
 }

@@ -10,6 +10,7 @@ import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -80,6 +81,9 @@ public record ShardCopy(ClusterServers cluster, int shard, String databases, Lis
         private String backup = "";
         private long keys;
         private long nextPart;
+        /** The reply with the next part, which the server makes while the present one is read. */
+        private @Nullable CompletableFuture<RespValue> ahead;
+
         private double done;
         private boolean hasEnded;
         private ByteArrayInputStream present = new ByteArrayInputStream(HEAD);
@@ -145,7 +149,12 @@ public record ShardCopy(ClusterServers cluster, int shard, String databases, Lis
         private RespValue part(long number) throws IOException {
             for (int reconnects = 0; ; reconnects++) {
                 try {
-                    return link().call("RKV.BACKUP", "READ", backup, Long.toString(number));
+                    RespValue reply = link().replyTo(ahead == null ? request(number) : ahead);
+                    if (reply instanceof RespValue.Error error) {
+                        throw new ServerLink.ErrorReply(server, error);
+                    }
+                    ahead = reply.isNull() ? null : request(number + 1);
+                    return reply;
                 } catch (IOException e) {
                     if (e instanceof ServerLink.ErrorReply || reconnects == MAX_RECONNECTS) {
                         throw e;
@@ -153,6 +162,10 @@ public record ShardCopy(ClusterServers cluster, int shard, String databases, Lis
                     disconnect(); // The server keeps the last part.
                 }
             }
+        }
+
+        private CompletableFuture<RespValue> request(long part) throws IOException {
+            return link().send(ServerLink.bytes("RKV.BACKUP", "READ", backup, Long.toString(part)));
         }
 
         private ServerLink link() throws IOException {
@@ -163,6 +176,7 @@ public record ShardCopy(ClusterServers cluster, int shard, String databases, Lis
         }
 
         private void disconnect() {
+            ahead = null;
             if (link != null) {
                 link.close();
                 link = null;

@@ -64,6 +64,15 @@ public final class Transfer implements AutoCloseable {
         return inspection.databases();
     }
 
+    /** Throws if a source that was checked has one of the {@link OwnKeys}. */
+    public void requireNoOwnKey() throws IOException {
+        byte[] key = inspection.ownKey();
+        if (key != null) {
+            throw new IOException(source.name() + " has the key " + ServerLink.shown(key)
+                    + ", which the import needs for itself, so nothing was changed; rename it");
+        }
+    }
+
     /** Throws if the target has fewer databases. */
     public void requireRoomFor(Set<Integer> databases) {
         target.requireRoomFor(source, databases);
@@ -129,7 +138,9 @@ public final class Transfer implements AutoCloseable {
      * @param deadlines returns the real deadline for a stored one
      */
     public boolean prove(LongUnaryOperator deadlines) throws IOException {
-        if (!hasSucceeded() || count(Outcome.STORED) == 0) {
+        if (!hasSucceeded()
+                || count(Outcome.STORED) == 0
+                        && count(Outcome.KEPT) + count(Outcome.EXPIRED) >= inspection.keyCount()) {
             return hasSucceeded();
         }
         try (TransferProgress progress = new TransferProgress(console, "comparing")) {
@@ -148,8 +159,9 @@ public final class Transfer implements AutoCloseable {
                 ? "; compared, no difference"
                 : String.format(
                         Locale.ROOT,
-                        "; %,d DIFFER from the source; has a client written to either side?",
-                        result.different());
+                        "; %,d DIFFER from the source; has %s?",
+                        result.different(),
+                        target.mayEvict() ? "the cluster evicted keys" : "a client written to either side");
         return result.different() == 0;
     }
 

@@ -20,10 +20,18 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: one.
  */
 final class ValueDigest {
+    /** Fields may expire while both sides are read. So there are sums of those that outlive 4 s, 8 s, 16 s and so on. */
+    private static final int HORIZONS = 16;
+
+    private static final long FIRST_HORIZON_MS = 4_000;
+    private static final long[] NO_SUMS = {};
+
     private final CRC32 high = new CRC32();
     private final CRC32C low = new CRC32C();
     private final LongUnaryOperator deadlines;
 
+    private final long begunMs;
+    private long[] laterSums = NO_SUMS;
     private char type;
     private long sum;
     private long count;
@@ -39,23 +47,49 @@ final class ValueDigest {
      * @param sum of everything except the fields that have a deadline; 0 if there is nothing else
      * @param expiringSum of the fields that have a deadline
      * @param firstDeadlineMs the earliest one of these
+     * @param laterSums for each horizon, of the fields whose deadline lies behind it; empty if no field has a deadline
      */
-    record Result(char type, long sum, long expiringSum, long firstDeadlineMs) {}
+    @SuppressWarnings("ArrayRecordComponent") // Never compared.
+    record Result(char type, long sum, long expiringSum, long firstDeadlineMs, long[] laterSums) {
+        /** A result without fields that expire. */
+        Result(char type, long sum) {
+            this(type, sum, 0, RdbRecord.NO_DEADLINE, NO_SUMS);
+        }
 
-    /** @param deadlines changes those of fields */
-    ValueDigest(LongUnaryOperator deadlines) {
+        /** Returns the sum of the fields that are certain to outlive so many ms since the beginning. */
+        long sumAfter(long elapsedMs) {
+            for (int i = 0; i < laterSums.length; i++) {
+                if (FIRST_HORIZON_MS << i >= elapsedMs) {
+                    return laterSums[i];
+                }
+            }
+            return 0;
+        }
+    }
+
+    /** For a value that is compared with no other. */
+    ValueDigest() {
+        this(LongUnaryOperator.identity(), 0);
+    }
+
+    /**
+     * @param deadlines changes those of fields
+     * @param begunMs when the comparison began
+     */
+    ValueDigest(LongUnaryOperator deadlines, long begunMs) {
+        this.begunMs = begunMs;
         this.deadlines = deadlines;
     }
 
     /** Returns the sum of a text that is no value. */
     static Result ofText(byte[] text) {
-        ValueDigest digest = new ValueDigest(LongUnaryOperator.identity());
+        ValueDigest digest = new ValueDigest();
         digest.add(new RdbValue.Text(text), true);
         return digest.result();
     }
 
     Result result() {
-        return new Result(type, sum, expiringSum, firstDeadlineMs);
+        return new Result(type, sum, expiringSum, firstDeadlineMs, laterSums);
     }
 
     /** @throws NumberFormatException if a score is no number */
@@ -106,6 +140,12 @@ final class ValueDigest {
             } else {
                 expiringSum += mix(field, deadlineMs);
                 firstDeadlineMs = Math.min(firstDeadlineMs, deadlineMs);
+                laterSums = laterSums.length == 0 ? new long[HORIZONS] : laterSums;
+                for (int horizon = 0;
+                        horizon < HORIZONS && deadlineMs - begunMs > FIRST_HORIZON_MS << horizon;
+                        horizon++) {
+                    laterSums[horizon] += mix(field, deadlineMs);
+                }
             }
         }
     }

@@ -311,6 +311,66 @@ class ImportIT {
         assertThat(cluster.raftkv("import", file).failed(2)).contains("--replace deletes them first");
     }
 
+    private Path appendOnlyFile(String... commands) throws IOException {
+        StringBuilder text = new StringBuilder();
+        for (String command : commands) {
+            text.append('*').append(command.split(" ").length).append("\r\n");
+            Stream.of(command.split(" ")).forEach(word -> text.append('$')
+                    .append(word.length())
+                    .append("\r\n")
+                    .append(word)
+                    .append("\r\n"));
+        }
+        return Files.writeString(folder.resolve("appendonly.aof"), text);
+    }
+
+    @Test
+    void aRepeatedIdempotentEntryIsNotAdded() throws Exception {
+        Path file = appendOnlyFile(
+                "XADD s IDMP p m 1-1 pay 100", "XADD s MAXLEN ~ 9 IDMP p m * pay 100", "XADD s 2-1 IDMP *");
+        cluster.raftkv("import", "--plain", file).succeeded();
+        assertThat(databases.call("XLEN", "s")).isEqualTo(2L);
+    }
+
+    @Test
+    void anImportThatWouldLoseKeysDoesNotBegin() throws Exception {
+        databases.call("SET", "old", "stays");
+        String own = "127.0.0.1:" + Processes.plainPort(cluster.serverPorts().get(0));
+        assertThat(cluster.raftkv("import", "--replace", "--scan", "--from", own)
+                        .failed(2))
+                .contains("the source would be the target");
+        assertThat(cluster.raftkv("import", "--plain", "--replace", appendOnlyFile("INCR " + "k".repeat(70_000)))
+                        .failed(1))
+                .contains("maxKeyBytes");
+        assertThat(cluster.raftkv("import", "--plain", "--replace", appendOnlyFile("INCR raftkv-import"))
+                        .failed(1))
+                .contains("needs for itself");
+        try (RedisServer redis = new RedisServer(Peer.REDIS_7, folder.resolve("redis"))) {
+            redis.keys.call("SET", "raftkv-import", "mine");
+            assertThat(importFrom(redis, "--replace").failed(1)).contains("needs for itself");
+            databases.call("CONFIG", "SET", "maxmemory-policy-overrides", "1=allkeys-lru");
+            assertThat(importFrom(redis, "--replace").failed(1)).contains("an eviction policy could remove");
+        } finally {
+            databases.call("CONFIG", "SET", "maxmemory-policy-overrides", "none");
+        }
+        assertThat(databases.call("KEYS", "*")).isEqualTo(List.of("old"));
+    }
+
+    @Test
+    void anExpiredFieldExcusesNoOther() throws Exception {
+        try (RedisServer redis = new RedisServer(Peer.REDIS_8, folder.resolve("redis"))) {
+            redis.keys.call("HSETEX", "h", "PXAT", RandomData.DEADLINE_MS, "FIELDS", 1, "b", "right");
+            redis.keys.call("HSETEX", "h", "PX", 1_500, "FIELDS", 1, "a", "brief");
+            redis.keys.call("SAVE");
+            Path file = redis.folder.resolve("dump.rdb");
+            assertThat(cluster.raftkv("compare", "--plain", file).code()).isOne();
+            databases.call("HSETEX", "h", "PXAT", RandomData.DEADLINE_MS, "FIELDS", 1, "b", "wrong");
+            assertThat(cluster.raftkv("compare", "--plain", file).code()).isOne();
+            databases.call("HSETEX", "h", "KEEPTTL", "FIELDS", 1, "b", "right");
+            cluster.raftkv("compare", "--plain", file).succeeded();
+        }
+    }
+
     @Test
     void connectsWithTls12AndAClientCertificate() throws Exception {
         Path certs = folder.resolve("certs");

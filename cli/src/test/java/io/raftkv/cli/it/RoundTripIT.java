@@ -217,6 +217,22 @@ class RoundTripIT {
         assertThatThrownBy(() -> disk.coordinator.call("SETSLOT", "web", 0, "late", "FENCE", 3, 9))
                 .hasMessageStartingWith("FENCED");
         assertThat(disk.coordinator.call("ELECT", claimant, 50)).isEqualTo(List.of(0L, 50L, claimant));
+
+        // Database 0 is safe on both sides, and would not be with a mix of their policies.
+        memory.keys.call(
+                "CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "maxmemory-policy-overrides", "0=noeviction");
+        disk.keys.call("CONFIG", "SET", "maxmemory-policy-overrides", "1=allkeys-lru");
+        memory.cluster.raftkv("backup", files.resolve("second")).succeeded();
+        disk.cluster.raftkv("restore", files.resolve("second")).succeeded();
+        assertThat(disk.keys.call("CONFIG", "GET", "maxmemory-policy"))
+                .isEqualTo(List.of("maxmemory-policy", "noeviction"));
+    }
+
+    @Test
+    void aSeriesKeepsItsLastBackupWithUsers(@TempDir Path files) {
+        disk.cluster.raftkv("backup", "--keep", 1, files).succeeded();
+        disk.cluster.raftkv("backup", "--keep", 1, "--keys-only", files).succeeded();
+        assertThat(files.toFile().list()).hasSize(2);
     }
 
     @Test
