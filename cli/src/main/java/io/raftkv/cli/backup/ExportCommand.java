@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "export",
         description = {
-            "Write all keys, scripts and functions into an RDB file, which Redis 7.0 and newer can load.",
+            "Write all keys, scripts and functions into an RDB file, which Redis 7.0 and newer can load; with deadlines of hash fields, 7.4 and newer.",
             "The cluster serves meanwhile. The keys of each shard are those of one moment."
         },
         footer = {"", "Example: raftkv export dump.rdb"})

@@ -1,7 +1,7 @@
 package io.raftkv.kvserver.engine;
 
 import java.util.Arrays;
-import java.util.SplittableRandom;
+import java.util.function.IntUnaryOperator;
 
 /**
  * When and how often this server has seen each key of a shard in use. That is no part of the replicated state: otherwise each read would be a
@@ -32,7 +32,7 @@ public final class KeyUsage {
     private static final long DECAY_MS = 60_000;
 
     private final int maxEntries;
-    private final SplittableRandom random = new SplittableRandom(0);
+    private final IntUnaryOperator random;
     private long[] entries = new long[MIN_ENTRIES];
     private volatile long heapBytes = (long) MIN_ENTRIES * Long.BYTES;
     /** Since when this server has seen all reads. */
@@ -49,8 +49,12 @@ public final class KeyUsage {
         boolean isByFrequency(int database);
     }
 
-    /** @param maxBytes the table grows no further */
-    public KeyUsage(long nowMs, long maxBytes) {
+    /**
+     * @param maxBytes the table grows no further
+     * @param random returns a number from 0 to below its argument
+     */
+    public KeyUsage(long nowMs, long maxBytes, IntUnaryOperator random) {
+        this.random = random;
         this.completeSinceMs = nowMs;
         this.maxEntries = (int) Math.min(1 << 27, maxBytes / Long.BYTES);
     }
@@ -135,7 +139,7 @@ public final class KeyUsage {
             frequency = frequency(entries[place], nowMs);
             int above = frequency - NEW_FREQUENCY;
             frequency +=
-                    frequency < MAX_FREQUENCY && (above <= 0 || random.nextInt(above * LOG_FACTOR + 1) == 0) ? 1 : 0;
+                    frequency < MAX_FREQUENCY && (above <= 0 || random.applyAsInt(above * LOG_FACTOR + 1) == 0) ? 1 : 0;
         } else {
             forgottenUntilMs = Math.max(forgottenUntilMs, timeMs(entries[place]));
         }

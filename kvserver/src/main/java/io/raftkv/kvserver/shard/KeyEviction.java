@@ -12,6 +12,7 @@ import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.resp.RespValue;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -82,7 +83,7 @@ final class KeyEviction implements CacheBudget.Share, KeyUsage.Source {
             boolean followersLack = group.isLeader() && group.lacksMemory() && budget.canFreeMemory();
             forFollowers = followersLack ? evictableBytes() / PART_FOR_FOLLOWERS + 1 : 0;
             if (followersLack) {
-                group.read(ShardWrites.IGNORED); // Makes them report again.
+                group.read(Unobserved.INSTANCE); // Makes them report again.
             }
             evict();
         }
@@ -91,8 +92,10 @@ final class KeyEviction implements CacheBudget.Share, KeyUsage.Source {
     /** Returns the table, with room for the present keys. A snapshot may have replaced the engine. */
     @Override
     public KeyUsage usage() {
-        KeyUsage table =
-                usage == null ? new KeyUsage(group.clusterTimeMs(), memory.heapBytes() / PART_FOR_USAGE) : usage;
+        KeyUsage table = usage == null
+                ? new KeyUsage(
+                        group.clusterTimeMs(), memory.heapBytes() / PART_FOR_USAGE, new SplittableRandom(0)::nextInt)
+                : usage;
         usage = table;
         table.resizeFor(state.engine().size());
         state.engine().track(table);

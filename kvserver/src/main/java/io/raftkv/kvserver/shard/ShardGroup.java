@@ -92,7 +92,7 @@ public final class ShardGroup {
             comparison.start();
             LongWrites longWrites = state.longWrites();
             if (longWrites != null) {
-                longWrites.onMuchWork(() -> group.takeSnapshot(ShardWrites.IGNORED));
+                longWrites.onMuchWork(() -> group.takeSnapshot(Unobserved.INSTANCE));
             }
             group.setListener(new Leadership());
         });

@@ -7,7 +7,6 @@ import io.raftkv.kvserver.apply.WriteParts;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.MemoryState;
-import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.session.SessionMachine;
 import io.raftkv.resp.RespValue;
@@ -23,14 +22,6 @@ final class ShardWrites {
     static final RespValue LATER = RespValue.error("TRYAGAIN earlier commands take long");
     /** The same, for a write that must wait for memory. */
     static final RespValue AFTER_EVICTION = RespValue.error("TRYAGAIN keys are being evicted");
-
-    static final Completion IGNORED = new Completion() {
-        @Override
-        public void succeeded(@Nullable Object nothing) {}
-
-        @Override
-        public void failed(RaftException failure) {}
-    };
 
     private final RaftGroup group;
     private final ShardStateMachine state;
@@ -104,7 +95,7 @@ final class ShardWrites {
             return own;
         }
         // Makes the followers report their memory again, even if the group hibernates.
-        group.read(IGNORED);
+        group.read(Unobserved.INSTANCE);
         return MemoryState.FULL;
     }
 

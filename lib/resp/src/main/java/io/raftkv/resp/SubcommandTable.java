@@ -73,6 +73,12 @@ public final class SubcommandTable implements CommandHandler {
         return register(row.spec(), wrapper.apply(row.handler()));
     }
 
+    /** Sets what returns the error text for an unknown subcommand. */
+    public SubcommandTable otherwise(Function<byte[][], String> error) {
+        unknown = error;
+        return this;
+    }
+
     /** Says why a subcommand is missing. The text begins as that for an unknown subcommand. */
     void explain(String name, String why) {
         Function<byte[][], String> others = unknown;
