@@ -135,7 +135,13 @@ final class ValueDecoder {
                 String line =
                         in.readCharSequence(length, StandardCharsets.UTF_8).toString();
                 in.skipBytes(2);
-                return line(type, line);
+                RespValue value = line(type, line);
+                // The exact form of a double has one text. Any other one has digits that must not be lost.
+                return isExact
+                                && value instanceof RespValue.DoubleValue number
+                                && !NumberText.of(number.value()).equals(line)
+                        ? new RespValue.DecimalText(line)
+                        : value;
             }
             default -> throw new ProtocolError("unknown type, byte " + (int) type);
         }
