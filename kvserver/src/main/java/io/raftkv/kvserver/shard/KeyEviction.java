@@ -80,7 +80,7 @@ final class KeyEviction implements CacheBudget.Share, KeyUsage.Source {
         }
         if (budget.isOn()) {
             measure();
-            boolean followersLack = group.isLeader() && group.lacksMemory() && budget.canFreeMemory();
+            boolean followersLack = group.isLeader() && group.lacksMemory() && budget.hasCandidates();
             forFollowers = followersLack ? evictableBytes() / PART_FOR_FOLLOWERS + 1 : 0;
             if (followersLack) {
                 group.read(Unobserved.INSTANCE); // Makes them report again.

@@ -59,9 +59,7 @@ final class ShardWrites {
         }
         eviction.beforeWrite();
         MemoryState room = memoryState();
-        if (room != MemoryState.FREE
-                && request.task.blocking() == null
-                && memory.cache().canFreeMemory()) {
+        if (room != MemoryState.FREE && request.task.blocking() == null && canEvictionHelp()) {
             return AFTER_EVICTION; // Also a script, which may need memory.
         } else if (takesMemory && room != MemoryState.FREE) {
             Bytes refused = CommandEncoder.noMemoryInPlaceOf(write);
@@ -80,6 +78,12 @@ final class ShardWrites {
             group.proposeUsingReserve(allowance(room, 0).before(write), completion);
         }
         return null;
+    }
+
+    /** A leader whose shards are on disk also evicts for followers that keep them in memory. */
+    private boolean canEvictionHelp() {
+        return memory.cache().canFreeMemory()
+                || memory.state() == MemoryState.FREE && memory.cache().hasCandidates();
     }
 
     private Allowance allowance(MemoryState room, long requestBytes) {

@@ -3,6 +3,7 @@ package io.raftkv.kvserver.service;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Compares two replies to one command, by the marks of its line in the grammar and by the list of allowed differences. */
@@ -46,6 +47,11 @@ final class ReplyComparison {
             return true;
         } else if (redis.type() != raftkv.type() || redis.isError()) {
             return false;
+        } else if (form.is("near") && redis.type() == '*') {
+            return redis.items().size() == raftkv.items().size()
+                    && IntStream.range(0, redis.items().size())
+                            .allMatch(i -> areEqual(
+                                    form, redis.items().get(i), raftkv.items().get(i)));
         } else if (form.is("near")) {
             long first = Long.parseLong(redis.text());
             long second = Long.parseLong(raftkv.text());

@@ -16,6 +16,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -32,6 +33,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("full")
 @ExtendWith(UntrackedBuffers.class)
 class WholeOrNothingTest {
+    /** Redis cuts this index to 32 bits, and changes another element. */
+    private static final Pattern CUT_INDEX = Pattern.compile("(?i)LSET \\S+ -?\\d{10,} .*");
+
     private static final int UNITS_PER_SEED = 10;
     private static final int MAX_COMMANDS = 12;
 
@@ -143,6 +147,7 @@ class WholeOrNothingTest {
             Wrapping wrapping = random.nextBoolean() ? Wrapping.MULTI : Wrapping.SCRIPT;
             List<Generated> commands = Stream.generate(
                             () -> grammar.command(mix.get(random.nextInt(mix.size())), random))
+                    .filter(command -> !CUT_INDEX.matcher(command.toString()).matches())
                     .limit(1 + random.nextInt(MAX_COMMANDS))
                     .toList();
             story.append('\n').append(wrapping);
