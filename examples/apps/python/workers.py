@@ -68,7 +68,7 @@ def work_on_stream(name):
                 done.add(fields["job"])
                 redis.xack(STREAM, "group", entry)
         except RedisError:
-            pass
+            redis.replace_default_node()  # redis-py asks this server for the keys of XREADGROUP, also if it is down.
     return done
 
 
