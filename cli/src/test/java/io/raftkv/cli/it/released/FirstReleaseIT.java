@@ -36,7 +36,9 @@ class FirstReleaseIT {
             try (Connection server = cluster.connect(cluster.serverPort);
                     Connection coordinator = cluster.connect(cluster.coordinatorPort)) {
                 assertThat(server.call("INCR {a}early:once").asLong()).isEqualTo(2);
-                assertThat(coordinator.call("UPGRADE.FINISH").asLong()).isEqualTo(FeatureLevel.NEWEST);
+                // The server serves before it has reported its level.
+                await().untilAsserted(() ->
+                        assertThat(coordinator.call("UPGRADE.FINISH").asLong()).isEqualTo(FeatureLevel.NEWEST));
                 await().untilAsserted(() -> server.call("HSET {a}hash field value"));
             }
             cluster.assertHealthy();
