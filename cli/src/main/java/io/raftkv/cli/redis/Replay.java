@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: one.
  */
 final class Replay {
-    private static final String OFFSETS = "offsets";
+
     private static final int MAX_BYTES = 1 << 20;
     /** What a word costs besides its bytes. */
     private static final int WORD_BYTES = 24;
@@ -171,7 +171,7 @@ final class Replay {
     }
 
     private static byte[] keyOf(Keyspace target, int lane) {
-        return target.isPlain() ? word(OwnKeys.NAME + ":" + OFFSETS) : OwnKeys.inSlot(lane, OFFSETS);
+        return target.isPlain() ? word(OwnKeys.NAME + ":" + OwnKeys.OFFSETS) : OwnKeys.inSlot(lane, OwnKeys.OFFSETS);
     }
 
     /** Returns when the cluster has executed all writes. */

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class StreamReader {
     private static final int MAX_WORDS = 64 << 20;
     private static final int MAX_BYTES = 512 << 20;
-    /** These concern Redis, not its data. Transactions need no care, because nobody uses the target before the end. */
+    /** These commands change no data. A transaction may be replayed in parts: no client uses the target during the import. */
     private static final Set<String> IGNORED =
             Set.of("", "ping", "replconf", "publish", "spublish", "select", "multi", "exec");
 

@@ -31,7 +31,7 @@ final class Ledger implements AutoCloseable {
     /** The database and the name of a key. */
     record Name(int database, ByteBuffer key) {}
 
-    /** @param batch says who has written the note */
+    /** @param batch the number of the read that has produced the note */
     record Note(int batch, long deadlineMs, ValueDigest.Result value) {}
 
     /** Receives all notes about a key, in their order. */

@@ -14,7 +14,11 @@ public final class OwnKeys {
     /** The name of one key, and the beginning of all others. */
     public static final String NAME = "raftkv-import";
 
-    private static final Pattern ALL = Pattern.compile(NAME + "(:offsets|:\\{\\d+}:(offsets|[0-9a-f-]{36}))?");
+    /** The end of the keys that say how far the writes of Redis are replayed. */
+    public static final String OFFSETS = "offsets";
+
+    private static final Pattern ALL =
+            Pattern.compile(NAME + "(:" + OFFSETS + "|:\\{\\d+}:(" + OFFSETS + "|[0-9a-f-]{36}))?");
     /** For each hash slot, a number that belongs to it. */
     private static final int[] TAGS = tags();
 

@@ -63,7 +63,7 @@ public final class Uploader implements AutoCloseable {
     }
 
     /**
-     * Sends a command when another one has succeeded. Otherwise the result is the error of that one.
+     * Sends a command after an earlier command has succeeded. If the earlier command fails, the result is its error.
      *
      * @param command receives the earlier reply
      */

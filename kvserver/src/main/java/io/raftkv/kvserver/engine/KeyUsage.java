@@ -42,7 +42,7 @@ public final class KeyUsage {
 
     /** Gives the table to a read that asks for it. */
     public interface Source {
-        /** Begins to note the uses, if nobody has needed them yet. */
+        /** Returns the table. The first call creates it. */
         KeyUsage usage();
 
         /** Returns whether a database is evicted by frequency. */

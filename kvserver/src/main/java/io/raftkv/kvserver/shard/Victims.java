@@ -104,8 +104,8 @@ final class Victims {
     private void sampleExpiring(View view, boolean takesFirst, int samples, Consumer<Key> sample) {
         long due = view.dueCount();
         Set<Key> seen = new TreeSet<>();
-        // Hashes whose fields have deadlines stand among these keys. If they are many, random keys are the better
-        // guess.
+        // Hashes whose fields have deadlines stand among these keys. If they are many,
+        // random keys are the better guess.
         for (long i = 0; i < Math.min(due, samples) || seen.isEmpty() && i < Math.min(due, MAX_KEYS) * SAMPLES; i++) {
             Key key = view.dueKeyAt(
                     i < Math.min(due, samples) && (takesFirst || due <= samples) ? i : random.nextLong(due));
