@@ -32,11 +32,12 @@ final class Browser implements AutoCloseable {
     private final BlockingQueue<String> replies = new LinkedBlockingQueue<>();
     private int lastId;
 
-    /** Opens an address. Skips the test if there is no Chromium. */
+    /** Opens an address in a window that is 1280 pixels wide. */
     Browser(Path folder, String address) throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 "chromium",
                 "--headless",
+                "--window-size=1280,800",
                 "--remote-debugging-port=0",
                 "--disable-gpu",
                 "--no-first-run",

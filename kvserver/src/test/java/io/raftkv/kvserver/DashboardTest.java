@@ -30,6 +30,11 @@ import org.junit.jupiter.api.io.TempDir;
 /** Uses the dashboard of a cluster with two groups of one server. */
 class DashboardTest {
     private static final Duration LONGEST = Duration.ofSeconds(30);
+    /** Returns the texts that reach under the side panel. */
+    private static final String HIDDEN_BY_PANEL = """
+            [...document.querySelectorAll('header *, h1, th')]
+                .filter(e => e.getBoundingClientRect().right > document.querySelector('aside').offsetLeft)
+                .map(e => e.innerText)""";
 
     @TempDir
     Path folder;
@@ -90,6 +95,8 @@ class DashboardTest {
         try (Browser browser = new Browser(folder.resolve("browser"), "http://" + admin + "/#cluster/0")) {
             browser.awaitText("2 shards: all serving");
             browser.awaitText("Shard 0 serves.");
+            assertThat(browser.evaluate("innerWidth")).isEqualTo("1280");
+            assertThat(browser.evaluate(HIDDEN_BY_PANEL)).isEmpty();
             int gid = client.query().gids().get(0);
             browser.click("Move to group " + (3 - gid));
             browser.awaitText("Shard 0 moves from group " + gid + " to group " + (3 - gid) + ".");
@@ -178,5 +185,21 @@ class DashboardTest {
         assertThat(send("/dashboard/move?shard=9&group=1", HttpRequest.newBuilder())
                         .body())
                 .isEqualTo("There is no such shard.");
+    }
+
+    @Test
+    void slowCommandsAreThoseOfClients() throws Exception {
+        String page = "/dashboard/slots?row=0";
+        try (RoutingClient plain = new RoutingClient()) {
+            HostPort leader = HostPort.parse(client.slots("kv").get(0));
+            plain.ask(leader, "CONFIG", "SET", "slowlog-log-slower-than", "0");
+            plain.ask(leader, "RKV.METRICS");
+            plain.ask(leader, "RKV.TRAFFIC");
+            plain.ask(leader, "ECHO", "slow");
+        }
+        await().until(() -> send(page, HttpRequest.newBuilder()).statusCode() == 200);
+        assertThat(send(page, HttpRequest.newBuilder()).body())
+                .contains("ECHO slow")
+                .doesNotContain("RKV.", "SLOWLOG", "INFO");
     }
 }

@@ -17,6 +17,9 @@ final class ServerRows {
 
     private static final String[] EXEC = {"noscript", "loading", "stale", "skip_slowlog"};
 
+    /** The flag of commands by which the dashboard and ctl observe a server. They would fill its slow log under load. */
+    private static final String OBSERVES = "skip_slowlog";
+
     /** Flags of commands that are executed at once, also within a transaction. */
     private static final String[] FIRST = {"noscript", "loading", "stale", "fast", "allow_busy"};
 
@@ -214,20 +217,28 @@ final class ServerRows {
                         "Lets the leader of a shard do something for the clients of another server.",
                         "write",
                         "internal")
-                .keyless("rkv.hotkeys", -1, "Returns the keys that this server's clients use most.", "admin")
+                .keyless("rkv.hotkeys", -1, "Returns the keys that this server's clients use most.", "admin", OBSERVES)
                 .keyless(
                         "rkv.bigkeys",
                         -1,
                         "Returns the keys of this server that take the most bytes.",
                         "readonly",
                         "admin",
-                        "noscript")
+                        "noscript",
+                        OBSERVES)
                 .keyless(
                         "rkv.traffic",
                         1,
                         "Returns the bytes that this server's clients have sent, by hash slot.",
-                        "admin")
-                .keyless("rkv.plain", -3, "Executes a command on a database of the plain port.", "admin", "noscript")
+                        "admin",
+                        OBSERVES)
+                .keyless(
+                        "rkv.plain",
+                        -3,
+                        "Executes a command on a database of the plain port.",
+                        "admin",
+                        "noscript",
+                        OBSERVES)
                 .keyless(
                         "rkv.clients",
                         -2,
@@ -242,7 +253,11 @@ final class ServerRows {
                         "internal")
                 .keyless("rkv.transfer", 3, "Lets another server lead a shard.", "admin")
                 .categories("@cluster")
-                .keyless("rkv.metrics", 1, "Returns the metrics of this server in the text format of Prometheus.")
+                .keyless(
+                        "rkv.metrics",
+                        1,
+                        "Returns the metrics of this server in the text format of Prometheus.",
+                        OBSERVES)
                 .keyless(
                         "rkv.publish", 3, "Sends a message to the subscribers at this server only.", "fast", "internal")
                 .keyless(
@@ -256,7 +271,7 @@ final class ServerRows {
                         -2,
                         "Returns channels and numbers of subscribers at this server to another one.",
                         "internal")
-                .keyless("rkv.status", 1, "Returns the state of this server's replicas.")
+                .keyless("rkv.status", 1, "Returns the state of this server's replicas.", OBSERVES)
                 .categories("@cluster")
                 .keyless(
                         "rkv.backup",

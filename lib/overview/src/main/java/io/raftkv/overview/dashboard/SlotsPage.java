@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
@@ -30,7 +31,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class SlotsPage implements Page {
     private static final int HOT_KEYS = 1_000;
+    private static final int SLOW_COMMANDS = 128;
     private static final int SHOWN = 10;
+    /** The commands of Redis that this page sends. Servers do not log the other requests of the dashboard. */
+    private static final Set<String> OWN_COMMANDS = Set.of("SLOWLOG GET " + SLOW_COMMANDS, "INFO keyspace");
 
     private final ClusterReader cluster;
     private final ReplicaReader servers;
@@ -58,7 +62,8 @@ final class SlotsPage implements Page {
             String leader = shard.leader();
             CompletableFuture<List<Map<String, Object>>> hot =
                     hotKeys(Objects.requireNonNull(view).replicas().keySet(), row);
-            CompletableFuture<List<Object>> slow = servers.ask(leader, "SLOWLOG", "GET", Integer.toString(SHOWN))
+            CompletableFuture<List<Object>> slow = servers.ask(
+                            leader, "SLOWLOG", "GET", Integer.toString(SLOW_COMMANDS))
                     .thenApply(SlotsPage::slowCommands);
             CompletableFuture<List<BigKey>> big = bigKeys(leader, first);
             CompletableFuture.allOf(hot, big, slow)
@@ -135,11 +140,13 @@ final class SlotsPage implements Page {
         List<Object> commands = new ArrayList<>();
         for (RespValue entry : reply.asList()) {
             List<RespValue> fields = entry.asList();
-            List<String> words = fields.get(3).asList(RespValue::asText);
-            commands.add(Map.of(
-                    "time", fields.get(1).asLong(),
-                    "micros", fields.get(2).asLong(),
-                    "command", String.join(" ", words)));
+            String command = String.join(" ", fields.get(3).asList(RespValue::asText));
+            if (commands.size() < SHOWN && !OWN_COMMANDS.contains(command)) {
+                commands.add(Map.of(
+                        "time", fields.get(1).asLong(),
+                        "micros", fields.get(2).asLong(),
+                        "command", command));
+            }
         }
         return commands;
     }
