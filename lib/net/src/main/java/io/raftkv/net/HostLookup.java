@@ -3,6 +3,7 @@ package io.raftkv.net;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.security.Security;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
@@ -16,6 +17,15 @@ import java.util.concurrent.CompletionException;
 public interface HostLookup {
     /** Uses the resolver of the operating system. */
     HostLookup SYSTEM = InetAddress::getByName;
+
+    /**
+     * Lets the whole process remember the result of a lookup for one second. By default, Java would use the old address of a host for 30 s,
+     * and take a new name for unknown for 10 s. Must be called before the first lookup.
+     */
+    static void shortenCache() {
+        Security.setProperty("networkaddress.cache.ttl", "1");
+        Security.setProperty("networkaddress.cache.negative.ttl", "1");
+    }
 
     /** Returns the address; may block. */
     InetAddress find(String host) throws UnknownHostException;

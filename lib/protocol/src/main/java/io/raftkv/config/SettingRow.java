@@ -80,6 +80,7 @@ public final class SettingRow {
             case "Secret" -> new Type("password", "PASSWORD", "allowed: any text", Secret::of);
             case "MemoryLimit" -> new Type("memory", "SIZE", MemoryLimit.ALLOWED, MemoryLimit::parse);
             case "EventClasses" -> new Type("letters", "LETTERS", EventClasses.ALLOWED, EventClasses::parse);
+            case "TlsProtocols" -> new Type("versions", "VERSIONS", TlsProtocols.ALLOWED, TlsProtocols::parse);
             case "DatabasePolicies" ->
                 new Type("policies", "N=POLICY,...", DatabasePolicies.ALLOWED, DatabasePolicies::parse);
             case "HostPort" -> new Type("address", "ip:port", HostPort.ALLOWED, HostPort::parse);

@@ -58,7 +58,14 @@ public record TlsSettings(
                 name = "tls-only",
                 text = "Whether clients without TLS are refused. Needs `peerKey`, so that the members use TLS too.",
                 defaultValue = "false")
-        boolean tlsOnly) {
+        boolean tlsOnly,
+
+        @Setting(
+                name = "tls-protocols",
+                text =
+                        "The versions of TLS for clients: TLSv1.3, or \"TLSv1.2 TLSv1.3\". Members always use version 1.3.",
+                defaultValue = "TLSv1.3")
+        TlsProtocols tlsProtocols) {
     private static final Path NO_FILE = Path.of("");
 
     /** Plain text only. */
@@ -108,6 +115,26 @@ public record TlsSettings(
         }
     }
 
+    /** Accepts only version 1.3. */
+    public TlsSettings(
+            Path peerKey,
+            Path tlsCertFile,
+            Path tlsKeyFile,
+            Path tlsCaCertFile,
+            AuthClients tlsAuthClients,
+            CertificateUser tlsAuthClientsUser,
+            boolean tlsOnly) {
+        this(
+                peerKey,
+                tlsCertFile,
+                tlsKeyFile,
+                tlsCaCertFile,
+                tlsAuthClients,
+                tlsAuthClientsUser,
+                tlsOnly,
+                TlsProtocols.FROM_1_3);
+    }
+
     private static boolean isGiven(Path file) {
         return !file.equals(NO_FILE);
     }
@@ -144,7 +171,8 @@ public record TlsSettings(
                             isGiven(tlsKeyFile) ? tlsKeyFile : tlsCertFile,
                             usesIssuers ? tlsCaCertFile : null,
                             tlsAuthClients == AuthClients.YES,
-                            tlsAuthClientsUser == CertificateUser.COMMON_NAME));
+                            tlsAuthClientsUser == CertificateUser.COMMON_NAME,
+                            tlsProtocols == TlsProtocols.FROM_1_2));
         }
         return members == null ? null : ServerTls.open(members, null);
     }

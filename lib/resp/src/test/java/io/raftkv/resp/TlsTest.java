@@ -7,6 +7,7 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.net.SocketIo;
 import io.raftkv.net.tls.CertificateBuilder;
+import io.raftkv.net.tls.CertificateStatus;
 import io.raftkv.net.tls.ClientTls;
 import io.raftkv.net.tls.IssuedCertificate;
 import io.raftkv.net.tls.PeerKey;
@@ -21,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -257,5 +259,22 @@ class TlsTest {
         Awaitility.await().until(() -> server.connectionCount() == 2);
         assertThat(ask(server, null)).isEqualTo("ERR max number of clients reached");
         assertThat(ask(server, peerKey.client())).isEqualTo("OK");
+    }
+
+    @Test
+    void reportsWhenEachCertificateExpires() throws Exception {
+        Instant soon = Instant.now().plus(Duration.ofDays(1)).truncatedTo(ChronoUnit.SECONDS);
+        IssuedCertificate own =
+                CertificateBuilder.named("server").valid(Instant.EPOCH, soon).issuedBy(authority);
+        Path file = Files.writeString(folder.resolve("server.pem"), own.pem() + authority.certificatePem());
+
+        List<CertificateStatus> all = ServerTls.open(peerKey, new ClientCertificates(file, file, trusted, true, false))
+                .certificates();
+        assertThat(all).extracting(CertificateStatus::purpose).containsExactly("peer", "server", "ca", "client-ca");
+        assertThat(all)
+                .contains(
+                        new CertificateStatus("server", soon, false),
+                        new CertificateStatus(
+                                "ca", authority.certificate().getNotAfter().toInstant(), false));
     }
 }

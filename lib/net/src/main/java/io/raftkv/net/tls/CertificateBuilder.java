@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CertificateBuilder {
     private static final String ECDSA_WITH_SHA256 = "1.2.840.10045.4.3.2";
+    private static final String RSA_WITH_SHA256 = "1.2.840.113549.1.1.11";
     private static final String SUBJECT_KEY = "2.5.29.14";
     private static final String KEY_USAGE = "2.5.29.15";
     private static final String ALTERNATIVE_NAMES = "2.5.29.17";
@@ -110,7 +111,7 @@ public final class CertificateBuilder {
         return issue(null);
     }
 
-    /** Makes a certificate that is trusted by those who trust the issuer. */
+    /** Makes a certificate that is trusted by those who trust the issuer. The key of the issuer is of type EC or RSA. */
     public IssuedCertificate issuedBy(IssuedCertificate issuer) {
         return issue(issuer);
     }
@@ -121,11 +122,13 @@ public final class CertificateBuilder {
             generator.initialize(new ECGenParameterSpec("secp256r1"));
             KeyPair own = generator.generateKeyPair();
             PrivateKey signer = issuer == null ? own.getPrivate() : issuer.key();
-            PublicKey signerKey =
-                    issuer == null ? own.getPublic() : issuer.certificate().getPublicKey();
+            byte[] signerId = issuer == null ? keyId(own.getPublic()) : keyId(issuer.certificate());
             X500Principal issuerName =
                     issuer == null ? subject : issuer.certificate().getSubjectX500Principal();
-            byte[] algorithm = Der.sequence(Der.objectId(ECDSA_WITH_SHA256));
+            boolean isRsa = signer.getAlgorithm().equals("RSA");
+            byte[] algorithm = isRsa
+                    ? Der.sequence(Der.objectId(RSA_WITH_SHA256), Der.nothing())
+                    : Der.sequence(Der.objectId(ECDSA_WITH_SHA256));
             byte[] content = Der.sequence(
                     Der.explicit(0, Der.integer(BigInteger.TWO)), // Version 3.
                     Der.integer(new BigInteger(SERIAL_BITS, new SecureRandom()).setBit(SERIAL_BITS - 1)),
@@ -134,8 +137,8 @@ public final class CertificateBuilder {
                     Der.sequence(Der.time(from), Der.time(to)),
                     subject.getEncoded(),
                     own.getPublic().getEncoded(),
-                    Der.explicit(3, Der.sequence(extensions(own.getPublic(), signerKey))));
-            Signature signature = Signature.getInstance("SHA256withECDSA");
+                    Der.explicit(3, Der.sequence(extensions(own.getPublic(), signerId))));
+            Signature signature = Signature.getInstance(isRsa ? "SHA256withRSA" : "SHA256withECDSA");
             signature.initSign(signer);
             signature.update(content);
             byte[] certificate = Der.sequence(content, algorithm, Der.bits(signature.sign()));
@@ -146,13 +149,13 @@ public final class CertificateBuilder {
         }
     }
 
-    private byte[][] extensions(PublicKey own, PublicKey signer) throws GeneralSecurityException {
+    private byte[][] extensions(PublicKey own, byte[] signerId) throws GeneralSecurityException {
         List<byte[]> all = new ArrayList<>();
         all.add(extension(BASIC_CONSTRAINTS, true, isAuthority ? Der.sequence(Der.yes()) : Der.sequence()));
         int usage = isAuthority ? SIGNS_CERTIFICATES_AND_LISTS : DIGITAL_SIGNATURE;
         all.add(extension(KEY_USAGE, true, Der.flags(usage)));
         all.add(extension(SUBJECT_KEY, false, Der.octets(keyId(own))));
-        all.add(extension(AUTHORITY_KEY, false, Der.sequence(Der.implicit(0, keyId(signer)))));
+        all.add(extension(AUTHORITY_KEY, false, Der.sequence(Der.implicit(0, signerId))));
         if (!isAuthority) {
             byte[] client = Der.objectId(TLS_CLIENT);
             byte[] purposes = isForClientsOnly ? Der.sequence(client) : Der.sequence(Der.objectId(TLS_SERVER), client);
@@ -182,5 +185,11 @@ public final class CertificateBuilder {
     /** Identifies a key among those with the same name (RFC 7093, method 4). */
     private static byte[] keyId(PublicKey key) throws GeneralSecurityException {
         return Arrays.copyOf(MessageDigest.getInstance("SHA-256").digest(key.getEncoded()), KEY_ID_BYTES);
+    }
+
+    /** Returns the id that a certificate states, because other programs derive it by other methods. */
+    private static byte[] keyId(X509Certificate certificate) throws GeneralSecurityException {
+        byte[] stated = certificate.getExtensionValue(SUBJECT_KEY);
+        return stated == null ? keyId(certificate.getPublicKey()) : Der.contentOf(Der.contentOf(stated));
     }
 }

@@ -52,7 +52,7 @@ public final class ClientTls {
     /** As {@link #open}, for a server of another product, which may have only TLS 1.2. */
     public static ClientTls openForOthers(@Nullable Path trusted, @Nullable Path certificate, @Nullable Path key)
             throws IOException {
-        return open(trusted, certificate, key, Tls13.VERSION, "TLSv1.2");
+        return open(trusted, certificate, key, Tls13.VERSION, Tls13.OLD_VERSION);
     }
 
     private static ClientTls open(

@@ -2,14 +2,17 @@ package io.raftkv.net.tls;
 
 import java.io.ByteArrayOutputStream;
 import java.math.BigInteger;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes the parts of a certificate in DER (ITU-T X.690).
+ * Encodes the parts of certificates and keys in DER (ITU-T X.690).
  *
  * <p>Threads: any; no state.
  */
@@ -18,6 +21,7 @@ final class Der {
     private static final int INTEGER = 0x02;
     private static final int BIT_STRING = 0x03;
     private static final int OCTET_STRING = 0x04;
+    private static final int NULL = 0x05;
     private static final int OBJECT_ID = 0x06;
     private static final int UTC_TIME = 0x17;
     private static final int GENERALIZED_TIME = 0x18;
@@ -41,7 +45,7 @@ final class Der {
         } else if (length < 0x10000) {
             head = new byte[] {(byte) tag, (byte) 0x82, (byte) (length >> 8), (byte) length};
         } else {
-            throw new IllegalArgumentException("a certificate has no part of " + length + " bytes");
+            throw new IllegalArgumentException("a certificate or key has no part of " + length + " bytes");
         }
         return join(head, content);
     }
@@ -66,6 +70,48 @@ final class Der {
     /** Encodes {@code [number] IMPLICIT} of a simple type. */
     static byte[] implicit(int number, byte[] content) {
         return item(CONTEXT | number, content);
+    }
+
+    /** Returns the item that a sequence has under {@code [number] EXPLICIT}; null if there is none, or the sequence is damaged. */
+    static byte @Nullable [] findExplicit(byte[] sequence, int number) {
+        try {
+            ByteBuffer rest = ByteBuffer.wrap(contentOf(sequence));
+            while (rest.hasRemaining()) {
+                int tag = rest.get() & 0xFF;
+                byte[] content = readContent(rest);
+                if (tag == (CONTEXT | CONSTRUCTED | number)) {
+                    return content;
+                }
+            }
+            return null;
+        } catch (BufferUnderflowException damaged) {
+            return null;
+        }
+    }
+
+    /** Returns an item without its tag and length. */
+    static byte[] contentOf(byte[] item) {
+        ByteBuffer in = ByteBuffer.wrap(item);
+        in.get();
+        return readContent(in);
+    }
+
+    /** Reads a length in one of the forms that {@link #item} writes, and that many bytes. */
+    private static byte[] readContent(ByteBuffer in) {
+        int first = in.get() & 0xFF;
+        int length =
+                switch (first) {
+                    case 0x81 -> in.get() & 0xFF;
+                    case 0x82 -> in.getShort() & 0xFFFF;
+                    default -> first;
+                };
+        byte[] content = new byte[length];
+        in.get(content);
+        return content;
+    }
+
+    static byte[] nothing() {
+        return item(NULL);
     }
 
     static byte[] yes() {

@@ -5,8 +5,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.PrivateKey;
 import java.security.cert.CertificateEncodingException;
+import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.Base64;
+import java.util.Collection;
+import java.util.List;
 
 /**
  * A new certificate and its private key.
@@ -26,6 +29,20 @@ public record IssuedCertificate(PrivateKey key, X509Certificate certificate) {
                 PemFile.parse(certificate, Files.readAllBytes(certificate)),
                 PemFile.parse(key, Files.readAllBytes(key)));
         return new IssuedCertificate(identity.key(), identity.chain().get(0));
+    }
+
+    /** Returns the host names and IP addresses for which the certificate is valid. */
+    public List<String> hosts() {
+        try {
+            Collection<List<?>> names = certificate.getSubjectAlternativeNames();
+            return names == null
+                    ? List.of()
+                    : names.stream()
+                            .map(typeAndName -> String.valueOf(typeAndName.get(1)))
+                            .toList();
+        } catch (CertificateParsingException e) {
+            throw new IllegalStateException("the names in the certificate " + this + " are damaged", e);
+        }
     }
 
     /** Returns the private key and the certificate for one PEM file, which only its owner may be able to read. */

@@ -10,6 +10,7 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
@@ -34,7 +35,7 @@ public final class PeerKey {
 
     private final WatchedFiles<Contexts> file;
 
-    private record Contexts(SslContext server, SslContext client) {}
+    private record Contexts(SslContext server, SslContext client, Identity own) {}
 
     private PeerKey(Path path) throws IOException {
         file = WatchedFiles.open(List.of(path), files -> contexts(files.get(0)));
@@ -61,7 +62,11 @@ public final class PeerKey {
                 .trustManager(trust)
                 .serverName(new SNIHostName(SERVER_NAME))
                 .endpointIdentificationAlgorithm(null)); // All members may share one certificate.
-        return new Contexts(server, client);
+        return new Contexts(server, client, own);
+    }
+
+    Stream<CertificateStatus> certificates() {
+        return CertificateStatus.of("peer", file.value().own().chain(), file);
     }
 
     SslContext server() {

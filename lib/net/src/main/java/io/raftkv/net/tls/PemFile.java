@@ -4,17 +4,14 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
 import java.security.PrivateKey;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
-import java.security.spec.InvalidKeySpecException;
-import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -29,27 +26,26 @@ record PemFile(
         Path path,
         List<X509Certificate> certificates,
         @Nullable PrivateKey privateKey) {
-    private static final Pattern BLOCK = Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END \\1-----");
-    private static final List<String> ALGORITHMS = List.of("EC", "RSA", "EdDSA");
+    private static final Pattern BLOCK = Pattern.compile("(?s)-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \\1-----");
 
     static PemFile parse(Path path, byte[] content) throws IOException {
         List<X509Certificate> certificates = new ArrayList<>();
-        PrivateKey key = null;
+        MatchResult key = null;
+        byte[] curve = null;
         Matcher blocks = BLOCK.matcher(new String(content, StandardCharsets.ISO_8859_1));
         while (blocks.find()) {
             String type = blocks.group(1);
             if (type.equals("CERTIFICATE")) {
                 certificates.add(certificate(path, bytes(path, blocks.group(2))));
+            } else if (type.equals("EC PARAMETERS")) {
+                curve = bytes(path, blocks.group(2));
             } else if (type.endsWith("PRIVATE KEY") && key != null) {
                 throw new IOException(path + " contains two private keys; allowed: one");
-            } else if (type.equals("PRIVATE KEY")) {
-                key = privateKey(path, bytes(path, blocks.group(2)));
             } else if (type.endsWith("PRIVATE KEY")) {
-                throw new IOException(path + " contains an encrypted key or a key in an old format. Convert it: openssl"
-                        + " pkcs8 -topk8 -nocrypt -in " + path + " -out NEW-FILE");
+                key = blocks.toMatchResult();
             }
         }
-        return new PemFile(path, List.copyOf(certificates), key);
+        return new PemFile(path, List.copyOf(certificates), key == null ? null : privateKey(path, key, curve));
     }
 
     private static byte[] bytes(Path path, String base64) throws IOException {
@@ -69,18 +65,14 @@ record PemFile(
         }
     }
 
-    private static PrivateKey privateKey(Path path, byte[] pkcs8) throws IOException {
-        for (String algorithm : ALGORITHMS) {
-            try {
-                return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
-            } catch (InvalidKeySpecException ofAnotherAlgorithm) {
-                // The next algorithm may fit.
-            } catch (GeneralSecurityException e) {
-                throw new IOException("this Java has no keys of type " + algorithm, e);
-            }
+    private static PrivateKey privateKey(Path path, MatchResult block, byte @Nullable [] curve) throws IOException {
+        // The older forms announce their encryption in a header (RFC 1421, 4.6.1.1).
+        if (block.group(1).startsWith("ENCRYPTED") || block.group(2).contains("Proc-Type: 4,ENCRYPTED")) {
+            throw new IOException(path
+                    + " contains an encrypted key, and RaftKV asks for no pass phrase. Decrypt it: openssl pkey -in "
+                    + path + " -out NEW-FILE");
         }
-        throw new IOException(path + " contains a damaged private key, or one of an unknown type; allowed: "
-                + String.join(", ", ALGORITHMS));
+        return PrivateKeys.decode(path, block.group(1), bytes(path, block.group(2)), curve);
     }
 
     /** Returns the certificates that signed themselves: the roots. */

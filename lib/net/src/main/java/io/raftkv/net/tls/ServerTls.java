@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
@@ -38,10 +39,12 @@ public final class ServerTls {
     private static final AttributeKey<Boolean> NAMES_USER = AttributeKey.valueOf(ServerTls.class, "names user");
 
     private final @Nullable PeerKey peerKey;
-    private final @Nullable WatchedFiles<SslContext> clients;
+    private final @Nullable WatchedFiles<ForClients> clients;
     private final boolean namesUser;
 
-    private ServerTls(@Nullable PeerKey peerKey, @Nullable WatchedFiles<SslContext> clients, boolean namesUser) {
+    private record ForClients(SslContext context, Identity own, List<X509Certificate> issuersOfClients) {}
+
+    private ServerTls(@Nullable PeerKey peerKey, @Nullable WatchedFiles<ForClients> clients, boolean namesUser) {
         this.peerKey = peerKey;
         this.clients = clients;
         this.namesUser = namesUser;
@@ -55,9 +58,21 @@ public final class ServerTls {
      * @param issuers those whose certificates identify clients; null for none
      * @param isRequired whether each client needs a certificate
      * @param namesUser whether the common name of a client's certificate is the name of its user
+     * @param acceptsTls12 whether clients may use version 1.2
      */
     public record ClientCertificates(
-            Path certificate, Path key, @Nullable Path issuers, boolean isRequired, boolean namesUser) {}
+            Path certificate,
+            Path key,
+            @Nullable Path issuers,
+            boolean isRequired,
+            boolean namesUser,
+            boolean acceptsTls12) {
+        /** Accepts only version 1.3. */
+        public ClientCertificates(
+                Path certificate, Path key, @Nullable Path issuers, boolean isRequired, boolean namesUser) {
+            this(certificate, key, issuers, isRequired, namesUser, false);
+        }
+    }
 
     /**
      * Reads the certificate for clients. It is read again when it changes.
@@ -75,16 +90,33 @@ public final class ServerTls {
         if (forClients.issuers() != null) {
             paths.add(forClients.issuers());
         }
-        WatchedFiles<SslContext> files = WatchedFiles.open(paths, pems -> {
+        WatchedFiles<ForClients> files = WatchedFiles.open(paths, pems -> {
             Identity own = Identity.of(pems.get(0), pems.get(1));
             SslContextBuilder builder = SslContextBuilder.forServer(own.key(), own.chainArray());
             if (pems.size() > 2) {
                 builder.trustManager(Trust.inAll(pems.get(2)))
                         .clientAuth(forClients.isRequired() ? ClientAuth.REQUIRE : ClientAuth.OPTIONAL);
             }
-            return Tls13.build(builder);
+            SslContext context = forClients.acceptsTls12() ? Tls13.buildWithOldVersion(builder) : Tls13.build(builder);
+            return new ForClients(context, own, pems.size() > 2 ? pems.get(2).certificates() : List.of());
         });
         return new ServerTls(peerKey, files, forClients.namesUser());
+    }
+
+    /** Returns the state of all certificates that are in use. */
+    public List<CertificateStatus> certificates() {
+        Stream.Builder<Stream<CertificateStatus>> all = Stream.builder();
+        if (peerKey != null) {
+            all.add(peerKey.certificates());
+        }
+        if (clients != null) {
+            ForClients used = clients.value();
+            List<X509Certificate> chain = used.own().chain();
+            all.add(CertificateStatus.of("server", chain.subList(0, 1), clients))
+                    .add(CertificateStatus.of("ca", chain.subList(1, chain.size()), clients))
+                    .add(CertificateStatus.of("client-ca", used.issuersOfClients(), clients));
+        }
+        return all.build().flatMap(part -> part).toList();
     }
 
     /**
@@ -175,6 +207,6 @@ public final class ServerTls {
         if (peerKey != null && isPeerName(name)) {
             return peerKey.server();
         }
-        return clients == null ? null : clients.value();
+        return clients == null ? null : clients.value().context();
     }
 }

@@ -8,6 +8,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingDeque;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -18,8 +19,20 @@ import org.jspecify.annotations.Nullable;
 
 /** What all TLS connections have in common: the version, the provider, and the threads for handshakes. */
 final class Tls13 {
-    /** The only version of the protocol that RaftKV accepts, and that its clients use. */
+    /** The version that members and the clients of RaftKV use. */
     static final String VERSION = "TLSv1.3";
+
+    /** For other programs, if the operator allows it. */
+    static final String OLD_VERSION = "TLSv1.2";
+
+    /** The ciphers of version 1.3, and those of 1.2 that are as good: with forward secrecy and authenticated encryption. */
+    private static final List<String> CIPHERS = List.of(
+            "TLS_AES_128_GCM_SHA256",
+            "TLS_AES_256_GCM_SHA384",
+            "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
+            "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384",
+            "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
+            "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384");
 
     /** How long the closing of a connection may wait for the other side to read the end of the data. */
     private static final int FAREWELL_MS = 200;
@@ -93,6 +106,11 @@ final class Tls13 {
 
     static SslContext build(SslContextBuilder builder) throws IOException {
         return build(builder, VERSION);
+    }
+
+    /** Builds the context of a server that also accepts version 1.2. */
+    static SslContext buildWithOldVersion(SslContextBuilder builder) throws IOException {
+        return build(builder.ciphers(CIPHERS), VERSION, OLD_VERSION);
     }
 
     static SslContext build(SslContextBuilder builder, String... versions) throws IOException {

@@ -3,6 +3,7 @@ package io.raftkv.net.tls;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -38,6 +39,7 @@ final class WatchedFiles<T> {
     private final List<Path> paths;
     private final Reader<T> reader;
     private volatile T value;
+    private volatile boolean hasReloadFailed;
     // Guarded by this. Hashes, because the files contain secrets.
     private String judged;
     private String lastSeen;
@@ -60,6 +62,11 @@ final class WatchedFiles<T> {
 
     T value() {
         return value;
+    }
+
+    /** Returns whether the value comes from an earlier content, because the present one cannot be used. */
+    boolean hasReloadFailed() {
+        return hasReloadFailed;
     }
 
     /** The thread that checks the files. It ends when there are none. */
@@ -98,8 +105,10 @@ final class WatchedFiles<T> {
         judged = found.hash();
         try {
             value = found.parse(paths, reader);
+            hasReloadFailed = false;
             LOG.info("{} changed; new connections use the new content", paths);
         } catch (IOException | RuntimeException e) {
+            hasReloadFailed = true;
             LOG.error(
                     "{}; the previous content of {} stays in use; correct the files before the next start",
                     e.getMessage(),
@@ -121,6 +130,11 @@ final class WatchedFiles<T> {
                 return new Content(files, null, HexFormat.of().formatHex(digest.digest()));
             } catch (NoSuchFileException e) {
                 return failed("there is no file " + e.getFile(), e);
+            } catch (AccessDeniedException e) {
+                return failed(
+                        "the user " + System.getProperty("user.name") + " may not read " + e.getFile()
+                                + "; check its owner and permissions",
+                        e);
             } catch (IOException e) {
                 return failed("cannot read " + paths + ": " + e, e);
             }

@@ -52,6 +52,7 @@ class WatchedFilesTest {
         files.check();
         files.check();
         assertThat(files.value()).isEqualTo("CN=first");
+        assertThat(files.hasReloadFailed()).isTrue();
         Files.delete(key);
         files.check();
         files.check();
@@ -60,6 +61,7 @@ class WatchedFilesTest {
         files.check();
         files.check();
         assertThat(files.value()).isEqualTo("CN=second");
+        assertThat(files.hasReloadFailed()).isFalse();
     }
 
     @Test
@@ -67,7 +69,7 @@ class WatchedFilesTest {
         Files.writeString(key, second.keyPem());
         assertThatThrownBy(this::open).hasMessageContaining("key.pem does not belong to the first certificate in");
         Files.writeString(key, "-----BEGIN EC PRIVATE KEY-----\nAAAA\n-----END EC PRIVATE KEY-----\n");
-        assertThatThrownBy(this::open).hasMessageContaining("openssl pkcs8 -topk8 -nocrypt -in " + key);
+        assertThatThrownBy(this::open).hasMessageContaining("a damaged private key");
         Files.writeString(key, "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n");
         assertThatThrownBy(this::open).hasMessageContaining("a damaged private key");
         Files.writeString(key, "nothing");
