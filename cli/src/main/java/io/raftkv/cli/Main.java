@@ -15,6 +15,7 @@ import io.raftkv.cli.redis.ImportCommand;
 import io.raftkv.cli.role.ElectCommand;
 import io.raftkv.cli.role.LockCommand;
 import io.raftkv.cli.shell.ShellCommand;
+import io.raftkv.net.HostLookup;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -59,6 +60,7 @@ public final class Main {
 
     /** Runs a command and ends the process with its exit code. */
     public static void main(String[] args) {
+        HostLookup.shortenCache();
         boolean isNode = args.length > 0 && NODES.contains(args[0]);
         Logging.Format format = isNode ? Logging.format(args, System.getenv("RAFTKV_LOG_FORMAT")) : Logging.Format.TEXT;
         Logging.configure(isNode, format);

@@ -109,7 +109,7 @@ public final class Coordinator implements AutoCloseable {
                 resources.add("the channel to the other nodes", channel(config, security.peerKey(), self, bootstrap));
         CoordinatorNode node = resources.add(
                 "the node", new CoordinatorNode(config, folder, files, users, bootstrap, threads, channel));
-        NodePages reports = new NodePages(node);
+        NodePages reports = new NodePages(node, security.tls());
         HostPort operators = config.admin().listen();
         if (operators != null) {
             PageGate gate = security.pageGate();
@@ -146,7 +146,7 @@ public final class Coordinator implements AutoCloseable {
         Cluster cluster = bootstrap.cluster();
         return cluster == null
                 ? "waiting for " + config.clusterSize() + " nodes to found a cluster"
-                : "member of cluster " + cluster.id() + " of "
+                : "member of cluster " + cluster.publicId() + " of "
                         + bootstrap.members().nodes().size() + " nodes";
     }
 

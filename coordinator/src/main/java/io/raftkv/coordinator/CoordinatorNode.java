@@ -147,6 +147,7 @@ final class CoordinatorNode implements NodeChannel.Listener, AutoCloseable {
             return;
         }
         guarded(this::announce);
+        guarded(peers::searchForMissing);
         loop.schedule(group == null ? FOUNDING_INTERVAL_NANOS : MEMBER_INTERVAL_NANOS, () -> {
             advance();
             announceRepeatedly();

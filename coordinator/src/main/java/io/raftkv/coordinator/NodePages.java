@@ -2,6 +2,7 @@ package io.raftkv.coordinator;
 
 import io.netty.channel.EventLoopGroup;
 import io.raftkv.access.PageGate;
+import io.raftkv.admin.CertificateMetrics;
 import io.raftkv.admin.Health;
 import io.raftkv.admin.HealthPage;
 import io.raftkv.admin.LoopCheck;
@@ -11,12 +12,14 @@ import io.raftkv.admin.Page;
 import io.raftkv.admin.RaftNodeMetrics;
 import io.raftkv.coordinator.service.InfoReport;
 import io.raftkv.coordinator.service.NodeReports;
+import io.raftkv.net.tls.ServerTls;
 import io.raftkv.protocol.CoordinatorCommands;
 import io.raftkv.raft.GroupStatus;
 import io.raftkv.raft.server.RaftServer;
 import io.raftkv.resp.CommandSpec;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Describes a coordinator node to its operators.
@@ -27,10 +30,12 @@ final class NodePages implements NodeReports {
     private static final CommandSpec METRICS = Objects.requireNonNull(CoordinatorCommands.find("coord.metrics"));
 
     private final CoordinatorNode node;
+    private final @Nullable ServerTls tls;
     private final MetricsPage metrics = new MetricsPage(this::collect);
 
-    NodePages(CoordinatorNode node) {
+    NodePages(CoordinatorNode node, @Nullable ServerTls tls) {
         this.node = node;
+        this.tls = tls;
     }
 
     /** Returns the pages by their paths. */
@@ -83,6 +88,7 @@ final class NodePages implements NodeReports {
                 "raftkv_last_backup_timestamp_seconds",
                 "When the last complete backup began, in seconds since 1970; 0 if there was none.",
                 node.service().lastBackupMs() / 1_000.0);
+        CertificateMetrics.add(metrics, tls);
         RaftServer server = node.server();
         RaftNodeMetrics.add(metrics, node.counters(), server == null ? null : server.node());
     }

@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +36,8 @@ final class PeerDiscovery implements DiscoveredPeers {
     private final Bootstrap bootstrap;
     private final NodeChannel channel;
     private final Map<Long, Received> received = new TreeMap<>();
+    /** The searches that wait for the background thread, or run there. */
+    private final AtomicInteger openSearches = new AtomicInteger();
     /** The client address of a node that is searched for besides the members. */
     private @Nullable HostPort searched;
     /** The searched address if this node began the search, else empty. The announcements of this node contain it. */
@@ -81,8 +84,26 @@ final class PeerDiscovery implements DiscoveredPeers {
         if (client != null) {
             addresses.add(client.withPort(CoordinatorConfig.jgroupsPortOf(client.port())));
         }
-        background.execute(() ->
-                channel.know(addresses.stream().map(HostPort::socketAddress).toList()));
+        openSearches.incrementAndGet();
+        background.execute(() -> {
+            try {
+                channel.know(addresses.stream().map(HostPort::socketAddress).toList());
+            } finally {
+                openSearches.decrementAndGet();
+            }
+        });
+    }
+
+    /** Searches again while a node is missing, because its name may get an address, or another one. */
+    void searchForMissing() {
+        List<Node> members = bootstrap.members().nodes();
+        Set<Long> seen = reachable();
+        String wanted = searched == null ? self.address() : Node.normalAddress(searched.toString());
+        boolean isComplete = members.stream().anyMatch(node -> node.address().equals(wanted))
+                && members.stream().allMatch(node -> seen.contains(node.id()));
+        if (!isComplete && openSearches.get() == 0) {
+            search();
+        }
     }
 
     /** Returns where the other members listen for their peers, as far as it is known. */

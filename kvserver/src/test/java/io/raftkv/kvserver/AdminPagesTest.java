@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
 import io.raftkv.coordinator.Coordinator;
+import io.raftkv.net.tls.CertificateBuilder;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -73,6 +74,9 @@ class AdminPagesTest {
     void boardAlertsAndDocumentsUseMetricsThatExist() throws Exception {
         HostPort server = FreePorts.nextAddress();
         HostPort coordinator = FreePorts.nextAddress();
+        Path certificate = Files.writeString(
+                folder.resolve("server.pem"),
+                CertificateBuilder.named("server").selfSigned().pem());
         CoordinatorConfig config = CoordinatorConfig.builder()
                 .set("ip", FreePorts.nextAddress())
                 .set("member", List.of())
@@ -80,6 +84,7 @@ class AdminPagesTest {
                 .set("clusterName", "metrics-" + coordinator.port())
                 .set("data", folder.resolve("coordinator"))
                 .set("admin", coordinator)
+                .set("tls-cert-file", certificate)
                 .build();
         String metrics;
         try (TestCluster cluster = new TestCluster(folder, 1, 1);

@@ -171,8 +171,8 @@ public final class Bootstrap {
             return false;
         }
         if (promised != null && !promised.id().equals(theirs.id())) {
-            warnOnce("this " + describe(self) + " was added to cluster " + theirs.id()
-                    + ", but has promised to found cluster " + promised.id()
+            warnOnce("this " + describe(self) + " was added to cluster " + theirs.publicId()
+                    + ", but has promised to found cluster " + promised.publicId()
                     + "; start it with an empty data folder, and add it again");
             return false;
         }
@@ -180,7 +180,7 @@ public final class Bootstrap {
         files.cluster(theirs);
         promised = theirs;
         cluster = theirs;
-        LOG.info("joined cluster {} of {}", theirs.id(), members.addresses());
+        LOG.info("joined cluster {} of {}", theirs.publicId(), members.addresses());
         return true;
     }
 
@@ -210,7 +210,7 @@ public final class Bootstrap {
         if (list != null) {
             files.promise(list);
             promised = list;
-            LOG.info("promised to found cluster {} of {}", list.id(), addresses(list.nodes()));
+            LOG.info("promised to found cluster {} of {}", list.publicId(), addresses(list.nodes()));
         }
     }
 
@@ -221,7 +221,7 @@ public final class Bootstrap {
             Cluster list = peer.cluster();
             if (peer.stage() == Stage.PROMISED && list != null && isAcceptable(list)) {
                 if (offer != null && !offer.equals(list)) {
-                    warnOnce("two founding lists contain this node, " + offer.id() + " and " + list.id()
+                    warnOnce("two founding lists contain this node, " + offer.publicId() + " and " + list.publicId()
                             + "; stop the nodes that were started by mistake");
                     return null;
                 }
@@ -300,7 +300,7 @@ public final class Bootstrap {
             Cluster theirs = peer == null ? null : peer.announcement.cluster();
             if (!list.equals(theirs)) {
                 if (theirs != null) {
-                    warnOnce(node.address() + " has promised to found another cluster than " + list.id()
+                    warnOnce(node.address() + " has promised to found another cluster than " + list.publicId()
                             + "; stop all nodes that have never served clients, and start exactly "
                             + settings.clusterSize() + " with empty data folders");
                 }
@@ -310,14 +310,14 @@ public final class Bootstrap {
         updateMembers(new MemberList(0, list.nodes()));
         files.cluster(list);
         cluster = list;
-        LOG.info("founded cluster {} of {} with {}", list.id(), addresses(list.nodes()), list.plan());
+        LOG.info("founded cluster {} of {} with {}", list.publicId(), addresses(list.nodes()), list.plan());
     }
 
     private void warnAboutForeigner(Cluster mine, NodeAnnouncement peer) {
         Cluster theirs = peer.cluster();
         if (theirs != null && !theirs.id().equals(mine.id())) {
             warnOnce("refused " + describe(peer.node()) + ", because it belongs to another cluster with the name "
-                    + mine.name() + ", " + theirs.id());
+                    + mine.name() + ", " + theirs.publicId());
         } else if (theirs == null && !members.names(peer.id())) {
             warnOnce(notAMember(peer.node(), announcement()));
         }
@@ -333,7 +333,7 @@ public final class Bootstrap {
         boolean isReplacement = member.members().nodes().stream()
                 .anyMatch(other -> other.address().equals(address));
         Cluster cluster = member.cluster();
-        return describe(node) + " is not a member of cluster " + (cluster == null ? "" : cluster.id()) + " of "
+        return describe(node) + " is not a member of cluster " + (cluster == null ? "" : cluster.publicId()) + " of "
                 + member.members().addresses()
                 + (isReplacement
                         ? "; if it replaces the member with its address, which lost its data folder, run: "
@@ -364,7 +364,7 @@ public final class Bootstrap {
                         return peer == null || !list.equals(peer.announcement.cluster());
                     })
                     .toList();
-            return "the promise of " + addresses(missing) + " to found cluster " + list.id();
+            return "the promise of " + addresses(missing) + " to found cluster " + list.publicId();
         }
         int present = 1 + received.size();
         return present > settings.clusterSize()

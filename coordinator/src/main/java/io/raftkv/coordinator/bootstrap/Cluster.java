@@ -3,6 +3,7 @@ package io.raftkv.coordinator.bootstrap;
 import io.raftkv.coordinator.state.Node;
 import io.raftkv.coordinator.wire.WireReader;
 import io.raftkv.coordinator.wire.WireWriter;
+import io.raftkv.protocol.ClusterKey;
 import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
@@ -11,12 +12,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * The decisions of a cluster's founding. They never change. Each node stores them, including nodes that joined later.
  *
- * @param id random; distinguishes clusters with the same name
+ * @param id random; distinguishes clusters with the same name. It is the {@link ClusterKey}, so messages show {@link #publicId}
  * @param nodes the founders, sorted by id
  */
 public record Cluster(UUID id, String name, ClusterPlan plan, List<Node> nodes) {
     public Cluster {
         nodes = nodes.stream().sorted(Comparator.comparingLong(Node::id)).toList();
+    }
+
+    /** Returns the id that clients, KV servers and logs show. */
+    public String publicId() {
+        return ClusterKey.idOf(id.toString());
     }
 
     public @Nullable Node node(long nodeId) {

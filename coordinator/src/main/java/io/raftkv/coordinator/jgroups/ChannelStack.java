@@ -105,17 +105,21 @@ final class ChannelStack {
     static void know(ProtocolStack stack, List<InetSocketAddress> listed, Collection<InetSocketAddress> known) {
         NeighbourPing ping = stack.findProtocol(NeighbourPing.class);
         if (ping != null) {
-            ping.know(known.stream().map(ChannelStack::physical).toList());
+            ping.know(physical(known));
             return;
         }
         Set<InetSocketAddress> all = new LinkedHashSet<>(listed);
         all.addAll(known);
         TCPPING listing = stack.findProtocol(TCPPING.class);
-        listing.setInitialHosts2(all.stream().map(ChannelStack::physical).toList());
+        listing.setInitialHosts2(physical(all));
     }
 
-    private static PhysicalAddress physical(InetSocketAddress address) {
-        return new IpAddress(address);
+    /** Leaves out names that have no address yet. */
+    private static List<PhysicalAddress> physical(Collection<InetSocketAddress> addresses) {
+        return addresses.stream()
+                .filter(address -> !address.isUnresolved())
+                .<PhysicalAddress>map(IpAddress::new)
+                .toList();
     }
 
     private static Protocol discovery(String clusterName, InetAddress host, int port, List<InetSocketAddress> peers) {
@@ -123,7 +127,7 @@ final class ChannelStack {
             return new NeighbourPing(clusterName, host, port).asyncDiscovery(true);
         }
         TCPPING listed = new TCPPING();
-        listed.setInitialHosts(peers);
+        listed.setInitialHosts2(physical(peers));
         listed.setPortRange(0);
         return listed.asyncDiscovery(true);
     }

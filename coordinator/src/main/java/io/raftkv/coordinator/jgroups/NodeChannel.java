@@ -1,6 +1,7 @@
 package io.raftkv.coordinator.jgroups;
 
 import io.raftkv.net.tls.PeerKey;
+import io.raftkv.protocol.ClusterKey;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -118,7 +119,7 @@ public final class NodeChannel implements AutoCloseable {
             throw new IOException(
                     "cannot open port " + options.port() + " of " + options.host()
                             + " for the other coordinator nodes: " + e.getMessage()
-                            + "; if another process has it, choose another one with --jgroups-port",
+                            + "; if another process has it, end that process, or choose other ports for this node",
                     e);
         }
     }
@@ -129,13 +130,14 @@ public final class NodeChannel implements AutoCloseable {
     }
 
     /**
-     * Replaces the further addresses at which to search for peers. Peers that were found once stay connected; the addresses matter
-     * before that, and after a long partition.
+     * Replaces the further addresses at which to search for peers, and resolves the names of the configured peers again, which may block.
+     * Peers that were found once stay connected; the addresses matter before that, and after a long partition.
      */
     public void know(Collection<InetSocketAddress> peers) {
-        List<InetSocketAddress> usable =
-                peers.stream().filter(peer -> !peer.isUnresolved()).toList();
-        ChannelStack.know(channel.getProtocolStack(), options.peers(), usable);
+        List<InetSocketAddress> listed = options.peers().stream()
+                .map(peer -> new InetSocketAddress(peer.getHostString(), peer.getPort()))
+                .toList();
+        ChannelStack.know(channel.getProtocolStack(), listed, peers);
     }
 
     /** Sends a frame to one node; returns false if it was dropped. */
@@ -241,7 +243,8 @@ public final class NodeChannel implements AutoCloseable {
                 refuse(
                         header.clusterId() + "/" + header.node(),
                         "refused frames from node " + Long.toHexString(header.node()) + ", which belongs to cluster "
-                                + header.clusterId() + " and not to " + clusterId);
+                                + ClusterKey.idOf(header.clusterId().toString()) + " and not to "
+                                + ClusterKey.idOf(clusterId.toString()));
             } else {
                 learn(header.node(), message.getSrc());
                 listener.received(header.node(), header.type(), frame.slice());

@@ -71,7 +71,7 @@ public record InfoReport(
     }
 
     private String clusterId() {
-        return cluster == null ? "" : ClusterKey.idOf(cluster.id().toString());
+        return cluster == null ? "" : cluster.publicId();
     }
 
     private Iterable<Long> nodes() {

@@ -169,7 +169,8 @@ class NodeChannelTest {
             int port = taken.getLocalPort();
             assertThatThrownBy(() -> new Node(1, CLUSTER, port, List.of()))
                     .isInstanceOf(IOException.class)
-                    .hasMessageContaining("cannot open port " + port);
+                    .hasMessageContaining("cannot open port " + port)
+                    .hasMessageNotContaining("--"); // Several commands start nodes, with different options.
         }
     }
 }
