@@ -1,6 +1,7 @@
 # Alert rules for Prometheus. docs/monitoring.md explains the metrics, and what to do.
 #
-# The job of all KV servers of a cluster must have one name, and so must that of its coordinators. See prometheus.yaml.
+# The job of all KV servers of a cluster must have one name, and so must that of its coordinators. Both names begin with "raftkv", and
+# only that of the coordinators contains "coordinator". See prometheus.yaml.
 groups:
   - name: raftkv
     rules:
@@ -12,12 +13,17 @@ groups:
           summary: "{{ $labels.instance }} does not reply"
           description: "Start it again. Its shards serve as long as a majority of their servers is up."
 
+      # Dead processes have no metrics. So this rule and that of the coordinator also fire if the metrics have vanished within the last
+      # hour, or if all targets are down.
       - alert: RaftKVShardWithoutLeader
-        expr: max by (job) (raftkv_shards) - sum by (job) (raftkv_replicas{state="leader"}) > 0
+        expr: >-
+          max by (job) (raftkv_shards) - sum by (job) (raftkv_replicas{state="leader"}) > 0
+          or max by (job) (max_over_time(raftkv_shards[1h])) unless on (job) raftkv_shards
+          or max by (job) (up{job=~"raftkv.*", job!~".*coordinator.*"}) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} shards have no leader and take no requests"
+          summary: "{{ if $value }}{{ $value }}{{ else }}All{{ end }} shards have no leader and take no requests"
           description: "raftkv ctl status lists them first. raftkv ctl explain SHARD says which servers to start."
 
       - alert: RaftKVShardDegraded
@@ -36,7 +42,10 @@ groups:
           description: "Do not restart other servers. The log of this server has the reason, and docs/recovery.md the remedy."
 
       - alert: RaftKVCoordinatorWithoutLeader
-        expr: max by (job) (raftkv_server_is_leader) == 0
+        expr: >-
+          max by (job) (raftkv_server_is_leader) == 0
+          or max by (job) (max_over_time(raftkv_server_is_leader[1h])) unless on (job) raftkv_server_is_leader
+          or max by (job) (up{job=~"raftkv.*coordinator.*"}) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -123,6 +132,30 @@ groups:
         annotations:
           summary: "The last complete backup began {{ $value | humanizeDuration }} ago"
           description: "Read the log of raftkv-backup.service, or of the CronJob."
+
+      - alert: RaftKVCertificateExpiresSoon
+        expr: raftkv_certificate_expiry_timestamp_seconds - time() < 21 * 86400
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          description: "docs/security.md says how to renew it."
+
+      - alert: RaftKVCertificateExpires
+        expr: raftkv_certificate_expiry_timestamp_seconds - time() < 3 * 86400
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires within 3 days, or has expired"
+          description: "New connections fail from then on. docs/security.md says how to renew it."
+
+      - alert: RaftKVCertificateNotReloaded
+        expr: max without (certificate) (raftkv_certificate_reload_failed) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use its new key or certificate"
+          description: "It uses the old one, and could not start again. Its log names the file and the reason."
 
       - alert: RaftKVMixedReleases
         expr: count by (job) (count by (job, server_version) (raftkv_server_version)) > 1
