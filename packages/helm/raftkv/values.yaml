@@ -22,17 +22,24 @@ coordinator:
   tolerations: []
 
 server:
-  groups: 1 # more groups hold more data; see the README before you remove one
-  groupSize: 3 # the replicas of each shard
-  heap: 2g # twice the size of the data of one server
+  groups: 1 # the groups in the first StatefulSet; several are spread only as a whole
+  moreGroups: [] # the numbers of further groups, such as [2, 3]; each is spread on its own
+  groupSize: 3 # the replicas of each shard; an odd number
+  spares: 0 # servers that take the place of a dead one
+  heap: 2g # twice the size of the data of one server; as for -Xmx of Java
   storage: 10Gi # four times the size of the data of one server
   storageClass: ""
   resources:
     requests: {cpu: 500m, memory: 3Gi}
     limits: {memory: 3Gi}
-  settings: [] # further options of `raftkv server`, such as --notify-keyspace-events=KEA
+  settings: [] # further options of `raftkv server`, such as --keyspace-events=KEA
   nodeSelector: {}
   tolerations: []
+
+# Where the pods of a group run, and those of the coordinator. With "required", a pod waits until there is such a place.
+spread:
+  nodes: preferred # or required: each on another node
+  zones: preferred # or required: evenly in the zones; or ignored
 
 # The service for applications without cluster support: one address that behaves like a single Redis.
 plain:

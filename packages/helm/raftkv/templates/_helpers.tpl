@@ -79,16 +79,34 @@ readinessProbe:
 - {name: tmp, mountPath: /tmp}
 {{- end }}
 
+{{/* The labels of the pods of one StatefulSet. Its selector cannot change, so it may have fewer. */}}
+{{- define "raftkv.setLabels" -}}
+{{ include "raftkv.selector" . }}
+raftkv/set: {{ .set }}
+{{- end }}
+
+{{/* Keeps the pods of one StatefulSet on different nodes, and evenly in the zones. */}}
 {{- define "raftkv.spread" -}}
+{{- $spread := .root.Values.spread | default dict -}}
+{{- $pods := dict "matchLabels" (include "raftkv.setLabels" . | fromYaml) -}}
+{{- $node := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $pods -}}
 affinity:
   podAntiAffinity:
+    {{- if eq $spread.nodes "required" }}
+    requiredDuringSchedulingIgnoredDuringExecution:
+      - {{ toJson $node }}
+    {{- else }}
     preferredDuringSchedulingIgnoredDuringExecution:
       - weight: 100
-        podAffinityTerm:
-          topologyKey: kubernetes.io/hostname
-          labelSelector:
-            matchLabels:
-              {{- include "raftkv.selector" . | nindent 14 }}
+        podAffinityTerm: {{ toJson $node }}
+    {{- end }}
+{{- if ne $spread.zones "ignored" }}
+topologySpreadConstraints:
+  - topologyKey: topology.kubernetes.io/zone
+    maxSkew: 1
+    whenUnsatisfiable: {{ eq $spread.zones "required" | ternary "DoNotSchedule" "ScheduleAnyway" }}
+    labelSelector: {{ toJson $pods }}
+{{- end }}
 {{- end }}
 
 {{- define "raftkv.claim" -}}

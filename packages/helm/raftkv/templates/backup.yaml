@@ -1,7 +1,4 @@
-{{- if .Values.backup.target }}
-{{- if not (hasPrefix "s3://" .Values.backup.target) }}
-{{- fail "backup.target must begin with s3://" }}
-{{- end }}
+{{- if (.Values.backup).target }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:

@@ -1,5 +1,6 @@
 {{- $name := include "raftkv.name" . }}
-{{- $selector := include "raftkv.selector" (dict "root" . "component" "coordinator") }}
+{{- $pods := dict "root" . "component" "coordinator" "set" "coordinator" }}
+{{- $selector := include "raftkv.selector" $pods }}
 # The names of the pods. They must exist before the pods are ready, because the pods need each other to become ready.
 apiVersion: v1
 kind: Service
@@ -45,7 +46,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- $selector | nindent 8 }}
+        {{- include "raftkv.setLabels" $pods | nindent 8 }}
     spec:
       # Longer than the transfer of all leaderships.
       terminationGracePeriodSeconds: 60
@@ -64,7 +65,7 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- include "raftkv.spread" (dict "root" . "component" "coordinator") | nindent 6 }}
+      {{- include "raftkv.spread" $pods | nindent 6 }}
       containers:
         - name: coordinator
           image: {{ include "raftkv.image" . }}

@@ -1,3 +1,13 @@
+{{- /* Adds a group unless the map has one of its servers. Spares may have replaced the others. */}}
+{{- define "raftkv.join" -}}
+{{- $name := include "raftkv.name" .root }}
+{{- $servers := list }}
+{{- range $i := until (int .root.Values.server.groupSize) }}
+{{- $pod := printf "%s-%s-%d" $name $.set (add $.first $i) }}
+{{- $servers = append $servers (printf "%s.%s-server.%s.svc.%s:7001" $pod $name $.root.Release.Namespace $.root.Values.clusterDomain) }}
+{{- end -}}
+grep -qF -e {{ join " -e " $servers }} /tmp/map || ctl join {{ .group }} {{ join "," $servers }}
+{{- end }}
 {{- $name := include "raftkv.name" . }}
 # Makes the groups of servers. A group that exists stays as it is.
 apiVersion: batch/v1
@@ -35,13 +45,12 @@ spec:
                   raftkv ctl --coordinators "$COORDINATORS" --peer-key /etc/raftkv/peers.pem --timeout 1m "$@"
               }
               ctl query >/tmp/map
-              {{- range $group := until (int .Values.server.groups) }}
-              {{- $servers := list }}
-              {{- range $i := until (int $.Values.server.groupSize) }}
-              {{- $number := add $i (mul $group $.Values.server.groupSize) }}
-              {{- $servers = append $servers (printf "%s-server-%d.%s-server.%s.svc.%s:7001" $name $number $name $.Release.Namespace $.Values.clusterDomain) }}
+              {{- $size := int .Values.server.groupSize }}
+              {{- range $i := until (int .Values.server.groups) }}
+              {{ include "raftkv.join" (dict "root" $ "group" (add1 $i) "set" "server" "first" (mul $i $size)) }}
               {{- end }}
-              grep -qF {{ first $servers }} /tmp/map || ctl join {{ add1 $group }} {{ join "," $servers }}
+              {{- range .Values.server.moreGroups }}
+              {{ include "raftkv.join" (dict "root" $ "group" (int .) "set" (printf "group-%d" (int .)) "first" 0) }}
               {{- end }}
           env:
             - {name: COORDINATORS, value: "{{ include "raftkv.coordinators" . }}"}

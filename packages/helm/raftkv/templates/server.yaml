@@ -27,25 +27,40 @@ spec:
   selector:
     matchLabels:
       {{- $selector | nindent 6 }}
+{{- /* The number of pods of each StatefulSet. All of them share the services and the budget above. */}}
+{{- $sets := dict "server" (mul .Values.server.groups .Values.server.groupSize) }}
+{{- range .Values.server.moreGroups }}
+{{- $_ := set $sets (printf "group-%d" (int .)) $.Values.server.groupSize }}
+{{- end }}
+{{- with .Values.server.spares }}
+{{- $_ := set $sets "spare" . }}
+{{- end }}
+{{- range $set, $replicas := $sets }}
+{{- $pods := dict "root" $ "component" "server" "set" $set }}
+{{- with $ }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ $name }}-server
+  name: {{ $name }}-{{ $set }}
   labels:
     {{- include "raftkv.labels" . | nindent 4 }}
 spec:
   serviceName: {{ $name }}-server
-  replicas: {{ mul .Values.server.groups .Values.server.groupSize }}
+  replicas: {{ $replicas }}
   podManagementPolicy: Parallel
   minReadySeconds: 10
+  {{- if eq $set "spare" }}
+  # A spare may have become a member of any group. So it must not restart at the same time as the pods of other sets.
+  updateStrategy: {type: OnDelete}
+  {{- end }}
   selector:
     matchLabels:
-      {{- $selector | nindent 6 }}
+      {{- include (eq $set "server" | ternary "raftkv.selector" "raftkv.setLabels") $pods | nindent 6 }}
   template:
     metadata:
       labels:
-        {{- $selector | nindent 8 }}
+        {{- include "raftkv.setLabels" $pods | nindent 8 }}
     spec:
       # Longer than the transfer of all leaderships.
       terminationGracePeriodSeconds: 60
@@ -64,7 +79,7 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- include "raftkv.spread" (dict "root" . "component" "server") | nindent 6 }}
+      {{- include "raftkv.spread" $pods | nindent 6 }}
       containers:
         - name: server
           image: {{ include "raftkv.image" . }}
@@ -78,11 +93,19 @@ spec:
             - --data=/var/lib/raftkv/server
             - --admin=0.0.0.0:9101
             {{- include "raftkv.secretFiles" . | nindent 12 }}
+            {{- if ne (.Values.spread).zones "ignored" }}
+            - --zone=$(ZONE)
+            {{- end }}
+            {{- if eq $set "spare" }}
+            - --spare
+            {{- end }}
             {{- with .Values.server.settings }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            # Kubernetes copies this label from the node. Without the label, the variable is empty.
+            - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
             - {name: RAFTKV_LOG_FORMAT, value: json}
             - {name: RAFTKV_JAVA_OPTS, value: -Xmx{{ .Values.server.heap }}}
           ports:
@@ -100,3 +123,5 @@ spec:
         {{- include "raftkv.volumes" . | nindent 8 }}
   volumeClaimTemplates:
     {{- include "raftkv.claim" .Values.server | nindent 4 }}
+{{- end }}
+{{- end }}
