@@ -203,8 +203,11 @@ jdk_version() {
 
 # Sets jdk to the folder of a JDK for the build.
 find_jdk() {
-    in_path=$(command -v javac) && in_path=$(readlink -f "$in_path")
-    for jdk in "${JAVA_HOME:-}" "${in_path%/bin/javac}" /usr/lib/jvm/*; do
+    in_path=$(command -v javac) && in_path=$(readlink -f "$in_path" 2>/dev/null)
+    in_path=${in_path%/bin/javac}
+    # macOS and version managers put a stub into PATH.
+    [ -f "$in_path/release" ] || in_path=$(javac -J-XshowSettings:properties -version 2>&1 </dev/null | sed -n 's/^ *java\.home = //p')
+    for jdk in "${JAVA_HOME:-}" "$in_path" /usr/lib/jvm/*; do
         [ "$(jdk_version "$jdk")" -ge 17 ] && return 0
     done
     return 1
@@ -570,6 +573,7 @@ for port in $coordinator_ports; do
     number=$((number + 1))
 done
 RAFTKV_COORDINATORS=$addresses && export RAFTKV_COORDINATORS
+unset RAFTKV_CONFIG # It belongs to another cluster.
 say "starting $number coordinator(s): $addresses"
 if [ "$admin_port" -gt 0 ] && taken "$admin_port"; then
     say "there is no dashboard: port $admin_port is used; choose another with --admin-port"

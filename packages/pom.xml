@@ -82,6 +82,13 @@
                   <mapper><type>perm</type><prefix>/etc</prefix><filemode>644</filemode></mapper>
                 </data>
                 <data>
+                  <!-- The manual, as the archive has it. -->
+                  <type>archive</type>
+                  <src>${project.basedir}/../cli/target/raftkv-${project.version}.tar.gz</src>
+                  <excludes>*/bin/**,*/lib/**,*/FastTest/**</excludes>
+                  <mapper><type>perm</type><strip>1</strip><prefix>/usr/share/doc/raftkv</prefix><user>root</user><group>root</group><uid>0</uid><gid>0</gid></mapper>
+                </data>
+                <data>
                   <type>file</type>
                   <src>${project.basedir}/../LICENSE</src>
                   <dst>/usr/share/doc/raftkv/copyright</dst>
@@ -142,6 +149,8 @@
               <path><from>${project.build.directory}/image-root</from></path>
               <path><from>${project.basedir}/../cli/target/lib</from><into>/opt/raftkv/lib</into><includes><include>*.jar</include></includes></path>
               <path><from>${project.basedir}/../bin</from><into>/opt/raftkv/bin</into></path>
+              <path><from>${project.basedir}/../docs</from><into>/opt/raftkv/docs</into></path>
+              <path><from>${project.basedir}/../config</from><into>/opt/raftkv/config</into></path>
             </paths>
             <permissions>
               <permission><file>/bin/*</file><mode>755</mode></permission>

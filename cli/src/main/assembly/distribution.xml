@@ -7,8 +7,12 @@
   <baseDirectory>raftkv-${project.version}</baseDirectory>
   <fileSets>
     <fileSet>
-      <directory>${project.basedir}/../bin</directory>
-      <outputDirectory>bin</outputDirectory>
+      <directory>${project.basedir}/..</directory>
+      <outputDirectory>.</outputDirectory>
+      <includes>
+        <include>bin/*</include>
+        <include>FastTest/start.sh</include>
+      </includes>
       <fileMode>0755</fileMode>
     </fileSet>
     <fileSet>
@@ -24,9 +28,12 @@
       <directory>${project.basedir}/..</directory>
       <outputDirectory>.</outputDirectory>
       <includes>
-        <include>README.md</include>
-        <include>CHANGELOG.md</include>
+        <include>*.md</include>
         <include>LICENSE*</include>
+        <include>docs/**</include>
+        <include>examples/src/main/**</include>
+        <include>packages/helm/**</include>
+        <include>packages/monitoring/**</include>
       </includes>
     </fileSet>
   </fileSets>

@@ -1,3 +1,3 @@
-# For operators: raftkv ctl --config /etc/raftkv/client.yaml status
+# The cluster for raftkv ctl, shell, backup and the other commands on this machine.
 ip:
   - 127.0.0.1:50000

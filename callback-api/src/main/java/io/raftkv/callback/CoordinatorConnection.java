@@ -67,8 +67,10 @@ final class CoordinatorConnection {
     private int failures;
 
     private String lastFailure = "no connection was tried";
+    /** Why the last node that could be reached gave no connection. Null since the last connection. */
+    private @Nullable String lastRefusal;
     /** The nodes that could not be connected to in this round, with the reasons. Null after the first connection. */
-    private @Nullable Map<HostPort, String> unreachable = new LinkedHashMap<>();
+    private @Nullable Map<HostPort, Throwable> unreachable = new LinkedHashMap<>();
 
     /**
      * @param connectTimeoutMs time limit for opening a connection
@@ -137,9 +139,9 @@ final class CoordinatorConnection {
         return unreachable == null;
     }
 
-    /** Returns why the last connection failed. */
+    /** Returns why there is no connection. The refusal of a running node says more than the absence of another one. */
     String lastFailure() {
-        return lastFailure;
+        return lastRefusal == null ? lastFailure : lastRefusal;
     }
 
     void close() {
@@ -156,12 +158,16 @@ final class CoordinatorConnection {
         RespClient.Options own = options.withOnPush(push -> pushed(made, push)).withOnClose(() -> closed(made));
         dialer.dial(made.node, own).whenComplete((client, failure) -> {
             if (failure != null) {
+                if (failure instanceof RespClient.NoAccess || !RespClient.isUnreachable(failure)) {
+                    lastRefusal = failure.getMessage();
+                }
                 end(made, String.valueOf(failure.getMessage()));
                 failIfUnreachable(made.node, failure);
             } else if (link != made) {
                 client.close();
             } else {
                 unreachable = null;
+                lastRefusal = null;
                 made.client = client;
                 watchNodes(client);
                 resumeSession(made, client);
@@ -295,13 +301,16 @@ final class CoordinatorConnection {
             unreachable.clear();
             return;
         }
-        unreachable.put(node, String.valueOf(failure.getMessage()));
+        unreachable.put(node, failure);
         boolean hasWaited = engine.nowNanos() - startNanos >= TimeUnit.MILLISECONDS.toNanos(START_MS);
         if (hasWaited && unreachable.keySet().containsAll(nodes)) {
             // Lists the nodes in the order of the configuration, so that callers that retry can compare the texts.
-            String all = nodes.stream().map(unreachable::get).collect(Collectors.joining(", "));
+            String all = nodes.stream()
+                    .map(unreachable::get)
+                    .map(Throwable::getMessage)
+                    .collect(Collectors.joining(", "));
+            boolean hasNoAccess = unreachable.values().stream().anyMatch(RespClient.NoAccess.class::isInstance);
             unreachable.clear();
-            boolean hasNoAccess = failure instanceof RespClient.NoAccess;
             String code = hasNoAccess ? CoordinatorException.NO_ACCESS : CoordinatorException.UNREACHABLE;
             String text =
                     hasNoAccess ? "cannot log in: " + all : "cannot reach a coordinator: " + all + ". Is it running?";

@@ -49,6 +49,11 @@ public final class AccessOptions {
             description = "The peer key of the cluster: connect with all rights, without a password.")
     private @Nullable Path peerKey;
 
+    /** Returns whether the options name a user, or a certificate that stands for one. */
+    boolean namesUser() {
+        return user != null || tlsCert != null;
+    }
+
     /** Returns the access from the options, with {@code base} for those that are missing. */
     ClientAccess over(ClientAccess base, Console console) {
         String name = or(user, base.user());

@@ -2,9 +2,11 @@ package io.raftkv.cli;
 
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.config.HostPort;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +22,12 @@ public final class ClusterOptions {
     /** The environment variable with the addresses of the coordinator. */
     public static final String VARIABLE = "RAFTKV_COORDINATORS";
 
+    /** The environment variable that names a configuration file. */
+    static final String FILE_VARIABLE = "RAFTKV_CONFIG";
+
+    /** The configuration file of the Debian package. */
+    static final String DEFAULT_FILE = "/etc/raftkv/client.yaml";
+
     /** The default addresses of the coordinator, which FastTest/start.sh uses too. */
     public static final String DEFAULT = "127.0.0.1:50000,127.0.0.1:50001,127.0.0.1:50002";
 
@@ -30,11 +38,15 @@ public final class ClusterOptions {
             paramLabel = "ip:port,...",
             description =
                     "Nodes of the coordinator. To read and write keys, KV servers are enough. Default: the addresses in"
-                            + " --config, else $" + VARIABLE
-                            + ", else " + DEFAULT + ".")
+                            + " --config, else $" + VARIABLE + ", else those in " + DEFAULT_FILE + ", else " + DEFAULT
+                            + ".")
     private @Nullable String coordinators;
 
-    @Option(names = "--config", paramLabel = "FILE", description = "A client configuration file (XML or YAML).")
+    @Option(
+            names = "--config",
+            paramLabel = "FILE",
+            description = "A client configuration file (XML or YAML). Default: $" + FILE_VARIABLE + ", else "
+                    + DEFAULT_FILE + " if no addresses are given.")
     private @Nullable Path config;
 
     @Option(
@@ -48,11 +60,11 @@ public final class ClusterOptions {
 
     /** Returns the configuration from the options, the file, the environment and the defaults, in this order. */
     public ClientConfig resolve(Console console) {
-        String variable = console.environment().apply(VARIABLE);
-        ClientConfig base = config != null ? ClientConfig.load(config) : ClientConfig.of(DEFAULT);
-        if (config == null && variable != null && !variable.isBlank()) {
-            base = base.withCoordinators(addresses("$" + VARIABLE, variable));
-        }
+        return resolve(console, Path.of(DEFAULT_FILE));
+    }
+
+    ClientConfig resolve(Console console, Path defaultFile) {
+        ClientConfig base = base(console, defaultFile);
         if (coordinators != null) {
             base = base.withCoordinators(addresses("--coordinators", coordinators));
         }
@@ -60,6 +72,32 @@ public final class ClusterOptions {
         return timeout == null
                 ? base
                 : base.withRequestTimeoutMs((int) duration("--timeout", timeout).toMillis());
+    }
+
+    /** The default file counts only if no addresses are given, because its keys belong to its own cluster. */
+    private ClientConfig base(Console console, Path defaultFile) {
+        String file = variable(console, FILE_VARIABLE);
+        if (config != null || !file.isEmpty()) {
+            return ClientConfig.load(config != null ? config : Path.of(file));
+        }
+        String addresses = variable(console, VARIABLE);
+        if (!addresses.isEmpty()) {
+            return ClientConfig.of(addresses("$" + VARIABLE, addresses));
+        }
+        if (coordinators != null || Files.notExists(defaultFile)) {
+            return ClientConfig.of(DEFAULT);
+        }
+        if (!Files.isReadable(defaultFile)) {
+            console.err().println("raftkv: this user may not read " + defaultFile + "; trying " + DEFAULT);
+            return ClientConfig.of(DEFAULT);
+        }
+        ClientConfig installed = ClientConfig.load(defaultFile);
+        // The peer key would give all rights, whichever user is named.
+        return access.namesUser() ? installed.withAccess(installed.access().withPeerKey(Path.of(""))) : installed;
+    }
+
+    private static String variable(Console console, String name) {
+        return Objects.requireNonNullElse(console.environment().apply(name), "").strip();
     }
 
     /** Reads {@code ip:port,ip:port}. */

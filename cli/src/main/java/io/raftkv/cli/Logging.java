@@ -31,7 +31,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
 
     private static final String LEVEL = "raftkv.log.level";
     private static final String JSON = "raftkv.log.json";
-    private static final String NODE_PATTERN = "%d{HH:mm:ss.SSS} %-5level %logger{0}: %msg%n";
+    private static final String NODE_PATTERN = "%d{yyyy-MM-dd HH:mm:ss.SSSXXX} %-5level %logger{0}: %msg%n";
     private static final String COMMAND_PATTERN = "%-5level %logger{0}: %msg%n%nopex";
 
     /** The format of log lines. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftkv.callback.ClientConfig;
+import io.raftkv.client.ClientAccess;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,6 +34,22 @@ class ClusterOptionsTest {
     }
 
     @Test
+    void readsTheInstalledFileUnlessAnotherClusterIsNamed() throws Exception {
+        Files.writeString(folder.resolve("client.yaml"), "ip: 127.0.0.1:5\npeerKey: /keys/peers.pem\n");
+        Path other = Files.writeString(folder.resolve("other.yaml"), "ip: 127.0.0.1:6\n");
+
+        assertThat(resolve(Map.of()).coordinators()).singleElement().hasToString("127.0.0.1:5");
+        assertThat(resolve(Map.of()).access().peerKey()).hasToString("/keys/peers.pem");
+        assertThat(resolve(Map.of(), "--user", "shop").access().peerKey()).hasToString("");
+        assertThat(resolve(Map.of(), "--coordinators", ":4").access()).isEqualTo(ClientAccess.NONE);
+        assertThat(resolve(Map.of(ClusterOptions.VARIABLE, ":2")).access()).isEqualTo(ClientAccess.NONE);
+        assertThat(resolve(Map.of(ClusterOptions.FILE_VARIABLE, other.toString()))
+                        .coordinators())
+                .singleElement()
+                .hasToString("127.0.0.1:6");
+    }
+
+    @Test
     void readsTimes() {
         assertThat(resolve(Map.of(), "--timeout", "500ms").requestTimeoutMs()).isEqualTo(500);
         assertThat(ClusterOptions.duration("--timeout", "10")).isEqualTo(Duration.ofSeconds(10));
@@ -53,12 +70,20 @@ class ClusterOptionsTest {
                 .hasMessageContaining("$" + ClusterOptions.VARIABLE);
     }
 
-    private static ClientConfig resolve(Map<String, String> environment, String... args) {
+    private ClientConfig resolve(Map<String, String> environment, String... args) {
         ClusterOptions options = new ClusterOptions();
         new CommandLine(CommandLine.Model.CommandSpec.create()
                         .addMixin("cluster", CommandLine.Model.CommandSpec.forAnnotatedObject(options)))
                 .parseArgs(args);
-        return options.resolve(new Console(
-                new ByteArrayInputStream(new byte[0]), System.out, System.err, false, false, 0, environment::get));
+        return options.resolve(
+                new Console(
+                        new ByteArrayInputStream(new byte[0]),
+                        System.out,
+                        System.err,
+                        false,
+                        false,
+                        0,
+                        environment::get),
+                folder.resolve("client.yaml"));
     }
 }

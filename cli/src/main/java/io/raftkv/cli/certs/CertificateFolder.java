@@ -1,5 +1,6 @@
 package io.raftkv.cli.certs;
 
+import io.raftkv.cli.transfer.WholeFile;
 import io.raftkv.net.OwnerOnly;
 import io.raftkv.net.tls.CertificateBuilder;
 import io.raftkv.net.tls.IssuedCertificate;
@@ -7,10 +8,13 @@ import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 
 /**
- * A folder with the keys and certificates of a cluster. Files are created and never replaced, and only their owner can read them.
+ * A folder with the keys and certificates of a cluster. Only its owner can read a new file with a key. Only a renewal replaces a file.
  *
  * <p>Threads: one.
  */
@@ -67,21 +71,60 @@ public final class CertificateFolder {
                 .selfSigned();
         create(authorityKey(), authority.keyPem());
         create(authority(), authority.certificatePem());
+        setPublic(authority());
         return List.of(peers(), authority(), authorityKey());
     }
 
     /** Creates a certificate with which servers can use these host names and IP addresses. */
     public void createServers(List<String> hosts) throws IOException {
-        create(servers(), issue(CertificateBuilder.named(hosts.get(0)).hosts(hosts)));
+        create(servers(), forServers(hosts));
+    }
+
+    /** @param hosts empty for those of the present certificate */
+    void renewServers(List<String> hosts) throws IOException {
+        List<String> names =
+                hosts.isEmpty() ? IssuedCertificate.read(servers(), servers()).hosts() : hosts;
+        if (names.isEmpty()) {
+            throw new IllegalArgumentException(servers() + " names no hosts; add --host");
+        }
+        replace(servers(), forServers(names));
+    }
+
+    /** Contains the certificate of the CA too, so that the servers can report its expiry. */
+    private String forServers(List<String> hosts) throws IOException {
+        IssuedCertificate issuer = issuer();
+        return CertificateBuilder.named(hosts.get(0))
+                        .hosts(hosts)
+                        .validDays(days)
+                        .issuedBy(issuer)
+                        .pem()
+                + issuer.certificatePem();
     }
 
     /** Creates a certificate whose common name is the name of a user. */
     public void createClient(String user) throws IOException {
-        create(client(user), issue(CertificateBuilder.named(user).onlyForClients()));
+        create(client(user), forClient(user));
     }
 
-    private IssuedCertificate issue(CertificateBuilder wanted) throws IOException {
-        return wanted.validDays(days).issuedBy(IssuedCertificate.read(authority(), authorityKey()));
+    void renewClient(String user) throws IOException {
+        replace(client(user), forClient(user));
+    }
+
+    private String forClient(String user) throws IOException {
+        return CertificateBuilder.named(user)
+                .onlyForClients()
+                .validDays(days)
+                .issuedBy(issuer())
+                .pem();
+    }
+
+    private IssuedCertificate issuer() throws IOException {
+        for (Path file : List.of(authority(), authorityKey())) {
+            if (!Files.exists(file)) {
+                throw new IOException(file + " is missing; run this command where the CA was made");
+            }
+        }
+        return IssuedCertificate.read(authority(), authorityKey());
     }
 
     private static void create(Path file, IssuedCertificate made) throws IOException {
@@ -100,5 +143,28 @@ public final class CertificateFolder {
             throw new IOException(file + " exists and is not replaced; rename it first", e);
         }
         Files.writeString(file, content);
+    }
+
+    /** Replaces a file at once, and keeps its owner, group and permissions. So the services that have read it can read the new one. */
+    private static void replace(Path link, String content) throws IOException {
+        Path file = link.toRealPath();
+        Path draft = WholeFile.temporary(file);
+        Files.deleteIfExists(draft);
+        create(draft, content);
+        PosixFileAttributeView rights = Files.getFileAttributeView(draft, PosixFileAttributeView.class);
+        if (rights != null) {
+            PosixFileAttributes old = Files.readAttributes(file, PosixFileAttributes.class);
+            rights.setOwner(old.owner());
+            rights.setGroup(old.group());
+            rights.setPermissions(old.permissions());
+        }
+        WholeFile.finish(file);
+    }
+
+    private static void setPublic(Path file) throws IOException {
+        PosixFileAttributeView rights = Files.getFileAttributeView(file, PosixFileAttributeView.class);
+        if (rights != null) {
+            rights.setPermissions(PosixFilePermissions.fromString("rw-r--r--"));
+        }
     }
 }

@@ -19,12 +19,13 @@ import picocli.CommandLine.Parameters;
         name = "certs",
         description = {
             "Make the keys and certificates of a cluster: the peer key, a CA, and certificates for servers and clients.",
-            "Run it again with the same folder to make further certificates. No file is ever replaced."
+            "Run it again with the same folder to make further certificates. Only --renew replaces a file."
         },
         footer = {
             "",
             "Example: raftkv certs certs --host kv1.example,10.0.0.1,10.0.0.2",
-            "Example: raftkv certs certs --client alice"
+            "Example: raftkv certs certs --client alice",
+            "Example: raftkv certs certs --renew"
         })
 public final class CertsCommand implements Callable<Integer> {
     private static final Pattern HOST = Pattern.compile("[A-Za-z0-9*:][A-Za-z0-9.:-]{0,252}");
@@ -56,6 +57,12 @@ public final class CertsCommand implements Callable<Integer> {
             description = "How long server.pem and the certificates of clients are valid. Default: 365.")
     private int days = 365;
 
+    @Option(
+            names = "--renew",
+            description =
+                    "Replace server.pem, for the same hosts or those of --host. With --client alone, replace the files of these clients. Owner and permissions stay.")
+    private boolean renews;
+
     public CertsCommand(Console console) {
         this.console = console;
     }
@@ -64,7 +71,37 @@ public final class CertsCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         check();
         CertificateFolder files = new CertificateFolder(folder, days);
-        checkMissing(files);
+        if (renews) {
+            renew(files);
+        } else {
+            create(files);
+        }
+        return ExitCode.OK;
+    }
+
+    private void renew(CertificateFolder files) throws IOException {
+        boolean withServers = !hosts.isEmpty() || clients.isEmpty();
+        List<Path> wanted = wanted(files, withServers);
+        for (Path file : wanted) {
+            if (!Files.exists(file)) {
+                throw new IOException(file + " does not exist; make it without --renew");
+            }
+        }
+        if (withServers) {
+            files.renewServers(hosts);
+        }
+        for (String client : clients) {
+            files.renewClient(client);
+        }
+        wanted.forEach(file -> console.out().println("renewed " + file));
+    }
+
+    private void create(CertificateFolder files) throws IOException {
+        for (Path file : wanted(files, !hosts.isEmpty())) {
+            if (Files.exists(file)) {
+                throw new IOException(file + " exists and is not replaced; add --renew");
+            }
+        }
         List<Path> made = new ArrayList<>(files.prepare());
         if (!hosts.isEmpty()) {
             files.createServers(hosts);
@@ -78,7 +115,6 @@ public final class CertsCommand implements Callable<Integer> {
             throw new IllegalArgumentException(folder + " has a peer key and a CA; name a --host or a --client");
         }
         made.forEach(file -> console.out().println("created " + file));
-        return ExitCode.OK;
     }
 
     private void check() {
@@ -95,14 +131,8 @@ public final class CertsCommand implements Callable<Integer> {
         }
     }
 
-    /** Checks everything before the first file is made. */
-    private void checkMissing(CertificateFolder files) throws IOException {
-        Stream<Path> servers = hosts.isEmpty() ? Stream.of() : Stream.of(files.servers());
-        for (Path file :
-                Stream.concat(servers, clients.stream().map(files::client)).toList()) {
-            if (Files.exists(file)) {
-                throw new IOException(file + " exists and is not replaced; rename it first");
-            }
-        }
+    private List<Path> wanted(CertificateFolder files, boolean withServers) {
+        Stream<Path> servers = withServers ? Stream.of(files.servers()) : Stream.of();
+        return Stream.concat(servers, clients.stream().map(files::client)).toList();
     }
 }

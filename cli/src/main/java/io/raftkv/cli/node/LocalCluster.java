@@ -38,6 +38,8 @@ final class LocalCluster implements AutoCloseable {
     /** The part of the heap for all servers, which share one process. */
     private static final int MEMORY_PERCENT = 70;
 
+    private static final int PORT_ATTEMPTS = 100;
+
     /** Files that a data folder may hold before its first use. */
     private static final Set<String> HARMLESS = Set.of("certs", "password", "lost+found");
 
@@ -224,7 +226,7 @@ final class LocalCluster implements AutoCloseable {
         try {
             for (int i = 0; i < count; i++) {
                 if (first == 0) {
-                    held.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
+                    held.add(freePort());
                 }
                 addresses.add(new HostPort("127.0.0.1", first == 0 ? held.get(i).getLocalPort() : first + i));
             }
@@ -235,6 +237,23 @@ final class LocalCluster implements AutoCloseable {
             throw new UncheckedIOException(e);
         }
         return addresses;
+    }
+
+    /** Binds a port that a coordinator node can use: the port for its peers, which follows from this one, is free too. */
+    private static ServerSocket freePort() throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+            try {
+                new ServerSocket(CoordinatorConfig.jgroupsPortOf(socket.getLocalPort()), 1, socket.getInetAddress())
+                        .close();
+                return socket;
+            } catch (IOException inUse) {
+                socket.close();
+                if (attempt == PORT_ATTEMPTS) {
+                    throw inUse;
+                }
+            }
+        }
     }
 
     /**

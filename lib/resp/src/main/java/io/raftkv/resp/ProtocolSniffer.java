@@ -19,8 +19,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the channel's loop.
  */
 final class ProtocolSniffer extends ChannelInboundHandlerAdapter {
-    private static final String ONLY_TLS =
-            "-ERR this port accepts only TLS connections; with redis-cli, add --tls --cacert FILE\r\n";
+    /** The error for a client without TLS. */
+    static final String ONLY_TLS =
+            "ERR this port accepts only TLS connections; with redis-cli, add --tls --cacert FILE";
 
     private final @Nullable OtherProtocol other;
     private final Consumer<Channel> respInstaller;
@@ -86,7 +87,8 @@ final class ProtocolSniffer extends ChannelInboundHandlerAdapter {
     private void refuse(ChannelHandlerContext ctx) {
         onDecided.run();
         ctx.pipeline().remove(this);
-        ctx.writeAndFlush(ByteBufUtil.writeAscii(ctx.alloc(), ONLY_TLS)).addListener(ChannelFutureListener.CLOSE);
+        ctx.writeAndFlush(ByteBufUtil.writeAscii(ctx.alloc(), "-" + ONLY_TLS + "\r\n"))
+                .addListener(ChannelFutureListener.CLOSE);
     }
 
     @Override

@@ -228,6 +228,10 @@ public final class RespClient implements AutoCloseable {
     }
 
     private static IOException refusal(Options options, String server, RespValue reply, Throwable failure) {
+        if (reply instanceof RespValue.Error error && error.message().equals(ProtocolSniffer.ONLY_TLS)) {
+            return new NoAccess(
+                    server + " accepts only TLS connections; name the peer key or the certificate of the CA", null);
+        }
         String command = options.protocol() == 2 ? "AUTH" : "HELLO 3";
         String why = failure == null ? reply.errorMessage() : String.valueOf(failure.getMessage());
         String text = command + " to " + server + " failed: " + why;

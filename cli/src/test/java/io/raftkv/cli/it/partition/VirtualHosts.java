@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
  * <p>{@link #inNamespace} starts the program that makes the hosts. When that program ends, the kernel removes the hosts and
  * ends all processes on them.
  */
-final class VirtualHosts {
+public final class VirtualHosts {
     /** The packets that a host no longer sends or receives. */
     enum Cut {
         /** Sends packets, receives none. */
@@ -53,7 +53,7 @@ final class VirtualHosts {
     }
 
     /** Returns the command line that runs {@code command} where it may create hosts. */
-    static List<String> inNamespace(List<String> command) {
+    public static List<String> inNamespace(List<String> command) {
         List<String> line = new ArrayList<>(List.of(
                 "unshare",
                 "--net",

@@ -1,0 +1,88 @@
+package io.raftkv.cli.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftkv.testkit.Project;
+import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.PathMatcher;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Checks what users without a checkout get. The Debian package takes its manual from the archive. */
+class DistributionIT {
+    private static final Pattern LINK = Pattern.compile("\\]\\((?!https?:)([^)#\\s]+)");
+    private static final Pattern PAGE = Pattern.compile("\\b(docs|config)/[\\w/-]+\\.md");
+
+    private static List<Path> files(Path folder, String glob) throws IOException {
+        PathMatcher wanted = folder.getFileSystem().getPathMatcher("glob:" + glob);
+        try (Stream<Path> all = Files.walk(folder)) {
+            return all.filter(Files::isRegularFile)
+                    .filter(wanted::matches)
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    private static List<String> find(Pattern pattern, int group, Path file) throws IOException {
+        return pattern.matcher(Files.readString(file))
+                .results()
+                .map(found -> found.group(group))
+                .toList();
+    }
+
+    @Test
+    void theArchiveHasThePagesThatMessagesAlertsAndTheReadmeName() throws IOException {
+        Set<String> named = new TreeSet<>(find(PAGE, 0, Project.ROOT.resolve("packages/monitoring/alerts.yaml")));
+        for (Path module : Project.modules()) {
+            for (Path source : files(module.resolve("src"), "**/src/main/**.java")) {
+                named.addAll(find(PAGE, 0, source));
+            }
+        }
+        named.addAll(find(LINK, 1, Project.ROOT.resolve("README.md")));
+        named.addAll(
+                List.of("FastTest/start.sh", "packages/monitoring/alerts.yaml", "packages/helm/raftkv/Chart.yaml"));
+        assertThat(named).contains("docs/recovery.md", "docs/dashboard.png");
+
+        List<Path> archives = files(Project.ROOT.resolve("cli/target"), "**/cli/target/raftkv-*.zip");
+        assertThat(archives).hasSize(1);
+        try (FileSystem archive = FileSystems.newFileSystem(archives.get(0))) {
+            Path top = archive.getPath(archives.get(0).getFileName().toString().replace(".zip", ""));
+            assertThat(named.stream().filter(name -> !Files.exists(top.resolve(name))))
+                    .isEmpty();
+        }
+    }
+
+    @Test
+    void theLauncherFindsJavaBehindAStub(@TempDir Path folder) throws Exception {
+        Path jdk = folder.resolve("a jdk");
+        script(jdk.resolve("bin/java"), "echo the newest Java");
+        Files.writeString(jdk.resolve("release"), "JAVA_VERSION=\"99.0.1\"\n");
+        script(folder.resolve("shims/java"), "echo '    java.home = " + jdk + "' >&2");
+
+        assertThat(Build.output(
+                        folder,
+                        List.of(
+                                "env",
+                                "JAVA_HOME=",
+                                "PATH=" + folder.resolve("shims") + ":" + System.getenv("PATH"),
+                                Project.ROOT.resolve("bin/raftkv").toString(),
+                                "version")))
+                .isEqualTo("the newest Java\n");
+    }
+
+    private static void script(Path file, String command) throws IOException {
+        Files.createDirectories(file.getParent());
+        Files.writeString(file, "#!/bin/sh\n" + command + "\n");
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
+    }
+}

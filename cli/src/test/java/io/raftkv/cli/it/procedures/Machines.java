@@ -1,0 +1,88 @@
+package io.raftkv.cli.it.procedures;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftkv.cli.it.Processes;
+import io.raftkv.cli.it.Processes.Result;
+import io.raftkv.cli.it.partition.VirtualHosts;
+import io.raftkv.testkit.Project;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Machines with Debian that exist only in namespaces. The scripts in the resources make them, and stand for ssh, scp, apt-get and systemctl.
+ * Needs Linux and root.
+ */
+final class Machines implements AutoCloseable {
+    static final List<String> ADDRESSES = List.of("10.0.0.1", "10.0.0.2", "10.0.0.3");
+
+    private final Path folder;
+    private final Path disks;
+    private final Process namespaces;
+
+    Machines(Path folder) throws IOException {
+        this.folder = folder;
+        this.disks = Files.createDirectory(folder.resolve("disks"));
+        List<String> boot = new ArrayList<>(List.of(
+                Project.ROOT.resolve("cli/src/test/resources/machines/boot").toString(),
+                disks.toString(),
+                Project.ROOT.toString()));
+        boot.addAll(ADDRESSES);
+        namespaces = process(VirtualHosts.inNamespace(boot))
+                .redirectErrorStream(true)
+                .start();
+        assertThat(namespaces.inputReader(StandardCharsets.UTF_8).readLine()).isEqualTo("ready");
+    }
+
+    private static ProcessBuilder process(List<String> command) {
+        ProcessBuilder builder = new ProcessBuilder(command);
+        Map<String, String> environment = builder.environment();
+        environment.keySet().removeIf(name -> name.startsWith("RAFTKV_") || name.equals("TMPDIR"));
+        environment.merge(
+                "PATH", "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", (theirs, ours) -> ours + ":" + theirs);
+        environment.put("CHECKOUT", Project.ROOT.toString());
+        environment.put("RAFTKV_JAVA_OPTS", Processes.QUICK_COMPILER);
+        return builder;
+    }
+
+    /** Runs a script in bash, as root. */
+    Result run(String address, String script) throws IOException, InterruptedException {
+        long first = namespaces.children().findFirst().orElseThrow().pid();
+        Path out = Files.createTempFile(folder, "out", "");
+        Path err = Files.createTempFile(folder, "err", "");
+        int code = process(List.of(
+                        "nsenter",
+                        "--target",
+                        String.valueOf(first),
+                        "--pid",
+                        "--mount",
+                        "chroot",
+                        disks.resolve(address).toString(),
+                        "ssh",
+                        address,
+                        script))
+                .redirectInput(Path.of("/dev/null").toFile())
+                .redirectOutput(out.toFile())
+                .redirectError(err.toFile())
+                .start()
+                .waitFor();
+        return new Result(code, Files.readString(out), Files.readString(err));
+    }
+
+    /** Returns what the services of a machine have logged. */
+    String logs(String address) throws IOException, InterruptedException {
+        return run(address, "tail -n +1 /var/log/raftkv-*.log").out();
+    }
+
+    /** The end of the first process ends all others. */
+    @Override
+    public void close() throws IOException {
+        namespaces.getOutputStream().close();
+        namespaces.onExit().join();
+    }
+}
