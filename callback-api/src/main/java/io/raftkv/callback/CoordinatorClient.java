@@ -4,6 +4,7 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import io.netty.util.concurrent.Future;
 import io.raftkv.config.HostPort;
+import io.raftkv.config.PlacementSettings;
 import io.raftkv.net.SocketIo;
 import io.raftkv.protocol.ClusterInfo;
 import io.raftkv.protocol.ClusterKey;
@@ -14,6 +15,7 @@ import io.raftkv.protocol.Fence;
 import io.raftkv.protocol.Genesis;
 import io.raftkv.protocol.Member;
 import io.raftkv.protocol.Placement;
+import io.raftkv.protocol.Plan;
 import io.raftkv.protocol.ServerId;
 import io.raftkv.protocol.SettingValues;
 import io.raftkv.protocol.ShardMap;
@@ -191,9 +193,36 @@ public final class CoordinatorClient implements AutoCloseable {
      * @return the version of the new shard map
      */
     public long join(SortedMap<Integer, List<String>> groups) {
+        return join(groups, false);
+    }
+
+    /**
+     * Like {@link #join(SortedMap)}.
+     *
+     * @param force whether to accept a group that loses its majority with one zone
+     * @throws CoordinatorException with the code REFUSED for such a group, unless {@code force} is true
+     */
+    public long join(SortedMap<Integer, List<String>> groups, boolean force) {
         List<String> args = new ArrayList<>(List.of("JOIN"));
         groups.forEach((gid, servers) -> args.addAll(List.of(gid.toString(), String.join(",", servers))));
+        if (force) {
+            args.add("FORCE");
+        }
         return ask(RespValue::asLong, args.toArray(String[]::new));
+    }
+
+    /** Returns what the coordinator does about dead servers, and why. Needs feature level 4. */
+    public Plan plan() {
+        return ask(Plan::of, "PLAN");
+    }
+
+    /**
+     * Sets how long a server must be dead before a spare server takes its place. Needs feature level 4.
+     *
+     * @param ms from 1,000; or 0 for never
+     */
+    public void setReplaceAfterMs(long ms) {
+        execute("PLAN.SET", Plan.REPLACE_AFTER, Long.toString(ms));
     }
 
     /**
@@ -306,6 +335,11 @@ public final class CoordinatorClient implements AutoCloseable {
                 address.toString(),
                 String.format("%016x", serverId),
                 Integer.toString(FeatureLevel.own()));
+    }
+
+    /** Stores the zone of a bound server, and whether it is a spare server. For KV servers; needs feature level 4. */
+    public void describe(long serverId, PlacementSettings placement) {
+        execute("SERVER.DESCRIBE", Long.toHexString(serverId), placement.zone(), placement.spare() ? "1" : "0");
     }
 
     /** Returns the {@link FeatureLevel} of the cluster. */

@@ -89,6 +89,14 @@ final class NodePages implements NodeReports {
                 "When the last complete backup began, in seconds since 1970; 0 if there was none.",
                 node.service().lastBackupMs() / 1_000.0);
         CertificateMetrics.add(metrics, tls);
+        metrics.gauge(
+                "raftkv_spare_servers",
+                "Servers that can take the place of a dead one now.",
+                node.service().spareServers());
+        metrics.gauge(
+                "raftkv_last_replacement_timestamp_seconds",
+                "When a dead server was last replaced, in seconds since 1970; 0 if none was.",
+                node.service().lastReplacementMs() / 1_000.0);
         RaftServer server = node.server();
         RaftNodeMetrics.add(metrics, node.counters(), server == null ? null : server.node());
     }

@@ -4,12 +4,14 @@ import io.raftkv.access.AclCommands;
 import io.raftkv.access.ProcessSecurity;
 import io.raftkv.access.User;
 import io.raftkv.access.UserGate;
+import io.raftkv.config.PlacementSettings;
 import io.raftkv.coordinator.firstformat.OldForms;
 import io.raftkv.coordinator.service.EventSubscriptions.Subscriber;
 import io.raftkv.coordinator.state.Command;
 import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.coordinator.state.Refusal;
 import io.raftkv.protocol.CoordinatorCommands;
+import io.raftkv.protocol.ServerReport;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.CommandTable;
@@ -91,6 +93,7 @@ public final class ClientCommands implements RespHandler {
         shards();
         servers(reports);
         nodes();
+        planner();
         users();
         settings();
         backups();
@@ -198,6 +201,19 @@ public final class ClientCommands implements RespHandler {
         read("level", args -> state -> RespValue.integer(state.level()));
         read("upgrade", args -> state -> state.levels().toReply());
         write("upgrade.finish", args -> new Command.RaiseLevel());
+    }
+
+    private void planner() {
+        write(
+                "server.describe",
+                args -> new Command.DescribeServer(
+                        args.hex(1), new PlacementSettings(args.text(2), args.integer(3) != 0)));
+        add("server.report", (connection, args) -> {
+            ServerReport report = Parsers.report(args);
+            return (id, done) -> service.report(report, done);
+        });
+        add("plan", (connection, args) -> (id, done) -> service.plan(done));
+        write("plan.set", Parsers::plannerSetting);
     }
 
     private void nodes() {

@@ -94,12 +94,16 @@ final class ClientRequests {
         int level = openedState().level();
         Command command = wanted.forLevel(level);
         if (command.level() > level) {
-            attempt.succeeded(RespValue.error("REFUSED this command needs feature level " + command.level()
-                    + ", and the cluster has " + level + "; finish the upgrade first, see: raftkv ctl upgrade"));
+            attempt.succeeded(needsLevel(command.level(), level));
         } else {
             Bytes bytes = CommandCodec.encode(command);
             opened.forward(SessionCommand.openingCommand(id.client(), id.sequence(), id.ackedBelow(), bytes), attempt);
         }
+    }
+
+    static RespValue needsLevel(int needed, int level) {
+        return RespValue.error("REFUSED this command needs feature level " + needed + ", and the cluster has " + level
+                + "; finish the upgrade first, see: raftkv ctl upgrade");
     }
 
     private RequestId nextOwnId() {

@@ -4,7 +4,9 @@ import io.raftkv.coordinator.state.Command;
 import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.coordinator.state.Refusal;
 import io.raftkv.coordinator.state.ServiceSession;
+import io.raftkv.protocol.ServerReport;
 import io.raftkv.protocol.ShardRouting;
+import io.raftkv.raft.Completion;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.GroupFailure;
 import io.raftkv.raft.GroupStatus;
@@ -65,6 +67,7 @@ public final class ClientService implements AutoCloseable {
             SessionExpirer sessions,
             MembersReconciler members,
             UpgradeFinisher upgrades,
+            PlanExecutor planner,
             LeaderRequests leaderRequests,
             CommitNotices commits) {}
 
@@ -99,6 +102,7 @@ public final class ClientService implements AutoCloseable {
         SessionExpirer sessions = new SessionExpirer(group, state);
         MembersReconciler members = new MembersReconciler(group, state, peers);
         UpgradeFinisher upgrades = new UpgradeFinisher(group, state);
+        PlanExecutor planner = new PlanExecutor(group, state);
         LeaderRequests leaderRequests = new LeaderRequests(
                 group,
                 sender,
@@ -112,11 +116,23 @@ public final class ClientService implements AutoCloseable {
                     public RespValue nodes() {
                         return new NodeReport(group.status(), state.coordinatorMembers(), peers).toReply();
                     }
+
+                    @Override
+                    public RespValue report(ServerReport report) {
+                        planner.add(report);
+                        return RespValue.ok();
+                    }
+
+                    @Override
+                    public RespValue plan() {
+                        return planner.plan().toReply();
+                    }
                 },
                 random);
         SessionExpiry requestClients = SessionExpiry.start(group, machine, REQUEST_CLIENT_TTL_MS);
-        opened = new Opened(
-                state, requestClients, sessions, members, upgrades, leaderRequests, new CommitNotices(group));
+        Opened parts = new Opened(
+                state, requestClients, sessions, members, upgrades, planner, leaderRequests, new CommitNotices(group));
+        opened = parts;
         events.open(state);
         requests.open(group, state);
         group.setListener(new LeaderListener(onRemoved));
@@ -125,16 +141,17 @@ public final class ClientService implements AutoCloseable {
         if (status.leader() != null && !group.isLeader()) {
             leaderChanged(status.leader(), status.term(), false);
         }
-        scheduleTick(sessions, members, upgrades);
+        scheduleTick(parts);
     }
 
-    private void scheduleTick(SessionExpirer sessions, MembersReconciler members, UpgradeFinisher upgrades) {
+    private void scheduleTick(Opened parts) {
         loop.schedule(SessionExpirer.TICK_NANOS, () -> {
             if (!closed) {
-                Guard.run("the expiry of sessions", sessions::tick);
-                Guard.run("a change of the coordinator's nodes", members::tick);
-                Guard.run("the end of an upgrade", upgrades::tick);
-                scheduleTick(sessions, members, upgrades);
+                Guard.run("the expiry of sessions", parts.sessions()::tick);
+                Guard.run("a change of the coordinator's nodes", parts.members()::tick);
+                Guard.run("the end of an upgrade", parts.upgrades()::tick);
+                Guard.run("the planner", parts.planner()::tick);
+                scheduleTick(parts);
             }
         });
     }
@@ -170,6 +187,7 @@ public final class ClientService implements AutoCloseable {
             opened.sessions().leading(leads);
             opened.members().leading(leads);
             opened.upgrades().leading(leads);
+            opened.planner().leading(leads);
             opened.leaderRequests().leaderChanged();
         }
         long before = leader;
@@ -206,6 +224,21 @@ public final class ClientService implements AutoCloseable {
     public long lastBackupMs() {
         Opened present = opened;
         return present == null ? 0 : present.state().lastBackupMs();
+    }
+
+    /** Returns the number of spare servers that are up. Threads: any. */
+    public long spareServers() {
+        return figures().spares();
+    }
+
+    /** Returns when a dead server was last replaced, in ms since 1970; 0 if this node knows of none. Threads: any. */
+    public long lastReplacementMs() {
+        return figures().lastActionMs();
+    }
+
+    private PlanExecutor.Figures figures() {
+        Opened present = opened;
+        return present == null ? PlanExecutor.Figures.NONE : present.planner().figures();
     }
 
     /** Takes a frame of another node. */
@@ -272,6 +305,29 @@ public final class ClientService implements AutoCloseable {
     /** Requests a description of the nodes from the leader. */
     void describeNodes(Consumer<RespValue> done) {
         requests.ask(call -> leaderRequests().nodes(call), done);
+    }
+
+    /** Passes the report of a KV server to the leader. */
+    void report(ServerReport report, Consumer<RespValue> done) {
+        askPlanner(call -> leaderRequests().report(report, call), done);
+    }
+
+    /** Requests the plan from the leader. */
+    void plan(Consumer<RespValue> done) {
+        askPlanner(call -> leaderRequests().plan(call), done);
+    }
+
+    /** A leader of an earlier release would not reply. */
+    private void askPlanner(Consumer<Completion> request, Consumer<RespValue> done) {
+        requests.read(state -> RespValue.integer(state.level()), level -> {
+            if (level.isError()) {
+                done.accept(level);
+            } else if (level.asInt() < ServerReport.LEVEL) {
+                done.accept(ClientRequests.needsLevel(ServerReport.LEVEL, level.asInt()));
+            } else {
+                requests.ask(request, done);
+            }
+        });
     }
 
     /** Runs a task once, as soon as this node has applied everything that was committed before this call. */

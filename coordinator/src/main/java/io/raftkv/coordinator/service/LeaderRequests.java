@@ -3,6 +3,7 @@ package io.raftkv.coordinator.service;
 import io.raftkv.coordinator.wire.WireException;
 import io.raftkv.coordinator.wire.WireReader;
 import io.raftkv.coordinator.wire.WireWriter;
+import io.raftkv.protocol.ServerReport;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;
@@ -15,13 +16,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Sends requests to the leader that are not commands, and that no other node can answer. Only the leader has the time of the last
- * heartbeat of each session, and the progress of each node. Each call makes one attempt.
+ * heartbeat of each session, the progress of each node, and the reports of the KV servers. Each call makes one attempt.
  *
  * <pre>
  * frame: i64 number | u8 kind | fields
@@ -29,6 +31,8 @@ import org.slf4j.LoggerFactory;
  * 1 nodes         the reply is that to COORD.NODES
  * 2 reply         value
  * 3 not leader
+ * 4 report        text of a report; from feature level 4 on
+ * 5 plan          the reply is that to PLAN; from feature level 4 on
  * </pre>
  *
  * <p>Threads: the group's loop.
@@ -39,6 +43,8 @@ final class LeaderRequests {
     private static final int NODES = 1;
     private static final int REPLY = 2;
     private static final int NOT_LEADER = 3;
+    private static final int REPORT = 4;
+    private static final int PLAN = 5;
     private static final long REPLY_NANOS = 1_000_000_000L;
 
     /** Serves the requests on the leader. */
@@ -48,6 +54,12 @@ final class LeaderRequests {
 
         /** Describes the nodes of the coordinator. */
         RespValue nodes();
+
+        /** Passes the report of a KV server to the planner. */
+        RespValue report(ServerReport report);
+
+        /** Describes the actions of the planner. */
+        RespValue plan();
     }
 
     private final RaftGroup group;
@@ -72,6 +84,16 @@ final class LeaderRequests {
     /** Completed with the reply to {@code COORD.NODES}. */
     void nodes(Completion completion) {
         request(new WireWriter().u8(NODES).toBytes(), completion);
+    }
+
+    /** Completed when the leader has the report. */
+    void report(ServerReport report, Completion completion) {
+        request(new WireWriter().u8(REPORT).text(report.format()).toBytes(), completion);
+    }
+
+    /** Completed with the reply to {@code PLAN}. */
+    void plan(Completion completion) {
+        request(new WireWriter().u8(PLAN).toBytes(), completion);
     }
 
     private void request(Bytes request, Completion completion) {
@@ -103,10 +125,21 @@ final class LeaderRequests {
 
     /** Replies after a read barrier, so that a former leader cannot record heartbeats. */
     private void serve(int kind, WireReader request, Completion completion) {
-        List<Long> sessions = kind == HEARTBEATS ? request.list(WireReader::i64) : List.of();
+        Supplier<RespValue> query =
+                switch (kind) {
+                    case HEARTBEATS -> {
+                        List<Long> sessions = request.list(WireReader::i64);
+                        yield () -> handler.heartbeats(sessions);
+                    }
+                    case REPORT -> {
+                        String text = request.text();
+                        yield () -> handler.report(ServerReport.parse(text));
+                    }
+                    case PLAN -> handler::plan;
+                    default -> handler::nodes;
+                };
         request.end();
-        group.read(
-                ReadMode.LEADER, () -> kind == HEARTBEATS ? handler.heartbeats(sessions) : handler.nodes(), completion);
+        group.read(ReadMode.LEADER, query, completion);
     }
 
     private void send(long node, long number, Bytes body) {
@@ -122,7 +155,7 @@ final class LeaderRequests {
             long number = in.i64();
             int kind = in.u8();
             switch (kind) {
-                case HEARTBEATS, NODES -> serve(kind, in, new Reply(node, number));
+                case HEARTBEATS, NODES, REPORT, PLAN -> serve(kind, in, new Reply(node, number));
                 case REPLY -> replied(number, in.reply());
                 case NOT_LEADER -> fail(number, "node " + Long.toHexString(node) + " is not the leader");
                 default -> throw new WireException("no request to the leader is of kind " + kind);

@@ -7,6 +7,8 @@ import io.raftkv.coordinator.state.Refusal;
 import io.raftkv.coordinator.state.Role;
 import io.raftkv.protocol.Fence;
 import io.raftkv.protocol.Placement;
+import io.raftkv.protocol.Plan;
+import io.raftkv.protocol.ServerReport;
 import io.raftkv.raft.Bytes;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
@@ -130,19 +132,38 @@ final class Parsers {
         }
     }
 
-    /** {@code JOIN gid addr,addr [gid addr,addr ...]}. */
+    /** {@code JOIN gid addr,addr [gid addr,addr ...] [FORCE]}. */
     static Command join(Args args) {
-        if (args.size() % 2 == 0) {
-            throw new Refusal("ERR syntax: JOIN gid addr,addr,... [gid addr,addr,... ...]");
+        boolean isForced = args.size() % 2 == 0;
+        if (isForced && !args.word(args.size() - 1).equals("FORCE")) {
+            throw new Refusal("ERR syntax: JOIN gid addr,addr,... [gid addr,addr,... ...] [FORCE]");
         }
         SortedMap<Integer, List<String>> groups = new TreeMap<>();
-        for (int i = 1; i < args.size(); i += 2) {
+        for (int i = 1; i + 1 < args.size(); i += 2) {
             List<String> addresses = List.of(args.text(i + 1).split(",", -1));
             if (groups.put(args.integer(i), addresses) != null) {
                 throw new Refusal("ERR group " + args.integer(i) + " is given twice");
             }
         }
-        return new Command.JoinGroups(groups);
+        Command.JoinGroups join = new Command.JoinGroups(groups);
+        return isForced ? new Command.ForceJoin(join) : join;
+    }
+
+    /** {@code SERVER.REPORT report}. */
+    static ServerReport report(Args args) {
+        try {
+            return ServerReport.parse(args.text(1));
+        } catch (IllegalArgumentException e) {
+            throw new Refusal("ERR this is no report of a server: " + e.getMessage());
+        }
+    }
+
+    /** {@code PLAN.SET name value}. */
+    static Command plannerSetting(Args args) {
+        if (!args.text(1).equalsIgnoreCase(Plan.REPLACE_AFTER)) {
+            throw new Refusal("ERR syntax: PLAN.SET " + Plan.REPLACE_AFTER + " ms");
+        }
+        return new Command.SetReplaceAfter(args.number(2));
     }
 
     /** {@code LEAVE gid [gid ...]}. */

@@ -1,5 +1,6 @@
 package io.raftkv.coordinator.state;
 
+import io.raftkv.config.PlacementSettings;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.Fence;
 import io.raftkv.protocol.Placement;
@@ -95,6 +96,14 @@ public sealed interface Command {
         T noteBackup(NoteBackup command);
 
         T raiseCounters(RaiseCounters command);
+
+        T describeServer(DescribeServer command);
+
+        T forceJoin(ForceJoin command);
+
+        T replaceDead(ReplaceDead command);
+
+        T setReplaceAfter(SetReplaceAfter command);
     }
 
     /** Opens a session. The result is the session's id and the number of the last event before it. */
@@ -553,6 +562,72 @@ public sealed interface Command {
         @Override
         public <T> T dispatch(Handler<T> handler) {
             return handler.raiseCounters(this);
+        }
+    }
+
+    /** Stores the zone of a bound server, and whether it is a spare server. */
+    record DescribeServer(long server, PlacementSettings placement) implements OfLevelFour {
+        public DescribeServer {
+            if (!PlacementSettings.isZone(placement.zone())) {
+                throw Refusal.error("a zone is named by 1..64 letters, digits, dots, underscores or dashes");
+            }
+        }
+
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.describeServer(this);
+        }
+    }
+
+    /** Does the same as {@link JoinGroups}, also for groups that lose their majority with one zone. */
+    record ForceJoin(JoinGroups join) implements OfLevelFour {
+        @Override
+        public Command forLevel(int clusterLevel) {
+            return clusterLevel < level() ? join : this;
+        }
+
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.forceJoin(this);
+        }
+    }
+
+    /**
+     * Gives the place of a dead server to another one. No shard changes its group. Only the leader proposes it.
+     *
+     * @param mapVersion of the map on which the decision rests; the command is refused on any other
+     * @param successor the address of a spare server. If it is that of the dead server, the next server there takes the place
+     */
+    record ReplaceDead(long mapVersion, String address, String successor, String reason) implements OfLevelFour {
+        public ReplaceDead {
+            address = Names.normalAddress(address);
+            successor = Names.normalAddress(successor);
+        }
+
+        /** Describes the action for operators. */
+        public String action() {
+            return "replace " + address + " by "
+                    + (successor.equals(address) ? "the empty server at its address" : successor);
+        }
+
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.replaceDead(this);
+        }
+    }
+
+    /** Sets how long a server must be dead before it is replaced; 0 for never. */
+    record SetReplaceAfter(long ms) implements OfLevelFour {
+        public SetReplaceAfter {
+            if (ms != 0 && ms < 1_000) {
+                throw Refusal.error(
+                        "a server is replaced after 1000 ms or more, or with 0 never; not after " + ms + " ms");
+            }
+        }
+
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.setReplaceAfter(this);
         }
     }
 }

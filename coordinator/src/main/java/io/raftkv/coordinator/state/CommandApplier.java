@@ -2,6 +2,7 @@ package io.raftkv.coordinator.state;
 
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.FeatureLevels;
+import io.raftkv.protocol.Plan;
 import io.raftkv.protocol.SettingValues;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.protocol.UserLines;
@@ -271,7 +272,14 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
 
     @Override
     public RespValue joinGroups(Command.JoinGroups command) {
+        data.planner.checkZones(command, data.shards.ids());
         data.shards.join(command);
+        return mapChanged();
+    }
+
+    @Override
+    public RespValue forceJoin(Command.ForceJoin command) {
+        data.shards.join(command.join());
         return mapChanged();
     }
 
@@ -343,6 +351,38 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
     public RespValue replaceServer(Command.ReplaceServer command) {
         data.shards.replace(command);
         return mapChanged();
+    }
+
+    @Override
+    public RespValue describeServer(Command.DescribeServer command) {
+        data.planner.describe(command, data.shards.ids().values());
+        return RespValue.ok();
+    }
+
+    @Override
+    public RespValue replaceDead(Command.ReplaceDead command) {
+        Inventory now = data.inventory();
+        Inventory.Server dead = now.servers().get(command.address());
+        Inventory.Server successor = now.servers().get(command.successor());
+        if (now.map().version() != command.mapVersion() || now.replaceAfterMs() == 0) {
+            throw Refusal.refused("the shard map or the settings have changed");
+        } else if (dead == null || dead.gid() == 0 || dead.isUp()) {
+            throw Refusal.refused(command.address() + " is no dead server of a group");
+        } else if (dead.equals(successor)) {
+            data.shards.replace(new Command.ReplaceServer(dead.address()));
+        } else if (successor == null || !successor.isSpare()) {
+            throw Refusal.refused(command.successor() + " is no spare server that is up");
+        } else {
+            data.shards.substitute(dead.gid(), dead.address(), successor.address());
+        }
+        data.planner.note(new Plan.Done(timeMs, command.action(), command.reason()));
+        return mapChanged();
+    }
+
+    @Override
+    public RespValue setReplaceAfter(Command.SetReplaceAfter command) {
+        data.planner.replaceAfterMs = command.ms();
+        return RespValue.ok();
     }
 
     @Override

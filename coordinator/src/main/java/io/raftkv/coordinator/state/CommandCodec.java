@@ -48,6 +48,10 @@ public final class CommandCodec {
     private static final int CHANGE_SETTINGS = 47;
     private static final int NOTE_BACKUP = 48;
     private static final int RAISE_COUNTERS = 49;
+    private static final int DESCRIBE_SERVER = 50;
+    private static final int FORCE_JOIN = 51;
+    private static final int REPLACE_DEAD = 52;
+    private static final int SET_REPLACE_AFTER = 53;
 
     private CommandCodec() {}
 
@@ -94,6 +98,10 @@ public final class CommandCodec {
             case NOTE_BACKUP -> new Command.NoteBackup(in.i64());
             case RAISE_COUNTERS ->
                 new Command.RaiseCounters(in.i64(), in.i64(), RecordCodec.map(in, WireReader::text, WireReader::i32));
+            case DESCRIBE_SERVER -> new Command.DescribeServer(in.i64(), RecordCodec.placementSettings(in));
+            case FORCE_JOIN -> new Command.ForceJoin(new Command.JoinGroups(RecordCodec.groups(in)));
+            case REPLACE_DEAD -> new Command.ReplaceDead(in.i64(), in.text(), in.text(), in.text());
+            case SET_REPLACE_AFTER -> new Command.SetReplaceAfter(in.i64());
             case REMOVE_SERVICE -> new Command.RemoveService(in.text());
             case JOIN_GROUPS -> new Command.JoinGroups(RecordCodec.groups(in));
             case LEAVE_GROUPS -> new Command.LeaveGroups(in.list(WireReader::i32));
@@ -317,6 +325,30 @@ public final class CommandCodec {
                     .i64(command.event())
                     .list(command.epochs().entrySet(), (o, service) -> o.text(service.getKey())
                             .i32(service.getValue()));
+        }
+
+        @Override
+        public WireWriter describeServer(Command.DescribeServer command) {
+            return RecordCodec.write(out.u8(DESCRIBE_SERVER).i64(command.server()), command.placement());
+        }
+
+        @Override
+        public WireWriter forceJoin(Command.ForceJoin command) {
+            return RecordCodec.writeGroups(out.u8(FORCE_JOIN), command.join().groups());
+        }
+
+        @Override
+        public WireWriter replaceDead(Command.ReplaceDead command) {
+            return out.u8(REPLACE_DEAD)
+                    .i64(command.mapVersion())
+                    .text(command.address())
+                    .text(command.successor())
+                    .text(command.reason());
+        }
+
+        @Override
+        public WireWriter setReplaceAfter(Command.SetReplaceAfter command) {
+            return out.u8(SET_REPLACE_AFTER).i64(command.ms());
         }
 
         @Override

@@ -3,6 +3,7 @@ package io.raftkv.coordinator.state;
 import io.raftkv.coordinator.wire.WireException;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.FeatureLevels;
+import io.raftkv.protocol.Plan;
 import io.raftkv.protocol.SettingValues;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.protocol.UserLines;
@@ -168,6 +169,16 @@ public final class CoordinatorState implements StateMachine {
     /** Returns when the last complete backup began, in ms since 1970; 0 if there was none. Threads: any. */
     public long lastBackupMs() {
         return lastBackupMs;
+    }
+
+    /** Returns the KV servers and their shards. */
+    public Inventory inventory() {
+        return data.inventory();
+    }
+
+    /** Returns the last actions of the planner, the oldest first. */
+    public List<Plan.Done> plannerActions() {
+        return data.planner.done();
     }
 
     /** Returns the users of the cluster. */

@@ -1,5 +1,6 @@
 package io.raftkv.coordinator.state;
 
+import io.raftkv.config.PlacementSettings;
 import io.raftkv.coordinator.wire.WireReader;
 import io.raftkv.coordinator.wire.WireWriter;
 import io.raftkv.protocol.Fence;
@@ -105,5 +106,13 @@ final class RecordCodec {
 
     static SortedMap<String, String> settings(WireReader in) {
         return map(in, WireReader::text, WireReader::text);
+    }
+
+    static WireWriter write(WireWriter out, PlacementSettings placement) {
+        return out.text(placement.zone()).bool(placement.spare());
+    }
+
+    static PlacementSettings placementSettings(WireReader in) {
+        return new PlacementSettings(in.text(), in.bool());
     }
 }

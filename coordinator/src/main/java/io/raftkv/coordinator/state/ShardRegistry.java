@@ -18,6 +18,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -132,6 +133,15 @@ final class ShardRegistry {
         change(1, current().gids(), current().groups());
     }
 
+    /** Puts a server in the place of another one in a group. */
+    void substitute(int gid, String address, String successor) {
+        SortedMap<Integer, List<String>> groups = new TreeMap<>(current().groups());
+        groups.computeIfPresent(gid, (same, group) -> group.stream()
+                .map(given -> Names.normalAddress(given).equals(address) ? successor : given)
+                .toList());
+        change(1, current().gids(), groups);
+    }
+
     /** Skips versions of the map, because lost nodes may have issued them. */
     void skipVersions() {
         change(Limits.RECOVERY_GAP, current().gids(), current().groups());
@@ -165,16 +175,9 @@ final class ShardRegistry {
     }
 
     /** Returns the addresses of the servers that hold an opened shard. */
-    private Set<String> holders() {
+    Set<String> holders() {
         Set<Long> ids = new TreeSet<>();
-        for (Genesis genesis : opened.values()) {
-            Placement placement = placed.get(genesis.shard());
-            if (placement == null) {
-                genesis.voters().forEach(voter -> ids.add(voter.server()));
-            } else {
-                ids.addAll(placement.voters().keySet());
-            }
-        }
+        voters().values().forEach(ids::addAll);
         Set<String> addresses = new TreeSet<>();
         servers.forEach((address, server) -> {
             if (ids.contains(server)) {
@@ -182,6 +185,21 @@ final class ShardRegistry {
             }
         });
         return addresses;
+    }
+
+    /** Returns the ids of the servers that hold each opened shard. */
+    SortedMap<Integer, Set<Long>> voters() {
+        SortedMap<Integer, Set<Long>> voters = new TreeMap<>();
+        opened.forEach((shard, genesis) -> voters.put(
+                shard, genesis.voters().stream().map(Genesis.Voter::server).collect(Collectors.toSet())));
+        placed.forEach(
+                (shard, placement) -> voters.put(shard, placement.voters().keySet()));
+        return voters;
+    }
+
+    /** Returns the id of the server at each bound address. */
+    Map<String, Long> ids() {
+        return Collections.unmodifiableMap(servers);
     }
 
     /** Stores the placement that the leader of a shard reports, unless a newer one is known. */

@@ -1,10 +1,12 @@
 package io.raftkv.coordinator.state;
 
+import io.raftkv.config.PlacementSettings;
 import io.raftkv.coordinator.wire.WireException;
 import io.raftkv.coordinator.wire.WireReader;
 import io.raftkv.coordinator.wire.WireWriter;
 import io.raftkv.protocol.FeatureLevels;
 import io.raftkv.protocol.SettingValues;
+import io.raftkv.protocol.ShardRouting;
 import io.raftkv.protocol.UserLines;
 import io.raftkv.raft.Bytes;
 import java.util.HashMap;
@@ -19,7 +21,7 @@ import java.util.stream.Collectors;
  *
  * <pre>
  * u32 magic "RKCS" | u8 version | u8 level | i64 level changed | i64 next session
- * | in version 2: i64 last token, i64 last event of removed services, i64 last backup, i64 version of the settings, settings
+ * | in version 2: i64 last token, i64 last event of removed services, i64 last backup, i64 version of the settings, settings, planner
  * | sessions | services | shard registry | members | users, if they were ever changed
  * </pre>
  *
@@ -39,6 +41,7 @@ final class StateData {
     CoordinatorMembers members;
     UserLines users = UserLines.NONE;
     SettingValues settings = SettingValues.NONE;
+    PlannerState planner = new PlannerState();
     long nextSession = 1;
     /** The last fencing token of any election or lock. */
     long lastToken;
@@ -86,6 +89,25 @@ final class StateData {
         return new FeatureLevels(level, nodes, shards.levels(connected), levelChangedMs);
     }
 
+    Inventory inventory() {
+        SortedMap<String, Integer> gids = new TreeMap<>();
+        shards.ids().keySet().forEach(address -> gids.put(address, 0));
+        shards.current()
+                .groups()
+                .forEach((gid, group) -> group.forEach(address -> gids.put(Names.normalAddress(address), gid)));
+        Set<String> holders = shards.holders();
+        SortedMap<String, Inventory.Server> servers = new TreeMap<>();
+        gids.forEach((address, gid) -> {
+            Long id = shards.ids().get(address);
+            PlacementSettings placement = planner.of(id);
+            boolean isUp = addresses.containsKey(new MemberAddress(ShardRouting.SERVICE, Bytes.utf8(address)));
+            boolean isSpare = placement.spare() && isUp && gid == 0 && !holders.contains(address);
+            servers.put(
+                    address, new Inventory.Server(address, id == null ? 0 : id, gid, placement.zone(), isSpare, isUp));
+        });
+        return new Inventory(shards.current(), servers, shards.voters(), planner.replaceAfterMs);
+    }
+
     /** Returns a copy, which shares only immutable objects. */
     StateData copy() {
         StateData copy = new StateData(shards.copy(), members.copy());
@@ -93,6 +115,7 @@ final class StateData {
         services.forEach((name, service) -> copy.services.put(name, service.copy()));
         copy.users = users;
         copy.settings = settings;
+        copy.planner = planner.copy();
         copy.nextSession = nextSession;
         copy.lastToken = lastToken;
         copy.lastRemovedEvent = lastRemovedEvent;
@@ -112,6 +135,7 @@ final class StateData {
         if (level >= Service.LEVEL) {
             out.i64(lastToken).i64(lastRemovedEvent).i64(lastBackupMs).i64(settings.version());
             RecordCodec.write(out, settings.values());
+            planner.write(out);
         }
         out.list(sessions.values(), ServiceSession::write);
         out.list(services.entrySet(), (o, service) -> service.getValue().write(o.text(service.getKey()), level));
@@ -139,6 +163,7 @@ final class StateData {
         long lastBackupMs = version == 1 ? 0 : in.i64();
         SettingValues settings =
                 version == 1 ? SettingValues.NONE : new SettingValues(in.i64(), RecordCodec.settings(in));
+        PlannerState planner = version == 1 ? new PlannerState() : PlannerState.read(in);
         TreeMap<Long, ServiceSession> sessions = new TreeMap<>();
         in.list(ServiceSession::read).forEach(session -> sessions.put(session.id(), session));
         TreeMap<String, Service> services = new TreeMap<>();
@@ -151,6 +176,7 @@ final class StateData {
         }
         in.end();
         data.settings = settings;
+        data.planner = planner;
         data.nextSession = nextSession;
         data.lastToken = lastToken;
         data.lastRemovedEvent = lastRemovedEvent;

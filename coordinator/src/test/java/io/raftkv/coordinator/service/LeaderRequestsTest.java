@@ -3,6 +3,7 @@ package io.raftkv.coordinator.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.coordinator.state.CoordinatorState;
+import io.raftkv.protocol.ServerReport;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.ReplicaId;
@@ -31,6 +32,16 @@ class LeaderRequestsTest {
     private final LeaderRequests follower = new LeaderRequests(followerGroup, this::toLeader, new Handler(), 0);
 
     private final class Handler implements LeaderRequests.Handler {
+        @Override
+        public RespValue report(ServerReport report) {
+            return RespValue.bulk(report.format());
+        }
+
+        @Override
+        public RespValue plan() {
+            return RespValue.bulk("plan");
+        }
+
         @Override
         public RespValue heartbeats(List<Long> sessions) {
             heard.add(sessions);

@@ -1,5 +1,6 @@
 package io.raftkv.coordinator.state;
 
+import io.raftkv.config.PlacementSettings;
 import io.raftkv.protocol.Fence;
 import io.raftkv.protocol.Placement;
 import io.raftkv.raft.Bytes;
@@ -18,7 +19,7 @@ public final class RandomCommands {
         String service = "s" + random.nextInt(3);
         long session = 1L + random.nextInt(60);
         int gid = 1 + random.nextInt(5);
-        return switch (random.nextInt(35)) {
+        return switch (random.nextInt(39)) {
             case 0, 1 -> new Command.OpenSession(service, 200 + random.nextInt(1_000));
             case 2 -> new Command.CloseSession(session);
             case 3 -> new Command.ExpireSessions(List.of(session, session + 1));
@@ -56,6 +57,14 @@ public final class RandomCommands {
                 random.nextBoolean()
                         ? new Command.RemoveService(service)
                         : new Command.ChangeSettings(new TreeMap<>(Map.of(service, "" + random.nextInt(3))));
+            case 34 ->
+                new Command.DescribeServer(
+                        1L + random.nextInt(20), new PlacementSettings("z" + random.nextInt(4), random.nextBoolean()));
+            case 35 -> new Command.ForceJoin((Command.JoinGroups) joinGroups(gid, random));
+            case 36 ->
+                new Command.ReplaceDead(
+                        random.nextInt(9), ":" + (1 + random.nextInt(3)), ":" + (1 + random.nextInt(3)), "dead");
+            case 37 -> new Command.SetReplaceAfter(1_000L * random.nextInt(3));
             default -> placeShard(random, shards);
         };
     }

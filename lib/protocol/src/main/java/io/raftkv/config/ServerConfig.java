@@ -182,7 +182,8 @@ public record ServerConfig(
                 defaultValue = DEFAULT_WRITE_BYTES)
         MemoryLimit maxWriteBytes,
 
-        EvictionSettings eviction) {
+        EvictionSettings eviction,
+        PlacementSettings placement) {
     static final int MIB = 1024 * 1024;
     static final int DEFAULT_WRITE_STEPS = 1_000_000_000;
     static final String DEFAULT_WRITE_BYTES = "85%";
@@ -206,7 +207,7 @@ public record ServerConfig(
         }
     }
 
-    /** Creates a configuration with the default limits of writes, and without eviction. Prefer {@link #builder}. */
+    /** Creates a configuration with the default limits of writes, and without eviction and zone. Prefer {@link #builder}. */
     public ServerConfig(
             HostPort listen,
             HostPort announce,
@@ -259,7 +260,8 @@ public record ServerConfig(
                 insecure,
                 DEFAULT_WRITE_STEPS,
                 MemoryLimit.parse(DEFAULT_WRITE_BYTES),
-                EvictionSettings.NONE);
+                EvictionSettings.NONE,
+                PlacementSettings.NONE);
     }
 
     /** Starts with the defaults. The setting {@code ip} has none. */

@@ -24,7 +24,7 @@ public @interface Setting {
     /** Describes a default that follows from other settings. {@link ConfigTable} holds the function that computes it. */
     String derived() default "";
 
-    /** Returns whether the setting may be absent. Its value is an empty path or {@link Secret#NONE} then. */
+    /** Returns whether the setting may be absent. Its value is an empty text, an empty path or {@link Secret#NONE} then. */
     boolean optional() default false;
 
     /** Returns the smallest allowed whole number. */

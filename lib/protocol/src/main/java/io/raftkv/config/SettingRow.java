@@ -67,6 +67,7 @@ public final class SettingRow {
         return switch (type.getSimpleName()) {
             case "Path" -> Path.of("");
             case "Secret" -> Secret.NONE;
+            case "String" -> "";
             default -> throw new IllegalArgumentException("a setting of type " + type + " cannot be optional");
         };
     }
@@ -134,10 +135,14 @@ public final class SettingRow {
         return Stream.of(values).map(Object::toString).collect(Collectors.joining(separator));
     }
 
+    static boolean isName(String text) {
+        return NAME.matcher(text).matches();
+    }
+
     private static Type shortName() {
         String allowed = "allowed: 1 to 64 letters, digits, '.', '-', '_', the first a letter or digit";
         return new Type("name", "NAME", allowed, text -> {
-            if (NAME.matcher(text).matches()) {
+            if (isName(text)) {
                 return text;
             }
             throw new IllegalArgumentException("'" + text + "' is not a name; " + allowed);

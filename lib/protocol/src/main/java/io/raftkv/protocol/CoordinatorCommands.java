@@ -85,6 +85,10 @@ public final class CoordinatorCommands {
         cluster("shard.move", 3, "shards", "Gives a shard to a group.");
         internal("server.bind", 4, "servers", "Binds an address to a server, and reports its feature level.");
         cluster("server.replace", 2, "servers", "Lets another server take the place of one that lost its data.");
+        internal("server.describe", 4, "servers", "Stores the zone of a server, and whether it is a spare server.");
+        row("server.report", 2, "servers", "Tells the planner what a server observes.", Set.of(), INTERNAL, ADMIN);
+        state("plan", 1, "servers", "Returns what the coordinator does about dead servers, and why.");
+        cluster("plan.set", 3, "servers", "Changes a setting of the planner.");
         state("server.list", 1, "servers", "Returns the bound addresses and their servers.");
         internal("activate", 2, "servers", "Writes the initial configuration of a shard's Raft group.");
         state("genesis", -1, "servers", "Returns the initial configurations of the shards' Raft groups.");

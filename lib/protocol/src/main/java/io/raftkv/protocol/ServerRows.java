@@ -86,8 +86,13 @@ final class ServerRows {
                 .keyless("module", -2, "Returns an empty list of modules.")
                 .keyless("role", 1, "Returns that this server is a master.", "noscript", "loading", "stale", "fast")
                 .categories("@admin", "@dangerous")
-                .keyless("sentinel", -2, "Names this server as the master, at the port without cluster support.", ADMIN)
-                .differs("Works only at the port for clients without cluster support.")
+                .keyless(
+                        "sentinel",
+                        -2,
+                        "Names a server that works, for clients that are configured for Sentinel.",
+                        ADMIN)
+                .differs(
+                        "Works only at the plain port. It lists no replicas, and cannot change anything. See [applications.md](applications.md#sentinel).")
                 .keyless(
                         "bgsave",
                         -1,
@@ -249,6 +254,12 @@ final class ServerRows {
                         "rkv.settings",
                         1,
                         "Lets this server read the settings of the cluster again.",
+                        "admin",
+                        "internal")
+                .keyless(
+                        "rkv.sentinel",
+                        6,
+                        "Reports a server with a plain port, and returns the master of the Sentinels.",
                         "admin",
                         "internal")
                 .keyless("rkv.transfer", 3, "Lets another server lead a shard.", "admin")

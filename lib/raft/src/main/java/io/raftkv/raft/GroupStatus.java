@@ -1,6 +1,8 @@
 package io.raftkv.raft;
 
+import java.util.Collections;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param failure why this replica stopped by itself; null if it runs. A stopped replica is shown as a learner, with the values of the
  *     moment when it stopped
  * @param whyNoLeader why {@code leader} is null, for people, such as "no address for server 2"; null if there is a leader
+ * @param silent on a leader: the members without a reply within the longest election time-out; empty on other replicas
  */
 public record GroupStatus(
         long groupId,
@@ -47,8 +50,9 @@ public record GroupStatus(
         SortedMap<ReplicaId, Long> unappliedBytes,
         @Nullable String snapshotProblem,
         @Nullable GroupFailure failure,
-        @Nullable String whyNoLeader) {
-    /** Creates a status without {@link #whyNoLeader}. */
+        @Nullable String whyNoLeader,
+        SortedSet<ReplicaId> silent) {
+    /** Creates a status without {@link #whyNoLeader} and {@link #silent}. */
     public GroupStatus(
             long groupId,
             ReplicaId self,
@@ -91,7 +95,8 @@ public record GroupStatus(
                 unappliedBytes,
                 snapshotProblem,
                 failure,
-                null);
+                null,
+                Collections.emptySortedSet());
     }
 
     /** The roles of a replica (Raft §3.3, §4.2.1, §9.6). */

@@ -8,6 +8,7 @@ import io.raftkv.raft.ReplicaId;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -189,6 +190,12 @@ public final class RaftCore {
     public SortedMap<ReplicaId, Long> followersUnapplied() {
         Leader leader = roles.leader();
         return leader == null ? Collections.emptySortedMap() : leader.replication.unappliedBytes();
+    }
+
+    /** Returns the members from which this leader misses replies. A leader hibernates only while it misses none. */
+    public SortedSet<ReplicaId> silentMembers() {
+        Leader leader = roles.leader();
+        return leader == null || isHibernating() ? Collections.emptySortedSet() : leader.replication.silent();
     }
 
     /** Returns, on a leader, the best state that the disks of a majority have. Other replicas return {@code FREE}. */

@@ -9,6 +9,8 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -219,6 +221,18 @@ final class Replication {
                         && follower.barrier.isOpen()
                         && follower.mode == Mode.REPLICATE
                         && state.now() - follower.lastReplyNanos < state.options.electionMinNanos());
+    }
+
+    /** Returns the followers that have not replied to this leader, or not within the longest election time-out. */
+    SortedSet<ReplicaId> silent() {
+        long sinceNanos = state.now() - TimeUnit.MILLISECONDS.toNanos(state.options.electionMaxMs);
+        SortedSet<ReplicaId> silent = new TreeSet<>();
+        followers.forEach((peer, progress) -> {
+            if (!progress.isOfThisGroup || progress.lastReplyNanos < sinceNanos) {
+                silent.add(peer);
+            }
+        });
+        return silent;
     }
 
     /** Restarts the time-outs of all followers. */

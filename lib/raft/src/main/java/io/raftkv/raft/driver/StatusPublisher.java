@@ -104,7 +104,8 @@ final class StatusPublisher {
                 unappliedBytes(),
                 taker.problem(),
                 failure,
-                missingLeader.reason());
+                missingLeader.reason(),
+                core.silentMembers());
     }
 
     private SortedMap<ReplicaId, Long> unappliedBytes() {

@@ -1,0 +1,164 @@
+package io.raftkv.coordinator.plan;
+
+import io.raftkv.coordinator.state.Command;
+import io.raftkv.coordinator.state.Inventory;
+import io.raftkv.coordinator.state.Inventory.Server;
+import io.raftkv.protocol.Plan;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes the next action from the state of the cluster and the evidence. Equal arguments give equal results.
+ *
+ * <p>A replacement is an ordinary change of the shard map, which the leaders of the shards carry out by Raft. So a wrong decision costs a
+ * copy of the data, and never an acknowledged write.
+ *
+ * <p>Threads: any; {@link #plan} shares no state.
+ */
+public final class Planner {
+    /**
+     * @param action what to do now; null for nothing
+     * @param steps this action, later ones, and those that are left to the operator
+     */
+    public record Decision(Command.@Nullable ReplaceDead action, List<Plan.Step> steps) {}
+
+    private final Inventory cluster;
+    private final Evidence evidence;
+
+    /** The servers of the groups that neither the coordinator nor a leader reaches. */
+    private final List<Server> down;
+
+    /** The spare servers for which no step is planned yet. */
+    private final List<Server> spares;
+
+    private final List<Plan.Step> steps = new ArrayList<>();
+    private Command.@Nullable ReplaceDead action;
+
+    private Planner(Inventory cluster, Evidence evidence) {
+        this.cluster = cluster;
+        this.evidence = evidence;
+        down = cluster.servers().values().stream()
+                .filter(server -> server.gid() != 0
+                        && !server.isUp()
+                        && !evidence.replying().contains(server.id()))
+                .sorted(Comparator.comparingLong(
+                        (Server server) -> -evidence.deadMs().getOrDefault(server.address(), -1L)))
+                .toList();
+        spares = new ArrayList<>(
+                cluster.servers().values().stream().filter(Server::isSpare).toList());
+    }
+
+    public static Decision plan(Inventory cluster, Evidence evidence) {
+        Planner planner = new Planner(cluster, evidence);
+        planner.down.forEach(planner::replace);
+        cluster.map().groups().keySet().forEach(planner::checkZones);
+        return new Decision(planner.action, List.copyOf(planner.steps));
+    }
+
+    private void replace(Server server) {
+        Long deadMs = evidence.deadMs().get(server.address());
+        if (deadMs == null) {
+            leave("replace " + server.address(), "it has no session, but " + missingEvidence(server.gid()));
+            return;
+        }
+        String reason = "dead for " + deadMs / 1_000 + " s";
+        String obstacle = obstacle(server);
+        Server successor = obstacle == null ? successor(server) : null;
+        if (successor == null) {
+            leave(
+                    "replace " + server.address(),
+                    reason + ", but " + (obstacle == null ? missingSpare(server) : obstacle));
+            return;
+        }
+        spares.remove(successor);
+        Command.ReplaceDead command =
+                new Command.ReplaceDead(cluster.map().version(), server.address(), successor.address(), reason);
+        long dueInMs = Math.max(0, cluster.replaceAfterMs() - deadMs);
+        steps.add(new Plan.Step(dueInMs, command.action(), reason));
+        if (dueInMs == 0 && action == null) {
+            action = command;
+        }
+    }
+
+    private void leave(String what, String reason) {
+        steps.add(new Plan.Step(Plan.Step.NOT_PLANNED, what, reason));
+    }
+
+    private String missingEvidence(int gid) {
+        return cluster.shardsOf(gid).stream()
+                .filter(shard -> !evidence.ledShards().contains(shard))
+                .findFirst()
+                .map(shard -> "no leader of shard " + shard + " has reported; see: ctl explain " + shard)
+                .orElse("group " + gid + " has no shard");
+    }
+
+    /** Returns why a dead server must keep its place, or null. */
+    private @Nullable String obstacle(Server dead) {
+        long servers = cluster.servers().values().stream()
+                .filter(server -> server.gid() != 0)
+                .count();
+        if (cluster.replaceAfterMs() == 0) {
+            return "replacements are off; see: ctl help plan";
+        } else if (down.size() > 1 && 4L * down.size() > servers) {
+            // Copies would load the remaining servers, and use up the spare ones.
+            return down.size() + " of " + servers
+                    + " servers are down, which looks like an outage; if they are lost, use: ctl join";
+        }
+        return movesWithout(dead) ? "a move of group " + dead.gid() + " must end first" : null;
+    }
+
+    /** Returns whether a move is in progress that a new map would abort, and no move waits for the dead server. */
+    private boolean movesWithout(Server dead) {
+        Set<Long> wanted = cluster.group(dead.gid()).stream().map(Server::id).collect(Collectors.toSet());
+        List<Set<Long>> moving = cluster.shardsOf(dead.gid()).stream()
+                .map(shard -> cluster.voters().getOrDefault(shard, wanted))
+                .filter(voters -> !voters.equals(wanted))
+                .toList();
+        return !moving.isEmpty() && moving.stream().allMatch(voters -> voters.contains(dead.id()));
+    }
+
+    /** Prefers a server at the same address, and then one of the same zone. */
+    private @Nullable Server successor(Server dead) {
+        if (evidence.claimed().contains(dead.address())) {
+            return dead;
+        }
+        boolean dependsOnZone = vitalZone(cluster.group(dead.gid()).stream()).isPresent();
+        return spares.stream()
+                .filter(spare -> dependsOnZone || vitalZone(with(spare, dead)).isEmpty())
+                .min(Comparator.comparing((Server spare) -> !spare.zone().equals(dead.zone()))
+                        .thenComparing(spare -> spare.zone().isEmpty())
+                        .thenComparingLong(spare -> with(spare, dead)
+                                .filter(other -> other.zone().equals(spare.zone()))
+                                .count()))
+                .orElse(null);
+    }
+
+    /** Returns the group of a dead server after its replacement. */
+    private Stream<Server> with(Server spare, Server dead) {
+        return cluster.group(dead.gid()).stream().map(server -> server.equals(dead) ? spare : server);
+    }
+
+    private static Optional<String> vitalZone(Stream<Server> group) {
+        return Inventory.vitalZone(group.map(Server::zone).toList());
+    }
+
+    private String missingSpare(Server dead) {
+        String remedy = "; start a server with --spare" + (dead.zone().isEmpty() ? "" : " --zone " + dead.zone());
+        return spares.isEmpty()
+                ? "there is no spare server" + remedy
+                : "with any spare server, group " + dead.gid() + " would depend on one zone" + remedy;
+    }
+
+    private void checkZones(int gid) {
+        vitalZone(cluster.group(gid).stream())
+                .ifPresent(zone -> leave(
+                        "spread group " + gid + " over zones",
+                        "it does not survive the loss of zone " + zone + "; use: ctl join"));
+    }
+}

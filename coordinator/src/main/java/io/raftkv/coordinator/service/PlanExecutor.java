@@ -1,0 +1,130 @@
+package io.raftkv.coordinator.service;
+
+import io.raftkv.coordinator.plan.Planner;
+import io.raftkv.coordinator.plan.ServerWatch;
+import io.raftkv.coordinator.state.Command;
+import io.raftkv.coordinator.state.CommandCodec;
+import io.raftkv.coordinator.state.CoordinatorState;
+import io.raftkv.coordinator.state.Inventory;
+import io.raftkv.protocol.Plan;
+import io.raftkv.protocol.ServerReport;
+import io.raftkv.raft.Completion;
+import io.raftkv.raft.RaftException;
+import io.raftkv.raft.RaftGroup;
+import io.raftkv.raft.session.SessionCommand;
+import io.raftkv.resp.RespValue;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Collects the reports of the KV servers, asks the {@link Planner} each second, and proposes its action. Acts on the leader. A new leader
+ * begins without reports, so the time until a replacement starts again.
+ *
+ * <p>Threads: the group's loop.
+ */
+final class PlanExecutor {
+    private static final Logger LOG = LoggerFactory.getLogger(PlanExecutor.class);
+    private static final long INTERVAL_MS = 1_000;
+
+    private final RaftGroup group;
+    private final CoordinatorState state;
+
+    private ServerWatch watch = new ServerWatch();
+    private boolean leading;
+    private boolean isProposing;
+    private long lastCheckMs;
+
+    private volatile Figures figures = Figures.NONE;
+
+    /**
+     * @param spares the number of spare servers that are up
+     * @param lastActionMs when a server was last replaced, in ms since 1970; 0 for never
+     */
+    record Figures(long spares, long lastActionMs) {
+        static final Figures NONE = new Figures(0, 0);
+    }
+
+    PlanExecutor(RaftGroup group, CoordinatorState state) {
+        this.group = group;
+        this.state = state;
+        this.lastCheckMs = nowMs();
+    }
+
+    /** @param now whether this node leads and has applied all earlier commands */
+    void leading(boolean now) {
+        leading = now;
+        watch = new ServerWatch();
+    }
+
+    private long nowMs() {
+        return TimeUnit.NANOSECONDS.toMillis(group.loop().nowNanos());
+    }
+
+    void add(ServerReport report) {
+        watch.add(report, nowMs());
+    }
+
+    Plan plan() {
+        Inventory cluster = state.inventory();
+        List<Plan.Server> servers = cluster.servers().values().stream()
+                .filter(server -> server.gid() != 0 || server.isUp())
+                .map(server ->
+                        new Plan.Server(server.address(), server.gid(), server.zone(), server.isSpare(), server.isUp()))
+                .toList();
+        return new Plan(cluster.replaceAfterMs(), servers, decide(cluster).steps(), state.plannerActions());
+    }
+
+    private Planner.Decision decide(Inventory cluster) {
+        return Planner.plan(cluster, watch.update(cluster, nowMs()));
+    }
+
+    /** Threads: any. */
+    Figures figures() {
+        return figures;
+    }
+
+    /** To be called often. */
+    void tick() {
+        if (state.level() < ServerReport.LEVEL || nowMs() - lastCheckMs < INTERVAL_MS) {
+            return;
+        }
+        lastCheckMs = nowMs();
+        Inventory cluster = state.inventory();
+        figures = new Figures(
+                cluster.servers().values().stream()
+                        .filter(Inventory.Server::isSpare)
+                        .count(),
+                state.plannerActions().stream()
+                        .mapToLong(Plan.Done::timeMs)
+                        .max()
+                        .orElse(0));
+        Command.ReplaceDead action = leading ? decide(cluster).action() : null;
+        if (action != null && !isProposing) {
+            propose(action);
+        }
+    }
+
+    private void propose(Command.ReplaceDead action) {
+        isProposing = true;
+        group.propose(SessionCommand.plain(CommandCodec.encode(action)), new Completion() {
+            @Override
+            public void succeeded(@Nullable Object result) {
+                isProposing = false;
+                if (result instanceof RespValue.Error refusal) {
+                    LOG.info("did not {}: {}", action.action(), refusal.message());
+                } else {
+                    LOG.warn("decided to {}: {}; its shards move now", action.action(), action.reason());
+                }
+            }
+
+            @Override
+            public void failed(RaftException failure) {
+                isProposing = false;
+                LOG.info("could not {} ({}); the leader decides again", action.action(), failure.getMessage());
+            }
+        });
+    }
+}

@@ -1,0 +1,56 @@
+package io.raftkv.coordinator.state;
+
+import io.raftkv.protocol.ShardMap;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.stream.IntStream;
+
+/**
+ * The KV servers and their shards at one moment, as the replicated state has them.
+ *
+ * <p>Threads: immutable.
+ *
+ * @param servers by address: those that a group names, and all others that are bound
+ * @param voters the ids of the servers that hold each opened shard, as its leader has reported them
+ * @param replaceAfterMs how long a server must be dead before it is replaced; 0 for never
+ */
+public record Inventory(
+        ShardMap map, SortedMap<String, Server> servers, SortedMap<Integer, Set<Long>> voters, long replaceAfterMs) {
+    /**
+     * A KV server.
+     *
+     * @param id 0 if the address is not bound
+     * @param gid 0 without a group
+     * @param zone empty without a zone
+     * @param isSpare whether the server can take the place of another one now
+     * @param isUp whether the server has a session with the coordinator
+     */
+    public record Server(String address, long id, int gid, String zone, boolean isSpare, boolean isUp) {}
+
+    /** Returns the servers of a group. */
+    public List<Server> group(int gid) {
+        return map.groups().getOrDefault(gid, List.of()).stream()
+                .map(address -> Objects.requireNonNull(servers.get(Names.normalAddress(address))))
+                .toList();
+    }
+
+    /** Returns the shards that the map gives to a group. */
+    public List<Integer> shardsOf(int gid) {
+        return IntStream.range(0, map.shards())
+                .filter(shard -> map.gids().get(shard) == gid)
+                .boxed()
+                .toList();
+    }
+
+    /** Returns a zone without which servers with these zones have no majority. Servers without a zone count as being apart. */
+    public static Optional<String> vitalZone(List<String> zones) {
+        int majority = zones.size() / 2 + 1;
+        return zones.stream()
+                .filter(zone -> !zone.isEmpty() && zones.size() - Collections.frequency(zones, zone) < majority)
+                .findFirst();
+    }
+}

@@ -1,0 +1,73 @@
+package io.raftkv.protocol;
+
+import io.raftkv.config.HostPort;
+import io.raftkv.resp.Fields;
+import io.raftkv.resp.RespValue;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+
+/**
+ * What a KV server observes, for the planner of the coordinator. Only the leader of the coordinator keeps reports, in its memory.
+ *
+ * <p>Threads: immutable.
+ *
+ * @param server the id of the server. If the address is bound to another id, the server has an empty data folder
+ * @param led the shards that the server leads
+ */
+public record ServerReport(long server, HostPort address, List<Shard> led) {
+    /** The first {@link FeatureLevel} of clusters with reports, zones and spare servers. */
+    public static final int LEVEL = 4;
+
+    /** The time between two reports of a server. */
+    public static final int INTERVAL_MS = 2_000;
+
+    /**
+     * A shard as its leader sees it.
+     *
+     * @param replying the ids of the servers whose replicas reply to the leader, and its own
+     */
+    public record Shard(int number, long term, List<Long> replying) {
+        public Shard {
+            replying = List.copyOf(replying);
+        }
+
+        private static Shard of(RespValue reply) {
+            List<RespValue> row = reply.asRow(3);
+            return new Shard(row.get(0).asInt(), row.get(1).asLong(), row.get(2).asList(ServerId::of));
+        }
+
+        private RespValue toReply() {
+            return RespValue.array(
+                    RespValue.integer(number),
+                    RespValue.integer(term),
+                    RespValue.array(replying.stream().map(ServerId::toReply).toList()));
+        }
+    }
+
+    public ServerReport {
+        led = List.copyOf(led);
+    }
+
+    /**
+     * Reads the argument of {@code SERVER.REPORT}. Ignores the fields of later releases.
+     *
+     * @throws IllegalArgumentException if the text has another form
+     */
+    public static ServerReport parse(String text) {
+        Fields fields = Fields.of(RespValue.ofBytes(text.getBytes(StandardCharsets.UTF_8)));
+        return new ServerReport(
+                ServerId.of(fields.get("server")),
+                HostPort.parse(fields.get("address").asText()),
+                fields.list("led", Shard::of));
+    }
+
+    /** Returns the text that {@link #parse} reads: a map in RESP3. */
+    public String format() {
+        RespValue map = new Fields()
+                .add("server", ServerId.toReply(server))
+                .add("address", address.toString())
+                .add("led", led, Shard::toReply)
+                .toReply();
+        return new String(map.toBytes(), StandardCharsets.UTF_8);
+    }
+}
