@@ -18,6 +18,7 @@ import io.raftkv.kvserver.cluster.ClusterState;
 import io.raftkv.kvserver.cluster.ClusterUsers;
 import io.raftkv.kvserver.cluster.CoordinatorLink;
 import io.raftkv.kvserver.cluster.PeerConnector;
+import io.raftkv.kvserver.cluster.ServerReporter;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.firstformat.OldKvServer;
@@ -96,7 +97,9 @@ public final class KvServer implements AutoCloseable {
         this.users = new ClusterUsers(security.users(), table, file, changes, this::fail);
         this.settings = new ClusterSettings(table, file, changes, this::fail);
         this.access = security.control(users);
-        this.link = new CoordinatorLink(coordinator, table, file, users, settings, replicas, control, this::fail);
+        ServerReporter reporter = new ServerReporter(table, config.placement(), changes);
+        this.link =
+                new CoordinatorLink(coordinator, table, file, users, settings, reporter, replicas, control, this::fail);
     }
 
     /** Leaves one core for the threads that write the log and snapshots. */
@@ -176,6 +179,7 @@ public final class KvServer implements AutoCloseable {
                 address(),
                 table.groups().size());
         link.start();
+        handler.sentinel().start(loops.next());
     }
 
     private void selectEvents(KvHandler handler) {

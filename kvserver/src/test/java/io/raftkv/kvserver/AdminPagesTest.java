@@ -57,6 +57,7 @@ class AdminPagesTest {
             }
             for (HostPort server : admin) {
                 await().until(() -> get(server, "/readyz").equals("ok\n"));
+                await().until(() -> get(server, "/readyz/plain").equals("ok\n"));
             }
             await().until(() -> get(admin.get(0), "/readyz?verbose").equals("[+]2 shards ok\n"));
             cluster.stop(1);
@@ -65,6 +66,8 @@ class AdminPagesTest {
                     .equals("[-]shard 0: no leader\n[-]shard 1: no leader\n[+]0 shards ok\n"));
             assertThat(get(admin.get(0), "/metrics"))
                     .contains("\nraftkv_server_has_leader 0.0\n", "\nraftkv_replicas{state=\"leaderless\"} 2.0\n");
+            assertThat(get(admin.get(0), "/readyz/server")).startsWith("[-]shard 0: no leader");
+            assertThat(get(admin.get(0), "/readyz/plain")).startsWith("[-]plain port");
             assertThat(get(admin.get(0), "/livez")).isEqualTo("ok\n"); // A restart would not help.
         }
     }

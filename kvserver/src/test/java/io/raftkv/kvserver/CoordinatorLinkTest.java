@@ -8,12 +8,14 @@ import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
+import io.raftkv.config.PlacementSettings;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.coordinator.Coordinator;
 import io.raftkv.kvserver.cluster.ClusterFile;
 import io.raftkv.kvserver.cluster.ClusterSettings;
 import io.raftkv.kvserver.cluster.ClusterUsers;
 import io.raftkv.kvserver.cluster.CoordinatorLink;
+import io.raftkv.kvserver.cluster.ServerReporter;
 import io.raftkv.kvserver.cluster.ShardOpener;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.protocol.ClusterKey;
@@ -155,8 +157,16 @@ class CoordinatorLinkTest {
         ClusterFile file = new ClusterFile(folder);
         ClusterUsers users = new ClusterUsers(new Users(), table, file, client, fatal::add);
         ClusterSettings settings = new ClusterSettings(table, file, client, fatal::add);
-        try (CoordinatorLink link =
-                new CoordinatorLink(config, table, file, users, settings, opener, control, fatal::add)) {
+        try (CoordinatorLink link = new CoordinatorLink(
+                config,
+                table,
+                file,
+                users,
+                settings,
+                new ServerReporter(table, PlacementSettings.NONE, client),
+                opener,
+                control,
+                fatal::add)) {
             link.start();
             await().until(() -> attempts.get() >= 4);
             assertThat(fatal).isEmpty();

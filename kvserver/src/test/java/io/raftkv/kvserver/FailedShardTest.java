@@ -19,6 +19,10 @@ import io.raftkv.raft.repair.CommandSkip;
 import io.raftkv.raft.session.SessionCommand;
 import io.raftkv.resp.RespValue;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -47,20 +51,32 @@ class FailedShardTest {
             cluster.stop(0);
             FileDisk disk = new FileDisk(folder.resolve("server0"));
             long index = appendUnknownWrite(disk);
-
-            cluster.start(0);
+            HostPort admin = FreePorts.nextAddress();
+            cluster.start(0, cluster.config(0).toBuilder().set("admin", admin).build());
             assertThat(client.call(server, "SET", keys[1], "after")).isEqualTo(RespValue.ok());
             await().until(() -> state(client, server, 0).startsWith("failed: command 0 of entry " + index + " "));
             assertThat(state(client, server, 0)).contains("a newer release has written");
             assertThat(state(client, server, 1)).isEqualTo("serving");
             assertThat(client.ask(server, "GET", keys[0]).errorMessage()).startsWith("CLUSTERDOWN ");
             assertThat(client.ask(server, "GET", keys[1])).isEqualTo(RespValue.bulk("after"));
+            assertThat(status(admin, "/readyz")).isEqualTo(503);
+            assertThat(status(admin, "/readyz/server"))
+                    .as("the server stays in a load balancer")
+                    .isEqualTo(200);
 
             cluster.stop(0);
             CommandSkip.execute(disk, CommandSkip.plan(disk, GROUP, index, 0));
             cluster.start(0);
             assertThat(client.call(server, "GET", keys[0])).isEqualTo(RespValue.bulk("before"));
         }
+    }
+
+    private static int status(HostPort admin, String page) throws Exception {
+        HttpRequest request =
+                HttpRequest.newBuilder(URI.create("http://" + admin + page)).build();
+        return HttpClient.newHttpClient()
+                .send(request, HttpResponse.BodyHandlers.discarding())
+                .statusCode();
     }
 
     private static String keyOf(int shard) {

@@ -207,9 +207,9 @@ class PlainEndpointTest {
         }
     }
 
-    /** An application that is configured for Sentinel finds a master at each server. */
+    /** See {@link SentinelTest} for several servers. */
     @Test
-    void eachServerIsASentinelThatNamesItself() throws Exception {
+    void aSingleServerIsASentinelThatNamesItself() throws Exception {
         try (TestCluster cluster = new TestCluster(folder, 1, 1).startAll();
                 RespClient client = connect(cluster.plain(0))) {
             RespValue address = RespValue.array(

@@ -9,6 +9,7 @@ import io.raftkv.admin.MetricsPage;
 import io.raftkv.admin.Page;
 import io.raftkv.admin.RaftNodeMetrics;
 import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.sentinel.Sentinel;
 import io.raftkv.kvserver.service.KvHandler;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.KvCommands;
@@ -28,6 +29,7 @@ public final class ServerPages {
     private final RaftCounters counters;
     private final Supplier<@Nullable RaftNode> node;
     private final ClientMetrics clients;
+    private final Sentinel sentinel;
     private final MetricsPage metrics = new MetricsPage(this::collect);
 
     /** @param node returns null until the node is open */
@@ -36,14 +38,24 @@ public final class ServerPages {
         this.counters = counters;
         this.node = node;
         this.clients = new ClientMetrics(handler);
+        this.sentinel = handler.sentinel();
     }
 
     /** Returns the pages by their paths. */
     public Map<String, Page> byPath(EventLoopGroup loops, PageGate gate) {
+        Readiness readiness = new Readiness(table);
         return Map.of(
-                "/livez", new HealthPage(new LoopCheck(loops)::check),
-                "/readyz", new HealthPage(new Readiness(table)::check),
-                "/metrics", gate.guard(KvCommands.get("rkv.metrics"), metrics));
+                "/livez",
+                new HealthPage(new LoopCheck(loops)::check),
+                "/readyz",
+                new HealthPage(readiness::check),
+                "/readyz/server",
+                new HealthPage(readiness::checkOwn),
+                "/readyz/plain",
+                new HealthPage(health -> health.check(
+                        "plain port", sentinel.reachesLeader(), "is off, or reaches no leader of the databases")),
+                "/metrics",
+                gate.guard(KvCommands.get("rkv.metrics"), metrics));
     }
 
     /** Returns the metrics in the text format of Prometheus. Threads: any. */

@@ -12,6 +12,7 @@ import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.ClusterInfo;
 import io.raftkv.protocol.Genesis;
 import io.raftkv.protocol.Placement;
+import io.raftkv.protocol.ServerReport;
 import io.raftkv.protocol.ShardMap;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -63,6 +64,7 @@ public final class CoordinatorLink implements AutoCloseable {
     private final ClusterFile file;
     private final ClusterUsers users;
     private final ClusterSettings settings;
+    private final ServerReporter reporter;
     private final ShardOpener opener;
     private final Consumer<Exception> onFatal;
     private final ScheduledExecutorService control;
@@ -90,6 +92,7 @@ public final class CoordinatorLink implements AutoCloseable {
             ClusterFile file,
             ClusterUsers users,
             ClusterSettings settings,
+            ServerReporter reporter,
             ShardOpener opener,
             ScheduledExecutorService control,
             Consumer<Exception> onFatal) {
@@ -98,6 +101,7 @@ public final class CoordinatorLink implements AutoCloseable {
         this.file = file;
         this.users = users;
         this.settings = settings;
+        this.reporter = reporter;
         this.opener = opener;
         this.control = control;
         this.onFatal = onFatal;
@@ -115,9 +119,14 @@ public final class CoordinatorLink implements AutoCloseable {
         return table.update(unknown -> known);
     }
 
-    /** Starts the rounds. */
+    /** Starts the rounds and the reports. */
     public void start() {
         roundSoon();
+        control.scheduleWithFixedDelay(
+                () -> submit(reporter::report),
+                ServerReport.INTERVAL_MS,
+                ServerReport.INTERVAL_MS,
+                TimeUnit.MILLISECONDS);
     }
 
     /** Registers this server if it has become the leader of a shard, and continues the moves of the shard. */
@@ -187,7 +196,7 @@ public final class CoordinatorLink implements AutoCloseable {
             again(settled ? IDLE_ROUND_MS : RETRY_MS);
         } catch (CoordinatorException e) {
             if (e.is(CoordinatorException.ADDRESS_BOUND)) {
-                fatal(new IOException("the coordinator refuses this server: " + e.getMessage(), e));
+                addressIsTaken(e);
             } else {
                 failed(e);
                 // Follows the last map until there is a newer one.
@@ -196,6 +205,16 @@ public final class CoordinatorLink implements AutoCloseable {
         } catch (IOException e) {
             // Disk errors and cluster id mismatches are not retryable.
             fatal(e);
+        }
+    }
+
+    /** The planner frees the address if its server stays dead. A spare server waits for that; another one must be started again. */
+    private void addressIsTaken(CoordinatorException refusal) {
+        reporter.claimAddress();
+        if (reporter.isSpare()) {
+            failed(refusal);
+        } else {
+            fatal(new IOException("the coordinator refuses this server: " + refusal.getMessage(), refusal));
         }
     }
 
@@ -210,7 +229,7 @@ public final class CoordinatorLink implements AutoCloseable {
                 endSession();
             }
             if (!text.equals(lastFailure)) {
-                String what = refusal.is(CoordinatorException.REFUSED)
+                String what = refusal.is(CoordinatorException.REFUSED) || refusal.is(CoordinatorException.ADDRESS_BOUND)
                         ? "the coordinator refuses this server"
                         : "could not reach the coordinator";
                 LOG.warn("{} ({}); serving the known shards and retrying", what, text);
@@ -264,6 +283,7 @@ public final class CoordinatorLink implements AutoCloseable {
         }
         String key = session.coordinator().bind(table.self(), table.serverId());
         table.update(state -> state.withClusterKey(key).withDatabases(DatabaseLayout.of(info.databases())));
+        reporter.bound(session.coordinator());
         session.join(0, table.self().toString());
     }
 
@@ -286,6 +306,7 @@ public final class CoordinatorLink implements AutoCloseable {
         List<Placement> placements = coordinator.placements();
         int level = coordinator.level();
         Map<String, Long> servers = servers(coordinator);
+        reporter.describe(coordinator, level);
         slotUpdates.readBegins();
         List<@Nullable String> slots = coordinator.slots(config.service());
         List<String> alive = session.getCurrentAlive();
@@ -310,6 +331,7 @@ public final class CoordinatorLink implements AutoCloseable {
             return servers;
         }
         coordinator.bind(table.self(), table.serverId());
+        reporter.bound(coordinator);
         return coordinator.servers();
     }
 

@@ -10,6 +10,9 @@ public interface MeasuredClient {
     /** Returns whether the client waits for messages that are no replies, as after SUBSCRIBE or MONITOR. Then it may be idle. */
     boolean isListening();
 
+    /** Returns whether the server has sent the client to another server. It may repeat its commands there. */
+    boolean isDismissed();
+
     /** Returns the selected database, as the engine numbers it. */
     int database();
 

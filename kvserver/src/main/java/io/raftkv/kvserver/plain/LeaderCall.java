@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.plain;
 
+import io.raftkv.kvserver.metrics.MeasuredClient;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.session.RetriedCall;
@@ -47,7 +48,12 @@ abstract class LeaderCall extends RetriedCall {
 
     @Override
     protected final void attempt() {
-        link.send(work.get(), reply, this);
+        if (MeasuredClient.of(reply.connection()).isDismissed()) {
+            // A late write would undo those that the client has made at another server since then.
+            giveUp(new RaftException.OutcomeUnknown("the client was sent to another server"));
+        } else {
+            link.send(work.get(), reply, this);
+        }
     }
 
     @Override

@@ -49,6 +49,10 @@ public final class ClientState implements MeasuredClient {
     public boolean isMonitor;
 
     public boolean isClosed;
+
+    /** See {@link #isDismissed()}. */
+    public boolean isDismissed;
+
     /** The selected database, as the engine numbers it: 0 for a cluster client. */
     public int database;
 
@@ -246,5 +250,10 @@ public final class ClientState implements MeasuredClient {
         }
         current.heapBytes += bytes;
         allBytes.add(bytes);
+    }
+
+    @Override
+    public boolean isDismissed() {
+        return isDismissed;
     }
 }

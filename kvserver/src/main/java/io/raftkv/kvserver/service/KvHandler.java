@@ -16,6 +16,7 @@ import io.raftkv.kvserver.route.ClientMessages;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.route.Transaction;
+import io.raftkv.kvserver.sentinel.Sentinel;
 import io.raftkv.kvserver.shard.BlockingCall;
 import io.raftkv.kvserver.tools.ClientPause;
 import io.raftkv.kvserver.tools.ToolCommands;
@@ -94,6 +95,11 @@ public final class KvHandler implements RespHandler {
     /** Returns the open connections of both ports. */
     public OpenConnections connections() {
         return activity.connections();
+    }
+
+    /** Returns what this server knows about the master of the plain port. */
+    public Sentinel sentinel() {
+        return tools.sentinel();
     }
 
     /** Returns the source of keyspace events. */

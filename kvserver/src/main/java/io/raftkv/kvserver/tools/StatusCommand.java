@@ -25,8 +25,11 @@ import org.jspecify.annotations.Nullable;
 /** Executes RKV.STATUS, which returns a map for each shard of this server, open or waiting. Threads: any. */
 final class StatusCommand implements CommandHandler {
     private final ShardTable table;
+    private final String zone;
 
-    StatusCommand(ShardTable table) {
+    /** @param zone of this server; empty for none */
+    StatusCommand(ShardTable table, String zone) {
+        this.zone = zone;
         this.table = table;
     }
 
@@ -91,6 +94,7 @@ final class StatusCommand implements CommandHandler {
                 .add("state", state(group, status.failure()))
                 .add("map-version", status.configuration().mapVersion())
                 .add("move", view.ready() ? Reconciler.waitsFor(table, group) : "")
+                .add("zone", zone)
                 .toReply();
     }
 

@@ -13,12 +13,16 @@ import io.raftkv.kvserver.route.ClientMessages;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.Handlers;
 import io.raftkv.kvserver.route.LocalShards;
+import io.raftkv.kvserver.sentinel.Sentinel;
+import io.raftkv.kvserver.sentinel.SentinelCommand;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandTable;
 import io.raftkv.resp.ConnectionCommands;
+import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -36,6 +40,11 @@ public final class ToolCommands {
     private final SettingChanges changes;
     private final ConfigCommands settings;
     private final PlainClientList plainClients;
+    private final Sentinel sentinel;
+
+    /** Empty for none. */
+    private final String zone;
+
     private volatile Supplier<byte[]> metrics = () -> new byte[0];
 
     /** @param config the settings of the configuration file */
@@ -62,6 +71,34 @@ public final class ToolCommands {
                 all, shared, messages.peers(), shards.table.memory().cache());
         this.settings = new ConfigCommands(all, changes, new PasswordSetting(gate), statistics);
         this.plainClients = new PlainClientList(shards.levels, messages.peers());
+        this.zone = config.getOrDefault("zone", "");
+        this.sentinel = new Sentinel(
+                table,
+                plainPort(),
+                config.getOrDefault("master-name", "mymaster"),
+                messages.pubsub(),
+                this::dismissPlainClients);
+    }
+
+    private int plainPort() {
+        return Integer.parseInt(config.getOrDefault("plain", "0"));
+    }
+
+    public Sentinel sentinel() {
+        return sentinel;
+    }
+
+    /** Closes the connections of the plain port, except those that wait for the messages of a Sentinel. */
+    private void dismissPlainClients() {
+        for (RespConnection connection : activity.connections().all()) {
+            connection.eventLoop().execute(() -> {
+                ClientState client = ClientState.of(connection);
+                if (connection.isAtSecondPort() && !Sentinel.isListener(client.subscriptions)) {
+                    client.isDismissed = true;
+                    connection.close();
+                }
+            });
+        }
     }
 
     /** The server is about to listen. Some settings need its connections. */
@@ -81,9 +118,9 @@ public final class ToolCommands {
      * @param memoryUsage executes MEMORY USAGE
      */
     public void register(CommandTable rows, boolean isCluster, CommandHandler memoryUsage) {
-        String plainPort = config.getOrDefault("plain", "0");
+
         registerClient(rows, isCluster);
-        Handlers.add(rows, "info", info(isCluster, Integer.parseInt(plainPort)));
+        Handlers.add(rows, "info", info(isCluster, plainPort()));
         rows.register(settings.table(isCluster));
         rows.register(new AclCommands(gate, rows).table());
         rows.register(new SlowLogCommands(statistics.slowLog()).table());
@@ -107,16 +144,14 @@ public final class ToolCommands {
                         reply.send(RespValue.array(RespValue.bulk("master"), RespValue.integer(0), RespValue.array())));
         if (isCluster) {
             rows.register(new ClusterCommands(table, statistics).table());
-            Handlers.add(rows, "rkv.status", new StatusCommand(table));
+            Handlers.add(rows, "rkv.status", new StatusCommand(table, zone));
             Handlers.add(rows, "rkv.transfer", new TransferCommand(table));
             Handlers.add(rows, "rkv.backup", new BackupCommand(table));
             Handlers.add(rows, "rkv.clients", plainClients::forPeer);
             Handlers.add(rows, "rkv.settings", settings::forPeer);
+            Handlers.add(rows, "rkv.sentinel", sentinel::forPeer);
         } else {
-            Handlers.add(
-                    rows,
-                    "sentinel",
-                    new SentinelCommand(table, config.getOrDefault("master-name", "mymaster"), plainPort));
+            Handlers.add(rows, "sentinel", new SentinelCommand(sentinel));
         }
     }
 
@@ -127,6 +162,7 @@ public final class ToolCommands {
                 activity,
                 isCluster,
                 () -> isCluster ? table.self().port() : plainPort);
+        info.add("Server", text -> text.line("availability_zone", zone));
         PubSub pubsub = messages.pubsub();
         info.add("Stats", text -> text.line("pubsub_channels", pubsub.channels().size())
                 .line("pubsub_patterns", pubsub.patternCount())
@@ -136,7 +172,11 @@ public final class ToolCommands {
     }
 
     private void registerClient(CommandTable rows, boolean isCluster) {
-        ConnectionCommands connections = new ConnectionCommands(Map.of("mode", isCluster ? "cluster" : "standalone"));
+        Map<String, String> hello = new TreeMap<>(Map.of("mode", isCluster ? "cluster" : "standalone"));
+        if (!zone.isEmpty()) {
+            hello.put("availability_zone", zone);
+        }
+        ConnectionCommands connections = new ConnectionCommands(hello);
         connections
                 .client()
                 .register(KvCommands.subcommand("client|pause"), pause::pause)

@@ -1,0 +1,76 @@
+package failover;
+
+import io.lettuce.core.RedisClient;
+import io.lettuce.core.api.sync.RedisCommands;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.redisson.Redisson;
+import org.redisson.api.RAtomicLong;
+import org.redisson.config.Config;
+import redis.clients.jedis.HostAndPort;
+import redis.clients.jedis.Jedis;
+import redis.clients.jedis.JedisSentinelPool;
+import redis.clients.jedis.RedisSentinelClient;
+
+/**
+ * Writes through Sentinel with Jedis, Lettuce and Redisson, all with their default settings. The arguments are the addresses of the
+ * Sentinels. After each write it prints the client, and when the write began and ended. {@code run-sentinel} reads that.
+ */
+public final class Writers {
+    private static final String MASTER = "mymaster";
+    private static final Duration PAUSE = Duration.ofMillis(100);
+
+    private Writers() {}
+
+    @SuppressWarnings("deprecation") // Many applications, and Spring, still use the pool.
+    public static void main(String[] sentinels) {
+        Set<String> addresses = new LinkedHashSet<>(Arrays.asList(sentinels));
+
+        RedisSentinelClient jedis = RedisSentinelClient.builder()
+                .masterName(MASTER)
+                .sentinels(addresses.stream().map(HostAndPort::from).collect(Collectors.toSet()))
+                .build();
+        repeat("jedis", () -> jedis.incr("jedis"));
+
+        JedisSentinelPool pool = new JedisSentinelPool(MASTER, addresses);
+        repeat("jedis-pool", () -> {
+            try (Jedis connection = pool.getResource()) {
+                return connection.incr("jedis-pool");
+            }
+        });
+
+        RedisCommands<String, String> lettuce = RedisClient.create(
+                        "redis-sentinel://" + String.join(",", addresses) + "#" + MASTER)
+                .connect()
+                .sync();
+        repeat("lettuce", () -> lettuce.incr("lettuce"));
+
+        Config config = new Config();
+        config.useSentinelServers()
+                .setMasterName(MASTER)
+                .setSentinelAddresses(
+                        addresses.stream().map(address -> "redis://" + address).toList());
+        RAtomicLong redisson = Redisson.create(config).getAtomicLong("redisson");
+        repeat("redisson", redisson::incrementAndGet);
+    }
+
+    private static void repeat(String client, Supplier<Long> write) {
+        Runnable once = () -> {
+            long began = System.currentTimeMillis();
+            try {
+                long count = write.get();
+                System.out.println("wrote " + client + " " + began + " " + System.currentTimeMillis() + " " + count);
+            } catch (RuntimeException e) {
+                System.out.println("failed " + client + " " + e);
+            }
+        };
+        Executors.newSingleThreadScheduledExecutor()
+                .scheduleWithFixedDelay(once, 0, PAUSE.toMillis(), TimeUnit.MILLISECONDS);
+    }
+}

@@ -1,0 +1,75 @@
+package io.raftkv.kvserver.sentinel;
+
+import io.raftkv.config.HostPort;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.LongPredicate;
+
+/**
+ * Keeps the {@link Roster} on the leader. The master changes only when it is down, because many clients close their connections then.
+ *
+ * <p>Time is counted in ticks. So a pause of this process does not make other servers appear down.
+ *
+ * <p>Threads: one at a time.
+ */
+final class RosterKeeper {
+    /** A server without a report for so many ticks is down. */
+    static final int DOWN_TICKS = 5;
+
+    private record Report(HostPort address, long tick) {}
+
+    private final long self;
+    private final SortedMap<Long, Report> reports = new TreeMap<>();
+    private long tick;
+    private long epoch;
+    private long master;
+    private boolean isUsed;
+
+    /** Continues the roster of the former leader. Its servers get the full time to report. */
+    RosterKeeper(long self, Roster last) {
+        this.self = self;
+        last.servers()
+                .forEach(server ->
+                        reports.put(server.id(), new Report(server.address(), server.isUp() ? 0 : -DOWN_TICKS)));
+        epoch = last.epoch();
+        master = last.master();
+        isUsed = last.isUsed();
+    }
+
+    /**
+     * Notes that a server reaches this leader.
+     *
+     * @param known the master that the server knows, which counts if this leader has just started; or 0
+     */
+    void report(long server, HostPort address, long known, boolean wasAsked) {
+        reports.values().removeIf(other -> other.address().equals(address));
+        reports.put(server, new Report(address, tick));
+        master = master == 0 ? known : master;
+        isUsed |= wasAsked;
+    }
+
+    /** @param exists whether a server still belongs to the cluster */
+    Roster tick(LongPredicate exists) {
+        tick++;
+        reports.keySet().removeIf(server -> !isUp(server) && !exists.test(server));
+        boolean mayStillReport = !reports.containsKey(master) && tick < (master == 0 ? 2 : DOWN_TICKS);
+        if (!isUp(master) && !mayStillReport) {
+            // The leader saves its clients one hop.
+            long next = isUp(self)
+                    ? self
+                    : reports.keySet().stream().filter(this::isUp).findFirst().orElse(master);
+            epoch += next == master ? 0 : 1;
+            master = next;
+        }
+        List<Roster.Server> servers = new ArrayList<>();
+        reports.forEach((server, report) -> servers.add(new Roster.Server(server, report.address(), isUp(server))));
+        return new Roster(epoch, master, isUsed, servers);
+    }
+
+    private boolean isUp(long server) {
+        Report report = reports.get(server);
+        return report != null && tick - report.tick() < DOWN_TICKS;
+    }
+}

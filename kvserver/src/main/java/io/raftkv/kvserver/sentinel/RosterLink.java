@@ -1,0 +1,110 @@
+package io.raftkv.kvserver.sentinel;
+
+import io.netty.channel.EventLoop;
+import io.raftkv.config.HostPort;
+import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.resp.RespClient;
+import io.raftkv.resp.RespValue;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends the reports of a server to the leader of a shard, one at a time. It finds the leader in the same way as the commands of the plain
+ * port do. So a reply shows that these commands can be served.
+ *
+ * <p>Threads: one event loop.
+ */
+final class RosterLink {
+    private static final Logger LOG = LoggerFactory.getLogger(RosterLink.class);
+
+    /** Enough for a TLS handshake on a busy machine. */
+    private static final int PATIENCE_MS = 5_000;
+
+    private final ShardTable table;
+    private final EventLoop loop;
+
+    /** The leader as the table had it at the last call. */
+    private @Nullable HostPort known;
+
+    /** The known leader, or the server to which it has redirected, or the next one after a failure. */
+    private @Nullable HostPort target;
+
+    private @Nullable CompletableFuture<RespClient> connection;
+
+    /** The request that has no reply yet. */
+    private @Nullable CompletableFuture<RespValue> pending;
+
+    RosterLink(ShardTable table, EventLoop loop) {
+        this.table = table;
+        this.loop = loop;
+    }
+
+    /** Sends a command unless the last one still waits. {@code onReply} receives only a reply of the leader. */
+    void send(int shard, String[] command, Consumer<RespValue> onReply) {
+        HostPort leader = table.topology().ownerOf(shard);
+        if (!Objects.equals(leader, known)) {
+            known = leader;
+            turnTo(leader);
+        }
+        HostPort server = target;
+        if (server == null || pending != null) {
+            return;
+        }
+        if (connection == null) {
+            connection = table.peers().connect(loop, server, RespClient.Options.DEFAULT.withProtocol(3));
+        }
+        CompletableFuture<RespValue> request = connection.thenCompose(client -> client.send(command));
+        pending = request;
+        Future<?> deadline = loop.schedule(() -> request.cancel(false), PATIENCE_MS, TimeUnit.MILLISECONDS);
+        request.whenCompleteAsync(
+                (reply, failure) -> {
+                    deadline.cancel(false);
+                    if (pending != request) {
+                        return;
+                    }
+                    pending = null;
+                    if (failure == null && !reply.isError()) {
+                        onReply.accept(reply);
+                    } else {
+                        LOG.debug("{} has not accepted a report: {}", server, failure == null ? reply : failure);
+                        turnTo(next(shard, server, reply));
+                    }
+                },
+                loop);
+    }
+
+    /** Returns whom to ask after a server has failed, or has redirected. Without the coordinator, only members know a new leader. */
+    private @Nullable HostPort next(int shard, HostPort failed, @Nullable RespValue reply) {
+        if (reply instanceof RespValue.Error error && error.code().equals("MOVED")) {
+            return HostPort.parseOrNull(
+                    error.message().substring(error.message().lastIndexOf(' ') + 1));
+        }
+        List<HostPort> members = table.state().map().serversOf(shard).stream()
+                .map(HostPort::parse)
+                .toList();
+        return table.group(shard) != null || members.isEmpty()
+                ? known
+                : members.get((members.indexOf(failed) + 1) % members.size());
+    }
+
+    private void turnTo(@Nullable HostPort server) {
+        close();
+        target = server == null ? known : server;
+    }
+
+    /** Closes the connection. The next command opens another one. */
+    void close() {
+        if (connection != null) {
+            connection.thenAccept(RespClient::close);
+        }
+        connection = null;
+        pending = null;
+    }
+}

@@ -1,0 +1,282 @@
+package io.raftkv.kvserver.sentinel;
+
+import io.netty.channel.EventLoop;
+import io.raftkv.config.HostPort;
+import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.cluster.Topology;
+import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Decimal;
+import io.raftkv.kvserver.pubsub.PubSub;
+import io.raftkv.kvserver.pubsub.Subscriptions;
+import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.protocol.KeySlot;
+import io.raftkv.raft.Bytes;
+import io.raftkv.resp.Reply;
+import io.raftkv.resp.RespConnection;
+import io.raftkv.resp.RespValue;
+import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What one server knows as a Sentinel. Five times a second it reports to the leader, and receives the {@link Roster}. It announces each new
+ * master on {@code +switch-master}.
+ *
+ * <p>A server without replies for 2.5 s is <em>cut off</em>. It names another server as the master, because Lettuce asks only the first
+ * Sentinel that accepts a connection. If the cluster has clients of Sentinel, it also closes its connections, so that they ask again.
+ *
+ * <p>Threads: any.
+ */
+public final class Sentinel {
+    static final int TICK_MS = 200;
+
+    /** Longer than an election, which clients see only as a pause. */
+    private static final int CUT_OFF_TICKS = 13;
+
+    /** The first feature level whose servers have RKV.SENTINEL. Below it, each server names itself. */
+    private static final int LEVEL = 4;
+
+    private static final int MAX_NAMES = 16;
+    private static final Bytes CHANNEL = Bytes.utf8("+switch-master");
+    private static final Logger LOG = LoggerFactory.getLogger(Sentinel.class);
+
+    /**
+     * @param master null if this server knows none that might work
+     * @param reachesLeader whether this server can serve the databases
+     * @param silentMs the time since the last reply of the leader
+     * @param quorum the number of servers that the shard needs
+     */
+    record View(
+            long self,
+            Roster roster,
+            Roster.@Nullable Server master,
+            boolean reachesLeader,
+            boolean isCutOff,
+            long silentMs,
+            int quorum) {}
+
+    private final ShardTable table;
+    private final int port;
+    private final String name;
+    private final PubSub pubsub;
+    private final Runnable dismissClients;
+
+    /** Clients may use any name for the master, and listen only to messages with that name. */
+    private final Set<String> names = new TreeSet<>();
+
+    /** Completes when this server knows a master, or is cut off. */
+    private final CompletableFuture<Void> settled = new CompletableFuture<>();
+
+    private Roster roster = Roster.NONE;
+
+    /** Null while this server does not lead. */
+    private @Nullable RosterKeeper keeper;
+
+    /** The master that the clients of this Sentinel were last told; null before the first one. */
+    private @Nullable HostPort announced;
+
+    private long silentTicks;
+    private boolean isUsed;
+
+    /**
+     * @param port for clients without cluster support; 0 for none
+     * @param name of the master
+     * @param dismissClients closes the connections at this port
+     */
+    public Sentinel(ShardTable table, int port, String name, PubSub pubsub, Runnable dismissClients) {
+        this.table = table;
+        this.port = port;
+        this.name = name;
+        this.pubsub = pubsub;
+        this.dismissClients = dismissClients;
+        names.add(name);
+    }
+
+    /** Starts the reports. They end with the loop. */
+    public void start(EventLoop loop) {
+        RosterLink link = new RosterLink(table, loop);
+        loop.scheduleWithFixedDelay(() -> tick(link), 0, TICK_MS, TimeUnit.MILLISECONDS);
+    }
+
+    /** Returns whether a client waits for the messages of this Sentinel. */
+    public static boolean isListener(Subscriptions client) {
+        return client.names(Subscriptions.Kind.CHANNEL).contains(CHANNEL);
+    }
+
+    private HostPort address() {
+        return table.self().withPort(port);
+    }
+
+    /** Returns the first shard with databases that has a leader; 0 if there is none. */
+    private int shard() {
+        List<Topology.Shard> shards = table.topology().shards();
+        return shards.stream()
+                .limit(table.state().databases().shardsUsed(shards.size()))
+                .filter(shard -> shard.service() == Topology.Service.SERVED)
+                .mapToInt(Topology.Shard::number)
+                .findFirst()
+                .orElse(0);
+    }
+
+    private synchronized void tick(RosterLink link) {
+        int shard = shard();
+        ShardGroup group = table.group(shard);
+        if (group != null && group.view().ready()) {
+            link.close();
+            lead();
+            return;
+        }
+        keeper = null;
+        if (port == 0) {
+            return;
+        } else if (++silentTicks == CUT_OFF_TICKS) {
+            cutOff();
+        }
+        if (!table.topology().shards().isEmpty()) {
+            report(link, shard);
+        }
+    }
+
+    private void lead() {
+        keeper = keeper == null ? new RosterKeeper(table.serverId(), roster) : keeper;
+        if (port != 0) {
+            keeper.report(table.serverId(), address(), 0, isUsed);
+        }
+        received(keeper.tick(server ->
+                table.topology().nodes().stream().anyMatch(node -> node.id().equals(Topology.nodeIdOf(server)))));
+    }
+
+    private void report(RosterLink link, int shard) {
+        long self = table.serverId();
+        if (table.state().level() < LEVEL) {
+            Roster alone = new Roster(0, self, false, List.of(new Roster.Server(self, address(), true)));
+            link.send(shard, new String[] {"RKV.VERSION"}, reply -> received(alone));
+            return;
+        }
+        Roster known = roster;
+        String[] command = {
+            "RKV.SENTINEL",
+            Long.toString(self),
+            address().toString(),
+            Long.toString(known.master()),
+            isUsed ? "1" : "0",
+            Long.toString(known.digest())
+        };
+        link.send(shard, command, reply -> received(reply.isNull() ? known : Roster.of(reply)));
+    }
+
+    /** Executes {@code RKV.SENTINEL id address master isUsed digest}. The reply is the roster, or null if it has this digest. */
+    public synchronized void forPeer(RespConnection connection, byte[][] args, Reply reply) {
+        HostPort address = HostPort.parseOrNull(new String(args[2], StandardCharsets.UTF_8));
+        try {
+            if (address == null) {
+                throw new CommandException("ERR the second argument must be an address");
+            } else if (keeper == null) {
+                reply.send(table.redirect(table.shards() == 0 ? 0 : KeySlot.firstSlot(shard(), table.shards())));
+            } else {
+                long digest = Decimal.parse(args[5]);
+                keeper.report(Decimal.parse(args[1]), address, Decimal.parse(args[3]), Decimal.parse(args[4]) != 0);
+                reply.send(digest == roster.digest() ? RespValue.nil() : roster.toReply());
+            }
+        } catch (CommandException e) {
+            reply.send(e.reply());
+        }
+    }
+
+    private synchronized void received(Roster next) {
+        if (silentTicks >= CUT_OFF_TICKS && roster.master() != 0) {
+            LOG.info("the plain port reaches the leader of its databases again");
+        }
+        silentTicks = 0;
+        Roster.Server master = next.find(next.master());
+        if (master == null) {
+            return; // The leader has just started.
+        }
+        roster = next;
+        isUsed |= next.isUsed();
+        if (isUsed && announced != null && !announced.equals(master.address())) {
+            announce(announced, master.address());
+        }
+        announced = master.address();
+        settled.complete(null);
+    }
+
+    private void announce(HostPort from, HostPort to) {
+        LOG.info("Sentinel: the master is now {}", to);
+        for (String used : names) {
+            String message = used + " " + from.host() + " " + from.port() + " " + to.host() + " " + to.port();
+            pubsub.publish(null, CHANNEL.toArray(), message.getBytes(StandardCharsets.UTF_8));
+        }
+    }
+
+    /** Announces nothing, because the other Sentinels know better. Clients that ask meanwhile are corrected afterwards. */
+    private void cutOff() {
+        Roster.Server guess = master();
+        announced = guess == null ? address().withPort(0) : guess.address();
+        settled.complete(null);
+        if (roster.master() != 0) {
+            LOG.warn(
+                    "the plain port does not reach the leader of its databases; {}",
+                    isUsed ? "closing its connections, so that clients of Sentinel go elsewhere" : "its commands wait");
+            if (isUsed) {
+                dismissClients.run();
+            }
+        }
+    }
+
+    private Roster.@Nullable Server master() {
+        if (silentTicks < CUT_OFF_TICKS || roster.master() != table.serverId()) {
+            return roster.find(roster.master());
+        }
+        return roster.servers().stream()
+                .filter(server -> server.id() != table.serverId())
+                .min(Comparator.comparing(server -> !server.isUp()))
+                .orElse(null);
+    }
+
+    /** Returns whether the commands of the plain port reach a leader. */
+    public synchronized boolean reachesLeader() {
+        ShardGroup group = table.group(shard());
+        return port != 0
+                && roster.master() != 0
+                && silentTicks < RosterKeeper.DOWN_TICKS
+                && (group == null || group.view().leader() != null);
+    }
+
+    String name() {
+        return name;
+    }
+
+    /** Notes that a client has asked for the master with this name. */
+    synchronized void asked(String used) {
+        isUsed = true;
+        if (names.size() < MAX_NAMES && used.length() <= 256) {
+            names.add(used);
+        }
+    }
+
+    /** Returns the present view. A server that has just started first waits for the leader. */
+    CompletableFuture<View> view() {
+        return settled.thenApply(nothing -> viewNow());
+    }
+
+    private synchronized View viewNow() {
+        List<Topology.Shard> shards = table.topology().shards();
+        int quorum = shards.isEmpty() ? 1 : shards.get(shard()).members() / 2 + 1;
+        return new View(
+                table.serverId(),
+                roster,
+                master(),
+                reachesLeader(),
+                silentTicks >= CUT_OFF_TICKS,
+                silentTicks * TICK_MS,
+                quorum);
+    }
+}

@@ -1,0 +1,111 @@
+package io.raftkv.kvserver;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftkv.config.ReadPolicy;
+import io.raftkv.resp.RespValue;
+import io.raftkv.testkit.Patience;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import redis.clients.jedis.Jedis;
+import redis.clients.jedis.JedisPubSub;
+import redis.clients.jedis.exceptions.JedisConnectionException;
+
+/** The replies of SENTINEL while servers fail. {@code examples/apps/run-sentinel} has the real clients, and a cut network. */
+@Tag("full")
+class SentinelTest {
+    @TempDir
+    Path folder;
+
+    private static Jedis connect(TestCluster cluster, int server) {
+        return new Jedis("127.0.0.1", cluster.plain(server).port(), 30_000);
+    }
+
+    private static int master(TestCluster cluster, int asked) {
+        try (Jedis sentinel = connect(cluster, asked)) {
+            List<String> address = sentinel.sentinelGetMasterAddrByName("any");
+            return IntStream.range(0, 4)
+                    .filter(server -> address != null
+                            && address.get(1).equals("" + cluster.plain(server).port()))
+                    .findFirst()
+                    .orElse(-1);
+        }
+    }
+
+    /** The last server has no replica, and there is no coordinator. */
+    @Test
+    void allServersAgreeOnAMasterThatWorks() throws Exception {
+        try (TestCluster cluster = new TestCluster(folder, 3, 1, 1, ReadPolicy.STRICT).startAll();
+                RoutingClient clients = new RoutingClient()) {
+            await().untilAsserted(() -> assertThat(clients.ask(cluster.plain(3), "SENTINEL", "SENTINELS", "any")
+                            .asList())
+                    .map(other -> other.asMap().get("flags").asText())
+                    .containsExactly("sentinel", "sentinel", "sentinel"));
+            int first = await().until(() -> master(cluster, 3), server -> server >= 0);
+            List<Integer> others = IntStream.range(0, 3)
+                    .filter(server -> server != first)
+                    .boxed()
+                    .toList();
+            await().until(() -> others.stream().allMatch(server -> master(cluster, server) == first));
+
+            List<String> messages = new CopyOnWriteArrayList<>();
+            JedisPubSub listener = new JedisPubSub() {
+                @Override
+                public void onMessage(String channel, String message) {
+                    messages.add(message);
+                }
+            };
+            try (Jedis sentinel = connect(cluster, 3)) {
+                CompletableFuture<Void> listening = CompletableFuture.runAsync(
+                        () -> sentinel.subscribe(listener, "+switch-master"), task -> new Thread(task).start());
+                await().until(listener::isSubscribed);
+                cluster.stop(first);
+                int second = await().until(() -> master(cluster, 3), others::contains);
+                await().until(() -> others.stream().allMatch(server -> master(cluster, server) == second));
+                String change = " 127.0.0.1 " + cluster.plain(first).port() + " 127.0.0.1 "
+                        + cluster.plain(second).port();
+                await().untilAsserted(() -> assertThat(messages).contains("any" + change, "mymaster" + change));
+                await().untilAsserted(
+                                () -> assertThat(clients.ask(cluster.plain(second), "SENTINEL", "CKQUORUM", "any"))
+                                        .isEqualTo(RespValue.ok()));
+                withoutMajority(cluster, clients, second, 3 - first - second);
+                listener.unsubscribe();
+                Patience.get(listening);
+            }
+        }
+    }
+
+    /** The master sends its clients away, and does not execute their writes when the majority is back. */
+    private static void withoutMajority(TestCluster cluster, RoutingClient clients, int master, int other)
+            throws Exception {
+        try (Jedis client = connect(cluster, master)) {
+            assertThat(client.set("key", "early")).isEqualTo("OK");
+            cluster.stop(other);
+            await().untilAsserted(() -> assertThat(clients.ask(cluster.plain(master), "SENTINEL", "CKQUORUM", "any")
+                            .toString())
+                    .contains("NOQUORUM"));
+            assertThatThrownBy(() -> client.set("key", "late"))
+                    .isInstanceOf(JedisConnectionException.class)
+                    .hasMessageContaining("end of stream");
+        }
+        assertThat(master(cluster, master)).isNotEqualTo(master);
+        assertThat(clients.ask(cluster.plain(master), "SENTINEL", "MASTER", "any")
+                        .asMap()
+                        .get("flags")
+                        .asText())
+                .contains("s_down");
+
+        cluster.start(other);
+        await().until(() -> !clients.ask(cluster.plain(master), "SENTINEL", "CKQUORUM", "any")
+                .isError());
+        assertThat(clients.ask(cluster.plain(master), "GET", "key").asText()).isEqualTo("early");
+    }
+}
