@@ -157,6 +157,13 @@ groups:
           summary: "{{ $labels.instance }} cannot use its new key or certificate"
           description: "It uses the old one, and could not start again. Its log names the file and the reason."
 
+      - alert: RaftKVServerReplaced
+        expr: time() - max by (job) (raftkv_last_replacement_timestamp_seconds > 0) < 12 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "A dead server was replaced {{ $value | humanizeDuration }} ago"
+          description: "raftkv ctl plan names it, and the spare servers that are left. Start a new one."
+
       - alert: RaftKVMixedReleases
         expr: count by (job) (count by (job, server_version) (raftkv_server_version)) > 1
         for: 12h

@@ -259,6 +259,19 @@ tests:
         exp_samples:
           - {labels: '{alertname="RaftKVBackupIsOld", severity="warning"}', value: 1}
 
+  - name: a server is replaced in one cluster, and never in another
+    interval: 1m
+    input_series:
+      - {series: 'raftkv_last_replacement_timestamp_seconds{job="raftkv-coordinators", instance="a"}', values: 0 60x800}
+      - {series: 'raftkv_last_replacement_timestamp_seconds{job="raftkv-other-coordinators", instance="a"}', values: 0x800}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="RaftKVServerReplaced", severity="warning"}', value: 1}
+      - expr: *firing
+        eval_time: 13h
+
   - name: a certificate has 20 days left
     interval: 1m
     input_series:

@@ -61,7 +61,7 @@ livenessProbe:
   timeoutSeconds: 5
   failureThreshold: 6
 readinessProbe:
-  httpGet: {path: /readyz, port: admin}
+  httpGet: {path: {{ . }}, port: admin}
   periodSeconds: 5
   timeoutSeconds: 5
 {{- end }}

@@ -84,7 +84,7 @@ spec:
           ports:
             - {name: clients, containerPort: 50000}
             - {name: admin, containerPort: 9100}
-          {{- include "raftkv.probes" . | nindent 10 }}
+          {{- include "raftkv.probes" "/readyz" | nindent 10 }}
           resources:
             {{- toYaml .Values.coordinator.resources | nindent 12 }}
           securityContext:

@@ -7,6 +7,7 @@
 {{- $servers = append $servers (printf "%s.%s-server.%s.svc.%s:7001" $pod $name $.root.Release.Namespace $.root.Values.clusterDomain) }}
 {{- end -}}
 grep -qF -e {{ join " -e " $servers }} /tmp/map || ctl join {{ .group }} {{ join "," $servers }}
+{{- if ne (.root.Values.spread).zones "required" }} --force{{ end }}
 {{- end }}
 {{- $name := include "raftkv.name" . }}
 # Makes the groups of servers. A group that exists stays as it is.

@@ -112,7 +112,7 @@ spec:
             - {name: clients, containerPort: 7001}
             - {name: plain, containerPort: {{ .Values.plain.port }}}
             - {name: admin, containerPort: 9101}
-          {{- include "raftkv.probes" . | nindent 10 }}
+          {{- include "raftkv.probes" "/readyz/server" | nindent 10 }}
           resources:
             {{- toYaml .Values.server.resources | nindent 12 }}
           securityContext:

@@ -36,6 +36,7 @@ final class CtlInterpreter implements LineLoop.Interpreter {
                 .addMethod("leave", map)
                 .addMethod("move", map)
                 .addMethod("replace", map)
+                .add("plan", () -> new PlanCommand(session))
                 .add("services", () -> new ServicesCommand(session))
                 .add("watch", () -> new WatchCommand(session))
                 .add("remove-service", () -> new RemoveServiceCommand(session))

@@ -14,6 +14,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
@@ -52,8 +53,10 @@ final class ShardMapCommands {
                             arity = "2..*",
                             description =
                                     "The number of each group, from 1, and its servers. :7001 stands for 127.0.0.1:7001.")
-                    List<String> words) {
-        report(session.coordinator().join(groups(words)));
+                    List<String> words,
+            @Option(names = "--force", description = "Accept a group that loses its majority with one zone.")
+                    boolean force) {
+        report(session.coordinator().join(groups(words), force));
     }
 
     @Command(

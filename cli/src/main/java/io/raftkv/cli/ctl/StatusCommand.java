@@ -6,6 +6,7 @@ import io.raftkv.config.DatabaseLayout;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.Json;
 import io.raftkv.overview.ReplicaStatus;
+import io.raftkv.overview.Survival;
 import io.raftkv.protocol.ClusterInfo;
 import io.raftkv.protocol.FeatureLevels;
 import java.util.ArrayList;
@@ -40,6 +41,10 @@ final class StatusCommand implements Callable<Integer> {
             session.printSummary(view, coordinator);
             session.print(databases(
                     DatabaseLayout.of(coordinator.databases()), view.map().shards()));
+            if (!view.replicas().isEmpty()) {
+                Survival survival = Survival.of(view);
+                session.print(Table.text(session.console(), survival.severity(), survival.text()));
+            }
             if (coordinator.leader() != null) {
                 FeatureLevels levels = session.coordinator().levels();
                 if (levels.isUnfinished()) {
@@ -98,6 +103,13 @@ final class StatusCommand implements Callable<Integer> {
                 view.shards().stream().map(shard -> fields(shard, view)).toList();
         whole.put("shards", shards);
         whole.put("silent", view.silent());
+        Survival survival = Survival.of(view);
+        Map<String, Object> survives = new LinkedHashMap<>();
+        survives.put("servers", survival.servers());
+        survives.put("zones", List.copyOf(survival.zones()));
+        survives.put("vital-servers", List.copyOf(survival.vitalServers()));
+        survives.put("vital-zones", List.copyOf(survival.vitalZones()));
+        whole.put("survives", survives);
         return Json.of(whole);
     }
 

@@ -74,6 +74,7 @@ class CtlTranscriptTest {
                 .containsExactly(
                         "2 shards: 1 without a leader, 1 serving; 1 server: all up",
                         "databases: 0, 2, 4, 6, 8, 10, 12, 14 in shard 0; 1, 3, 5, 7, 9, 11, 13, 15 in shard 1",
+                        "survives no further failure: not all shards have a leader",
                         "SHARD  GROUP  LEADER           TERM  REPLICAS  LAG  STATE",
                         "1      1      -                -     1/1       -    no leader; " + store.address()
                                 + ": waiting for a vote",

@@ -94,6 +94,15 @@ public record ClusterView(
                 .orElse(0);
     }
 
+    /** Returns the zone of a server; empty if it has none, has no replica or does not reply. */
+    public String zoneOf(String server) {
+        return replicas.getOrDefault(server, List.of()).stream()
+                .map(ReplicaStatus::zone)
+                .filter(zone -> !zone.isEmpty())
+                .findFirst()
+                .orElse("");
+    }
+
     /** Returns all shards in the order of their numbers. */
     public List<Shard> shards() {
         Map<Integer, Map.Entry<String, ReplicaStatus>> leaders = new HashMap<>();

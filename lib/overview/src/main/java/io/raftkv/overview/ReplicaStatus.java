@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param longWrite the write for which the replica waits, such as "EVAL for 12 s"; or empty
  * @param isDiskNearlyFull whether the server has too little disk space for commands that add data
  * @param move why the shard is not yet on the servers that the map assigns; empty otherwise, and for followers
+ * @param zone of the server; empty for none
  */
 public record ReplicaStatus(
         int shard,
@@ -45,7 +46,8 @@ public record ReplicaStatus(
         String longWrite,
         boolean isDiskNearlyFull,
         String state,
-        String move) {
+        String move,
+        String zone) {
     /** Smaller backlogs are normal under load. Bytes. */
     private static final long MIN_BACKLOG = 1 << 20;
 
@@ -101,7 +103,8 @@ public record ReplicaStatus(
                 fields.get("long-write").isNull() ? "" : text(fields, "long-write"),
                 flag(fields, "disk-nearly-full"),
                 text(fields, "state"),
-                text(fields, "move"));
+                text(fields, "move"),
+                text(fields, "zone"));
     }
 
     private static List<List<RespValue>> rows(Fields fields, String name) {

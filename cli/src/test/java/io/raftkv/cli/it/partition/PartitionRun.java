@@ -22,15 +22,21 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
- * The program that {@link PartitionIT} starts in a network namespace: three KV servers and three coordinators on hosts of
- * their own, clients, and one cut after the other. Ends with exit code 1 if a history is not linearizable or a cut stops the
+ * The program that {@link PartitionIT} starts in a network namespace: three KV servers, a spare one and three coordinators on hosts of
+ * their own, in three zones; clients; and one fault after the other. Ends with exit code 1 if a history is not linearizable or a cut stops the
  * clients for too long.
  */
 final class PartitionRun implements AutoCloseable {
-    private static final List<Integer> SERVERS = List.of(0, 1, 2);
+    /** A host lies in the zone that its number modulo 3 names. */
+    private static final int ZONES = 3;
+
+    private static final List<Integer> FIRST_SERVERS = List.of(0, 1, 2);
     private static final List<Integer> COORDINATORS = List.of(3, 4, 5);
+    private static final int SPARE = 6;
     private static final int SERVER_PORT = 7001;
     private static final int COORDINATOR_PORT = 50000;
     /**
@@ -45,6 +51,10 @@ final class PartitionRun implements AutoCloseable {
     private final Path folder;
     private final EventLoopGroup loops = SocketIo.newLoops(1, new DefaultThreadFactory("test-loop", true));
     private final List<String> complaints = new ArrayList<>();
+    private final Map<Integer, Process> processes = new TreeMap<>();
+
+    /** The hosts of the servers that have the shards. */
+    private List<Integer> members = FIRST_SERVERS;
 
     private PartitionRun(String launcher, Path folder) {
         this.launcher = Path.of(launcher).toAbsolutePath().toString();
@@ -52,7 +62,7 @@ final class PartitionRun implements AutoCloseable {
     }
 
     public static void main(String[] args) throws Exception {
-        new VirtualHosts(SERVERS.size() + COORDINATORS.size());
+        new VirtualHosts(SPARE + 1);
         List<String> complaints;
         try (PartitionRun run = new PartitionRun(args[0], Path.of(args[1]))) {
             complaints = run.everything();
@@ -63,12 +73,14 @@ final class PartitionRun implements AutoCloseable {
 
     private List<String> everything() throws Exception {
         startAll();
-        try (RegisterLoad load = new RegisterLoad(coordinators(), servers())) {
+        try (RegisterLoad load = new RegisterLoad(
+                coordinators(),
+                Stream.concat(servers().stream(), Stream.of(server(SPARE))).toList())) {
             awaitWrites(load);
             for (Cut cut : Cut.values()) {
                 during(load, "leader " + cut + " to its peers", () -> {
                     int leader = leader();
-                    VirtualHosts.cut(leader, cut, without(SERVERS, leader));
+                    VirtualHosts.cut(leader, cut, without(members, leader));
                     return List.of(leader);
                 });
             }
@@ -84,6 +96,16 @@ final class PartitionRun implements AutoCloseable {
             });
             withoutCoordinators();
             withoutMajority(load);
+            replaceLostServer(load);
+            during(load, "zone of the leading coordinator OFF to the other zones and to clients", () -> {
+                int zone = leadingCoordinator() % ZONES;
+                List<Integer> hosts = IntStream.rangeClosed(0, SPARE)
+                        .filter(host -> host % ZONES == zone)
+                        .boxed()
+                        .toList();
+                hosts.forEach(host -> VirtualHosts.cutExcept(host, hosts));
+                return hosts;
+            });
             load.stopAndCheck().ifPresent(complaints::add);
             System.out.println("partitions: " + load.writes() + " acknowledged writes");
         }
@@ -113,7 +135,7 @@ final class PartitionRun implements AutoCloseable {
                 .asMap()
                 .get("leader")
                 .isNull());
-        for (String seeds : List.of(coordinators(), server(SERVERS.get(1)))) {
+        for (String seeds : List.of(coordinators(), server(members.get(1)))) {
             long start = System.nanoTime();
             try (KvClient client = KvClient.connect(ClientConfig.of(seeds))) {
                 client.put("found", seeds);
@@ -132,9 +154,9 @@ final class PartitionRun implements AutoCloseable {
     /** Without a majority, nothing is acknowledged. With a majority again, all clients continue. */
     private void withoutMajority(RegisterLoad load) throws Exception {
         load.nextRound();
-        List<Integer> followers = without(SERVERS, leader());
+        List<Integer> followers = without(members, leader());
         followers.forEach(host -> VirtualHosts.cutFromAll(host, Cut.OFF));
-        await("no leader", () -> status(without(SERVERS, followers).get(0)).stream()
+        await("no leader", () -> status(without(members, followers).get(0)).stream()
                 .allMatch(shard -> shard.get("leader").isNull()));
         int before = load.writes();
         followers.forEach(VirtualHosts::heal);
@@ -142,6 +164,40 @@ final class PartitionRun implements AutoCloseable {
         awaitWrites(load);
         System.out.println("partitions: majority lost: all keys written again "
                 + (System.nanoTime() - healed) / 1_000_000 + " ms after healing, " + before + " writes before");
+        awaitReplicas();
+    }
+
+    /** A server is killed and its folder is deleted. The spare server takes its place without a command. */
+    private void replaceLostServer(RegisterLoad load) throws Exception {
+        try (CoordinatorClient client = CoordinatorClient.open(ClientConfig.of(coordinators()))) {
+            client.setReplaceAfterMs(2_000);
+            load.nextRound();
+            long killed = System.nanoTime();
+            processes.get(0).destroyForcibly().waitFor();
+            VirtualHosts.run("rm", "-r", folder.resolve("server-0").toString());
+            members = List.of(SPARE, 1, 2);
+            long spare = client.servers().get(server(SPARE));
+            await(
+                    "the spare server as a voter of all shards",
+                    () -> client.placements().stream()
+                                    .filter(shard -> shard.voters().size() == 3
+                                            && shard.voters().containsKey(spare))
+                                    .count()
+                            == 4);
+            System.out.println("partitions: lost server: replaced after " + (System.nanoTime() - killed) / 1_000_000
+                    + " ms: " + client.plan().done());
+            await("a leadership for each server", () -> {
+                for (int host : members) {
+                    if (status(host).stream()
+                            .noneMatch(shard -> shard.get("role").asText().equals("leader"))) {
+                        return false;
+                    }
+                }
+                return true;
+            });
+            client.setReplaceAfterMs(0);
+        }
+        awaitWrites(load);
         awaitReplicas();
     }
 
@@ -160,7 +216,7 @@ final class PartitionRun implements AutoCloseable {
                     "--data",
                     folder.resolve("coordinator-" + host).toString());
         }
-        for (int host : SERVERS) {
+        for (int host : List.of(0, 1, 2, SPARE)) {
             start(
                     host,
                     "server",
@@ -170,10 +226,14 @@ final class PartitionRun implements AutoCloseable {
                     "--coordinators",
                     coordinators(),
                     "--data",
-                    folder.resolve("server-" + host).toString());
+                    folder.resolve("server-" + host).toString(),
+                    "--zone",
+                    "zone-" + host % ZONES,
+                    "--spare=" + (host == SPARE));
         }
         await("shard map", () -> {
             try (CoordinatorClient client = CoordinatorClient.open(ClientConfig.of(coordinators()))) {
+                client.setReplaceAfterMs(0); // The cuts may last long on a slow machine.
                 client.join(new TreeMap<>(Map.of(1, servers())));
                 return true;
             }
@@ -188,15 +248,15 @@ final class PartitionRun implements AutoCloseable {
         ProcessBuilder process =
                 new ProcessBuilder(line).redirectErrorStream(true).redirectOutput(log);
         process.environment().put("RAFTKV_JAVA_OPTS", "-XX:TieredStopAtLevel=1 -Xmx160m");
-        process.start();
+        processes.put(host, process.start());
     }
 
     private static String server(int host) {
         return VirtualHosts.address(host) + ":" + SERVER_PORT;
     }
 
-    private static List<String> servers() {
-        return SERVERS.stream().map(PartitionRun::server).toList();
+    private List<String> servers() {
+        return members.stream().map(PartitionRun::server).toList();
     }
 
     private static String coordinator(int host) {
@@ -219,7 +279,7 @@ final class PartitionRun implements AutoCloseable {
     private int leader() throws Exception {
         return hostWhere(
                 "leads shard 0",
-                SERVERS,
+                members,
                 host -> status(host).get(0).get("role").asText().equals("leader"));
     }
 
@@ -270,7 +330,7 @@ final class PartitionRun implements AutoCloseable {
     /** Waits until all servers have the leader and the committed entries of each shard. */
     private void awaitReplicas() throws Exception {
         await("all replicas", () -> {
-            for (int host : SERVERS) {
+            for (int host : members) {
                 List<Map<String, RespValue>> shards = status(host);
                 if (shards.size() < 4
                         || shards.stream().anyMatch(shard -> shard.get("leader").isNull())) {

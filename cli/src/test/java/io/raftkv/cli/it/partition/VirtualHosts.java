@@ -87,8 +87,17 @@ public final class VirtualHosts {
 
     /** Cuts the host off from these others. */
     static void cut(int host, Cut cut, Collection<Integer> others) {
-        String addresses = others.stream().map(VirtualHosts::address).collect(Collectors.joining(", ", "{ ", " }"));
+        String addresses = set(others);
         cut(host, cut, List.of("ip", "saddr", addresses), List.of("ip", "daddr", addresses));
+    }
+
+    /** Cuts the host off from all others, clients included, except from these. */
+    static void cutExcept(int host, Collection<Integer> kept) {
+        cut(host, Cut.OFF, List.of("ip", "saddr", "!=", set(kept)), List.of("ip", "daddr", "!=", set(kept)));
+    }
+
+    private static String set(Collection<Integer> hosts) {
+        return hosts.stream().map(VirtualHosts::address).collect(Collectors.joining(", ", "{ ", " }"));
     }
 
     /** Cuts the host off from all others, clients included. */

@@ -66,6 +66,10 @@ record Change(List<String> effects, String to, List<String> command) {
         addSilent(effects, view, rest);
         List<String> command = new ArrayList<>(List.of("JOIN", Integer.toString(gid)));
         command.add(String.join(",", rest));
+        if (rest.stream().anyMatch(other -> !view.zoneOf(other).isEmpty())) {
+            effects.add("They may then depend on one zone.");
+            command.add("FORCE");
+        }
         return new Change(effects, "", command);
     }
 

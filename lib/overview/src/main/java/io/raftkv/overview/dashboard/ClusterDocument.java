@@ -5,6 +5,7 @@ import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.Json;
 import io.raftkv.overview.ReplicaStatus;
 import io.raftkv.overview.Severity;
+import io.raftkv.overview.Survival;
 import io.raftkv.protocol.ClusterInfo;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -29,6 +30,12 @@ final class ClusterDocument {
         document.put("coordinator", coordinator(state.coordinator()));
         ClusterView view = state.view();
         document.put("sentence", view == null ? "No shard map is known yet." : ClusterSummary.of(view));
+        if (view != null && !view.replicas().isEmpty()) {
+            Survival survival = Survival.of(view);
+            document.put(
+                    "survival",
+                    Map.of("text", "The cluster " + survival.text() + ".", "level", level(survival.severity())));
+        }
         document.put("servers", view == null ? List.of() : servers(view));
         document.put("shards", view == null ? List.of() : shards(view));
         return Json.of(document);
@@ -66,6 +73,7 @@ final class ClusterDocument {
             Map<String, Object> fields = new LinkedHashMap<>();
             fields.put("address", address);
             fields.put("group", view.groupOf(address));
+            fields.put("zone", view.zoneOf(address));
             fields.put("silent", view.silent().get(address));
             servers.add(fields);
         }

@@ -64,9 +64,9 @@ function Grid({ servers, shards, selected }) {
             <th scope="col">Shard</th>
             <th scope="col" class="text">State</th>
             <th scope="col" class="number">Keys</th>
-            ${servers.map(({ address, group, silent }) => html`
+            ${servers.map(({ address, group, zone, silent }) => html`
               <th scope="col" key=${address} class="server ${silent ? 'bad' : ''}" title=${silent ?? `${address} leads ${leadsOf(address)} shards`}>
-                <small class="faint">${group ? `group ${group}` : 'no group'}</small>
+                <small class="faint">${group ? `group ${group}` : 'no group'}${zone && ` · ${zone}`}</small>
                 <button class="plain" onClick=${() => setAction(`drain?server=${encodeURIComponent(address)}`)}
                   title="Take this server out of its group">${name(address)}</button>
               </th>`)}
@@ -92,7 +92,7 @@ function Grid({ servers, shards, selected }) {
 }
 
 export function Cluster({ document, place }) {
-  const { sentence, servers, shards, coordinator, node } = document;
+  const { sentence, survival, servers, shards, coordinator, node } = document;
   const level = worst([...shards.map(shard => shard.level), ...servers.map(server => server.silent ? 'warn' : 'ok')]);
   const selected = place[0] ? Number(place[0]) : null;
   // Shards in trouble come first.
@@ -100,6 +100,7 @@ export function Cluster({ document, place }) {
   const sorted = [...shards].sort((a, b) => order[a.level] - order[b.level] || a.number - b.number);
   return html`
     <h1 class=${level}>${sentence}</h1>
+    ${survival && html`<p id="survival" class=${survival.level === 'ok' ? 'faint' : survival.level}>${survival.text}</p>`}
     <${Coordinator} node=${node} coordinator=${coordinator} />
     <${Moves} shards=${shards} />
     ${shards.length > 0 && html`<${Grid} servers=${servers} shards=${sorted} selected=${selected} />`}
