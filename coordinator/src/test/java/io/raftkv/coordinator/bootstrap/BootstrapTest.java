@@ -229,7 +229,7 @@ class BootstrapTest {
         start(9, 3);
         tell(1, 9);
         assertThat(nodes.get(9).waitingFor())
-                .contains(cluster.id() + " of " + address(1) + "; to add it, run: raftkv ctl coordinator add "
+                .contains(cluster.publicId() + " of " + address(1) + "; to add it, run: raftkv ctl coordinator add "
                         + address(9));
         assertThat(nodes.get(9).members().addresses()).isEqualTo(address(1));
         Node self = nodes.get(9).announcement().node();

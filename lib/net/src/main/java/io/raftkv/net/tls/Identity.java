@@ -39,7 +39,7 @@ record Identity(PrivateKey key, List<X509Certificate> chain) {
     }
 
     /** Returns the first certificate and those of its issuers. The file may contain others, which it only trusts. */
-    private static List<X509Certificate> chain(List<X509Certificate> all) {
+    static List<X509Certificate> chain(List<X509Certificate> all) {
         Set<X509Certificate> chain = new LinkedHashSet<>();
         Optional<X509Certificate> next = Optional.of(all.get(0));
         while (next.isPresent() && chain.add(next.get())) {

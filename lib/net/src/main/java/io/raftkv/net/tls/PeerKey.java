@@ -35,7 +35,7 @@ public final class PeerKey {
 
     private final WatchedFiles<Contexts> file;
 
-    private record Contexts(SslContext server, SslContext client, Identity own) {}
+    private record Contexts(SslContext server, SslContext client) {}
 
     private PeerKey(Path path) throws IOException {
         file = WatchedFiles.open(List.of(path), files -> contexts(files.get(0)));
@@ -62,11 +62,11 @@ public final class PeerKey {
                 .trustManager(trust)
                 .serverName(new SNIHostName(SERVER_NAME))
                 .endpointIdentificationAlgorithm(null)); // All members may share one certificate.
-        return new Contexts(server, client, own);
+        return new Contexts(server, client);
     }
 
     Stream<CertificateStatus> certificates() {
-        return CertificateStatus.of("peer", file.value().own().chain(), file);
+        return CertificateStatus.of("peer", Identity.chain(file.files().get(0).certificates()), file);
     }
 
     SslContext server() {

@@ -39,12 +39,10 @@ public final class ServerTls {
     private static final AttributeKey<Boolean> NAMES_USER = AttributeKey.valueOf(ServerTls.class, "names user");
 
     private final @Nullable PeerKey peerKey;
-    private final @Nullable WatchedFiles<ForClients> clients;
+    private final @Nullable WatchedFiles<SslContext> clients;
     private final boolean namesUser;
 
-    private record ForClients(SslContext context, Identity own, List<X509Certificate> issuersOfClients) {}
-
-    private ServerTls(@Nullable PeerKey peerKey, @Nullable WatchedFiles<ForClients> clients, boolean namesUser) {
+    private ServerTls(@Nullable PeerKey peerKey, @Nullable WatchedFiles<SslContext> clients, boolean namesUser) {
         this.peerKey = peerKey;
         this.clients = clients;
         this.namesUser = namesUser;
@@ -90,15 +88,14 @@ public final class ServerTls {
         if (forClients.issuers() != null) {
             paths.add(forClients.issuers());
         }
-        WatchedFiles<ForClients> files = WatchedFiles.open(paths, pems -> {
+        WatchedFiles<SslContext> files = WatchedFiles.open(paths, pems -> {
             Identity own = Identity.of(pems.get(0), pems.get(1));
             SslContextBuilder builder = SslContextBuilder.forServer(own.key(), own.chainArray());
             if (pems.size() > 2) {
                 builder.trustManager(Trust.inAll(pems.get(2)))
                         .clientAuth(forClients.isRequired() ? ClientAuth.REQUIRE : ClientAuth.OPTIONAL);
             }
-            SslContext context = forClients.acceptsTls12() ? Tls13.buildWithOldVersion(builder) : Tls13.build(builder);
-            return new ForClients(context, own, pems.size() > 2 ? pems.get(2).certificates() : List.of());
+            return forClients.acceptsTls12() ? Tls13.buildWithOldVersion(builder) : Tls13.build(builder);
         });
         return new ServerTls(peerKey, files, forClients.namesUser());
     }
@@ -110,11 +107,12 @@ public final class ServerTls {
             all.add(peerKey.certificates());
         }
         if (clients != null) {
-            ForClients used = clients.value();
-            List<X509Certificate> chain = used.own().chain();
-            all.add(CertificateStatus.of("server", chain.subList(0, 1), clients))
-                    .add(CertificateStatus.of("ca", chain.subList(1, chain.size()), clients))
-                    .add(CertificateStatus.of("client-ca", used.issuersOfClients(), clients));
+            List<PemFile> used = clients.files();
+            List<X509Certificate> chain = Identity.chain(used.get(0).certificates());
+            all.add(CertificateStatus.of("server", chain.subList(0, 1), clients));
+            all.add(CertificateStatus.of("ca", chain.subList(1, chain.size()), clients));
+            all.add(CertificateStatus.of(
+                    "client-ca", used.size() > 2 ? used.get(2).certificates() : List.of(), clients));
         }
         return all.build().flatMap(part -> part).toList();
     }
@@ -207,6 +205,6 @@ public final class ServerTls {
         if (peerKey != null && isPeerName(name)) {
             return peerKey.server();
         }
-        return clients == null ? null : clients.value().context();
+        return clients == null ? null : clients.value();
     }
 }

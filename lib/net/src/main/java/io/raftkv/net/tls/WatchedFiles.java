@@ -36,9 +36,11 @@ final class WatchedFiles<T> {
         T read(List<PemFile> files) throws IOException;
     }
 
+    private record Loaded<T>(List<PemFile> files, T value) {}
+
     private final List<Path> paths;
     private final Reader<T> reader;
-    private volatile T value;
+    private volatile Loaded<T> loaded;
     private volatile boolean hasReloadFailed;
     // Guarded by this. Hashes, because the files contain secrets.
     private String judged;
@@ -48,7 +50,7 @@ final class WatchedFiles<T> {
         this.paths = List.copyOf(paths);
         this.reader = reader;
         Content content = Content.of(paths);
-        this.value = content.parse(paths, reader);
+        this.loaded = content.parse(paths, reader);
         this.judged = content.hash();
         this.lastSeen = judged;
     }
@@ -61,7 +63,12 @@ final class WatchedFiles<T> {
     }
 
     T value() {
-        return value;
+        return loaded.value();
+    }
+
+    /** Returns the content from which the value was created. */
+    List<PemFile> files() {
+        return loaded.files();
     }
 
     /** Returns whether the value comes from an earlier content, because the present one cannot be used. */
@@ -104,7 +111,7 @@ final class WatchedFiles<T> {
         }
         judged = found.hash();
         try {
-            value = found.parse(paths, reader);
+            loaded = found.parse(paths, reader);
             hasReloadFailed = false;
             LOG.info("{} changed; new connections use the new content", paths);
         } catch (IOException | RuntimeException e) {
@@ -152,7 +159,7 @@ final class WatchedFiles<T> {
             }
         }
 
-        <T> T parse(List<Path> paths, Reader<T> reader) throws IOException {
+        <T> Loaded<T> parse(List<Path> paths, Reader<T> reader) throws IOException {
             if (failure != null) {
                 throw failure;
             }
@@ -160,7 +167,7 @@ final class WatchedFiles<T> {
             for (int i = 0; i < files.size(); i++) {
                 parsed.add(PemFile.parse(paths.get(i), files.get(i)));
             }
-            return reader.read(parsed);
+            return new Loaded<>(parsed, reader.read(parsed));
         }
     }
 }
