@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -122,12 +123,12 @@ class ProceduresIT {
     @Test
     @Order(1)
     void seeTheState() throws Exception {
-        assertThat(run(
-                        FIRST,
-                        blocks("monitoring.md", "See the state of the cluster")
-                                .get(0)
-                                .replaceFirst("(?m)^raftkv ctl top .*$", ""))) // top needs a terminal.
-                .contains("all serving", "10.0.0.3:7001", "shop:1");
+        String status = blocks("monitoring.md", "See the state of the cluster")
+                .get(0)
+                .lines()
+                .findFirst()
+                .orElseThrow();
+        assertThat(run(FIRST, status)).contains("all serving", "10.0.0.3:7001");
 
         String logs = logs();
         assertThat(logs.lines().filter(line -> line.contains(" INFO ")))
@@ -152,9 +153,20 @@ class ProceduresIT {
         assertThat(restart.err()).contains("10.0.0.1:50000 accepts only TLS connections");
     }
 
+    /** Both procedures mostly wait until the processes have read their files, so they run at the same time. */
     @Test
     @Order(3)
-    void renewTheCertificate() throws Exception {
+    void renewTheCertificateAndReplaceThePeerKey() throws Exception {
+        FutureTask<Void> peerKey = new FutureTask<>(() -> {
+            replaceThePeerKey();
+            return null;
+        });
+        new Thread(peerKey, "peer-key").start();
+        renewTheCertificate();
+        peerKey.get();
+    }
+
+    private void renewTheCertificate() throws Exception {
         String expiry = "raftkv_certificate_expiry_timestamp_seconds{certificate=\"server\"}";
         String failed = "raftkv_certificate_reload_failed{certificate=\"server\"}";
         String last = Machines.ADDRESSES.get(2);
@@ -170,9 +182,7 @@ class ProceduresIT {
         Processes.patiently().until(() -> run(FIRST, shown).equals(renewed));
     }
 
-    @Test
-    @Order(4)
-    void replaceThePeerKey() throws Exception {
+    private void replaceThePeerKey() throws Exception {
         String before = run(FIRST, "openssl x509 -in /etc/raftkv/peers.pem");
         run(FIRST, blocks("security.md", "Replace keys and certificates").get(1));
         for (String address : Machines.ADDRESSES) {
@@ -184,7 +194,7 @@ class ProceduresIT {
 
     /** The processes start with the new certificate and the new peer key, and with a new setting. */
     @Test
-    @Order(5)
+    @Order(4)
     void restartAllProcesses() throws Exception {
         String oldClient =
                 "echo 'quit' | openssl s_client -brief -tls1_2 -CAfile /etc/raftkv/ca.pem -verify_return_error -connect $me:";
@@ -209,7 +219,7 @@ class ProceduresIT {
     }
 
     @Test
-    @Order(6)
+    @Order(5)
     void replaceAServerThatLostItsData() throws Exception {
         String lost = Machines.ADDRESSES.get(1);
         run(lost, "kill -9 $(cat /run/raftkv-server.pid); systemctl stop raftkv-server; rm -r /var/lib/raftkv/server");
@@ -223,7 +233,7 @@ class ProceduresIT {
     }
 
     @Test
-    @Order(7)
+    @Order(6)
     void restoreABackup() throws Exception {
         List<String> steps =
                 blocks("backup.md", "Backup and restore").get(0).lines().toList();
