@@ -88,6 +88,7 @@ public final class KvServer implements AutoCloseable {
         PeerConnector peers = new PeerConnector(security.toMembers());
         this.table = new ShardTable(folder.serverId(), config.announce(), memory, peers);
         memory.cache().begin(config.eviction(), () -> table.state().level(), config.engine() == StorageEngine.ROCKSDB);
+        table.setReadsAtFollowers(config.followerReads());
         this.loops = SocketIo.newLoops(loopCount(config), new DefaultThreadFactory("raftkv-kvserver-loop"));
         this.control = new ScheduledThreadPoolExecutor(1, new DefaultThreadFactory("raftkv-kvserver-control", true));
         control.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * shard map.
  *
  * <p>The number of a shard selects its leader in the list of servers. Only where a server would lead more than its share, the shard
- * gets another leader. So few leaders change when shards come and go; each change interrupts a shard for a moment.
+ * gets another leader. So few leaders change when shards come and go; each change interrupts a shard for a moment. With the
+ * setting {@code leaders together}, the first server of a group that is up leads all its shards.
  *
  * <p>Threads: the control thread.
  */
@@ -29,7 +31,7 @@ public final class LeaderBalancer {
     /** The preferred leader that each replica has received. */
     private final Map<ShardGroup, ReplicaId> sent = new HashMap<>();
 
-    /** Preferred leaders by shard, computed from the map with {@link #preferredVersion}. */
+    /** Preferred leaders by shard, as of the last round or the last new map. */
     private Map<Integer, HostPort> preferred = Map.of();
 
     private long preferredVersion = -1;
@@ -43,6 +45,7 @@ public final class LeaderBalancer {
         ClusterState known = table.state();
         List<ShardGroup> groups = table.groups();
         sent.keySet().retainAll(groups);
+        preferredVersion = -1;
         groups.forEach(group -> prefer(known, group));
     }
 
@@ -57,7 +60,7 @@ public final class LeaderBalancer {
     private void prefer(ClusterState known, ShardGroup group) {
         if (preferredVersion != known.map().version()) {
             preferredVersion = known.map().version();
-            preferred = preferred(known.map());
+            preferred = preferred(table);
         }
         ReplicaId leader = replicaAt(known, group, preferred.get(group.shard()));
         if (leader != null && !leader.equals(sent.put(group, leader))) {
@@ -66,7 +69,25 @@ public final class LeaderBalancer {
     }
 
     /** Returns the preferred leader of each shard. */
-    public static Map<Integer, HostPort> preferred(ShardMap map) {
+    public static Map<Integer, HostPort> preferred(ShardTable table) {
+        ShardMap map = table.state().map();
+        if (!table.leadersTogether()) {
+            return preferred(map);
+        }
+        Map<Integer, HostPort> byGroup = new TreeMap<>();
+        map.groups().forEach((gid, servers) -> servers.stream()
+                .map(HostPort::parse)
+                .filter(table::isAlive)
+                .findFirst()
+                .ifPresent(first -> byGroup.put(gid, first)));
+        return IntStream.range(0, map.shards())
+                .boxed()
+                .filter(shard -> byGroup.containsKey(map.gids().get(shard)))
+                .collect(Collectors.toMap(
+                        shard -> shard, shard -> byGroup.get(map.gids().get(shard))));
+    }
+
+    static Map<Integer, HostPort> preferred(ShardMap map) {
         Map<Integer, HostPort> preferred = new TreeMap<>();
         map.groups().forEach((gid, servers) -> {
             List<Integer> shards = IntStream.range(0, map.shards())

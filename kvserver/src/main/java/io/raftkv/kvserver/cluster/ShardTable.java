@@ -75,6 +75,9 @@ public final class ShardTable implements ShardFinder {
     private final AtomicLong changes = new AtomicLong();
     private volatile @Nullable Topology topology;
 
+    private volatile boolean readsAtFollowers;
+    private volatile boolean leadersTogether;
+
     /**
      * Creates a table whose shards may use the whole heap.
      *
@@ -217,6 +220,25 @@ public final class ShardTable implements ShardFinder {
             }
         }
         return false;
+    }
+
+    /** Returns whether the replicas of this server serve the reads of its plain port. */
+    public boolean readsAtFollowers() {
+        return readsAtFollowers;
+    }
+
+    public void setReadsAtFollowers(boolean isOn) {
+        readsAtFollowers = isOn;
+    }
+
+    /** Returns whether one server should lead all shards of its group. */
+    public boolean leadersTogether() {
+        return leadersTogether;
+    }
+
+    public void setLeadersTogether(boolean isOn) {
+        leadersTogether = isOn;
+        changed();
     }
 
     /** Adds a replica of this server. */

@@ -4,8 +4,10 @@ import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.Genesis;
 import io.raftkv.protocol.Placement;
+import io.raftkv.protocol.ShardMap;
 import io.raftkv.raft.ReplicaId;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
@@ -26,8 +28,9 @@ import org.jspecify.annotations.Nullable;
  * @param mapVersion the version of the shard map
  * @param nodes all servers, by address
  * @param shards by shard
+ * @param masters the server for which clients see another one as a replica, by that replica
  */
-public record Topology(long change, long mapVersion, List<Node> nodes, List<Shard> shards) {
+public record Topology(long change, long mapVersion, List<Node> nodes, List<Shard> shards, Map<Node, Node> masters) {
     public Topology {
         nodes = List.copyOf(nodes);
         shards = List.copyOf(shards);
@@ -72,6 +75,11 @@ public record Topology(long change, long mapVersion, List<Node> nodes, List<Shar
         return leader == null ? null : leader.address();
     }
 
+    /** Returns the servers that clients see as the replicas of a server. */
+    public List<Node> replicasOf(Node master) {
+        return nodes.stream().filter(node -> master.equals(masters.get(node))).toList();
+    }
+
     static Topology of(ShardTable table, long change) {
         ClusterState state = table.state();
         Map<String, Node> nodes = new TreeMap<>();
@@ -99,7 +107,35 @@ public record Topology(long change, long mapVersion, List<Node> nodes, List<Shar
         List<Node> shown = nodes.values().stream()
                 .filter(node -> node.alive() || wanted.contains(node.address()))
                 .toList();
-        return new Topology(change, state.map().version(), shown, shards);
+        return new Topology(
+                change,
+                state.map().version(),
+                shown,
+                shards,
+                table.leadersTogether() ? masters(state.map(), shards, nodes) : Map.of());
+    }
+
+    /** Redis has one role for each node. So a server is a replica only if it leads nothing, and one server leads all shards of its group. */
+    private static Map<Node, Node> masters(ShardMap map, List<Shard> shards, Map<String, Node> nodes) {
+        Map<Integer, Set<@Nullable Node>> leadersOf = new HashMap<>();
+        Set<@Nullable Node> leaders = new HashSet<>();
+        for (Shard shard : shards) {
+            leadersOf
+                    .computeIfAbsent(map.gids().get(shard.number()), gid -> new HashSet<>())
+                    .add(shard.leader());
+            leaders.add(shard.leader());
+        }
+        Map<Node, Node> masters = new HashMap<>();
+        leadersOf.forEach((gid, ofGroup) -> {
+            Node master = ofGroup.size() == 1 ? ofGroup.iterator().next() : null;
+            for (String address : map.groups().getOrDefault(gid, List.of())) {
+                Node node = nodes.get(HostPort.parse(address).toString());
+                if (master != null && node != null && !leaders.contains(node)) {
+                    masters.put(node, master);
+                }
+            }
+        });
+        return masters;
     }
 
     private static Shard shardOf(

@@ -308,6 +308,11 @@ public final class Command {
         return read == null;
     }
 
+    /** Returns whether this is a read whose result is the same at all replicas. WATCH and OBJECT also need the memory of the leader. */
+    public boolean readsOnlyData() {
+        return read != null && !spec.name().equals("watch") && !spec.name().equals("object");
+    }
+
     /** Returns whether the command never has keys. */
     public boolean isKeyless() {
         return spec.firstKey() == 0 && spec.finder() == null;

@@ -31,6 +31,9 @@ public final class LeaderLink {
          */
         void execute(int shard, ShardWork work, @Nullable PlainCache cache, Reply reply);
 
+        /** Executes reads at the replica of this server. If only the leader can serve them, {@code reply} receives an error. */
+        void readAtReplica(int shard, ShardWork.Read work, Reply reply);
+
         /**
          * Executes a command when its keys have something for it.
          *
@@ -105,6 +108,28 @@ public final class LeaderLink {
      * @param completion receives a {@link RespValue}, perhaps an error
      */
     void send(ShardWork work, Reply reply, Completion completion) {
+        if (!(work instanceof ShardWork.Read read && isForFollower(read))) {
+            sendToLeader(work, reply, completion);
+            return;
+        }
+        local.readAtReplica(shard, read, new ResultReply(reply, value -> {
+            if (value instanceof RespValue.Array) {
+                completion.succeeded(value);
+            } else {
+                sendToLeader(work, reply, completion);
+            }
+        }));
+    }
+
+    private boolean isForFollower(ShardWork.Read read) {
+        ShardGroup group = table.readsAtFollowers() && cache == null ? table.group(shard) : null;
+        return group != null
+                && !group.leads()
+                && group.view().leader() != null
+                && read.commands().stream().allMatch(queued -> queued.command().readsOnlyData());
+    }
+
+    private void sendToLeader(ShardWork work, Reply reply, Completion completion) {
         ShardGroup group = table.group(shard);
         boolean leads = group != null && group.leads();
         HostPort leader = leads ? null : leader();

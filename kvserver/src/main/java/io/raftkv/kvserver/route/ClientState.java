@@ -48,6 +48,9 @@ public final class ClientState implements MeasuredClient {
     /** Whether the client has sent MONITOR. */
     public boolean isMonitor;
 
+    /** Whether the client has sent READONLY. Then followers serve its reads. */
+    public boolean readsAtFollowers;
+
     public boolean isClosed;
 
     /** See {@link #isDismissed()}. */

@@ -87,8 +87,11 @@ public final class ClusterRoute implements Route {
             shards.writeInOrder(new ShardWrite(slot, keys, RequestSize.of(args), needsMemory, encoder), reply);
         } else {
             ShardRead read = new DataRead(command, new Args(args, level), statistics);
-            shards.inOrder(ShardTask.read(keys, notifier.observed(client.tracked, keys, read)), reply)
-                    .submit();
+            ShardRead observed = notifier.observed(client.tracked, keys, read);
+            ShardTask task = ShardTask.read(keys, observed);
+            // Only the leader sends invalidations and events.
+            boolean isForAny = client.readsAtFollowers && observed == read && command.readsOnlyData();
+            shards.inOrder(isForAny ? task.atAnyReplica() : task, reply).submit();
         }
     }
 

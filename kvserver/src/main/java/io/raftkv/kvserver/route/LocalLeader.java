@@ -93,14 +93,7 @@ public final class LocalLeader implements LeaderLink.Leader {
         try {
             int slot = KeySlot.firstSlot(shard, table.shards());
             if (work instanceof ShardWork.Read read) {
-                int database =
-                        read.commands().isEmpty() ? 0 : read.commands().get(0).database();
-                ShardRead batch = new Batch(
-                        read, check(read.commands()), reply.connection().maxReplyBytes());
-                if (cache != null) {
-                    batch = cache.observed(shard, keysRead(read.commands()), batch);
-                }
-                shards.submit(ShardTask.readShard(slot, database, batch), withTickets(shard, read.commands(), reply));
+                shards.submit(task(shard, read, cache, reply), withTickets(shard, read.commands(), reply));
             } else if (work instanceof ShardWork.Write write) {
                 write(shard, slot, write, withTickets(shard, write.commands(), reply));
             } else if (work instanceof ShardWork.Exec exec) {
@@ -125,6 +118,26 @@ public final class LocalLeader implements LeaderLink.Leader {
         } catch (CommandException e) {
             reply.send(e.reply());
         }
+    }
+
+    @Override
+    public void readAtReplica(int shard, ShardWork.Read work, Reply reply) {
+        try {
+            shards.submit(task(shard, work, null, reply).atAnyReplica(), reply);
+        } catch (CommandException e) {
+            reply.send(e.reply());
+        }
+    }
+
+    private ShardTask task(int shard, ShardWork.Read read, @Nullable PlainCache cache, Reply reply)
+            throws CommandException {
+        int database = read.commands().isEmpty() ? 0 : read.commands().get(0).database();
+        ShardRead batch =
+                new Batch(read, check(read.commands()), reply.connection().maxReplyBytes());
+        return ShardTask.readShard(
+                KeySlot.firstSlot(shard, table.shards()),
+                database,
+                cache == null ? batch : cache.observed(shard, keysRead(read.commands()), batch));
     }
 
     /** Returns a reply with the tickets of {@link AbsentKeys}. A client waits for its WATCH, so that is the last of its commands. */

@@ -8,6 +8,7 @@ import io.raftkv.kvserver.route.Handlers;
 import io.raftkv.protocol.RedisNames;
 import io.raftkv.protocol.ShardMap;
 import io.raftkv.protocol.ShardRouting;
+import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandTable;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
@@ -35,8 +36,15 @@ final class ServerCommands {
             Handlers.add(rows, name, (connection, args, reply) -> reply.error(refusal));
         }
         Handlers.add(rows, "asking", (connection, args, reply) -> reply.ok()); // No server replies ASK.
-        Handlers.add(rows, "readonly", (connection, args, reply) -> reply.ok());
-        Handlers.add(rows, "readwrite", (connection, args, reply) -> reply.ok());
+        Handlers.add(rows, "readonly", readsAtFollowers(true));
+        Handlers.add(rows, "readwrite", readsAtFollowers(false));
+    }
+
+    private static CommandHandler readsAtFollowers(boolean isOn) {
+        return (connection, args, reply) -> {
+            ClientState.of(connection).readsAtFollowers = isOn;
+            reply.ok();
+        };
     }
 
     /** Lets the errors say why commands of Redis are missing. All other commands must be in the table. */

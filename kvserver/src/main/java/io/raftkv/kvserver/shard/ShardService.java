@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the requests for one shard. The leader proposes writes and reads its state. Other replicas redirect the client to the
- * leader.
+ * leader, except for reads that they may serve themselves.
  *
  * <p>Requests that cannot be served now are held, because clients handle errors badly. During an election, Java clients pass
  * CLUSTERDOWN to the application at once. Under overload, clients take an error as the result of their request.
@@ -50,6 +50,7 @@ final class ShardService {
     private final HeldRequests held;
     private final BlockedRequests blocked;
     private final ShardReads reads;
+    private final ReadsAtFollower followerReads;
     private final ShardWrites writes;
     /** Reads that wait for an entry with the present time. */
     private List<Request> waitForTime = new ArrayList<>();
@@ -82,6 +83,8 @@ final class ShardService {
         this.blocked = new BlockedRequests(group, state, directory.memory(), this::execute);
         this.leader = new KnownLeader(group, directory);
         this.reads = new ShardReads(group, state, eviction);
+        this.followerReads =
+                new ReadsAtFollower(group, state, reads, directory.memory().cache(), this::redirectOrHold);
         this.writes = new ShardWrites(group, state, sessions, directory.memory(), eviction);
     }
 
@@ -101,6 +104,8 @@ final class ShardService {
         } else if (leader.isSelf() && (held.isEmpty() || !request.isWrite())) {
             // Reads may overtake held writes. PipelineOrder keeps the order for each connection and key.
             submit(request);
+        } else if (request.task.isForAnyReplica() && leader.isElsewhere() && followerReads.arePossible()) {
+            followerReads.serve(request);
         } else {
             redirectOrHold(request);
         }

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param takesMemory whether the write is refused above {@code maxmemory}
  * @param read null for a write
  * @param blocking null if the command never waits for its keys
+ * @param isForAnyReplica whether a follower may serve this read
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 public record ShardTask(
@@ -25,27 +26,28 @@ public record ShardTask(
         @Nullable Bytes write,
         boolean takesMemory,
         @Nullable ShardRead read,
-        @Nullable BlockingCall blocking) {
+        @Nullable BlockingCall blocking,
+        boolean isForAnyReplica) {
     private static final long[] NO_KEYS = {};
 
     /** Creates a write of keys in one hash slot. */
     public static ShardTask write(Key[] keys, Bytes write, boolean takesMemory) {
-        return new ShardTask(keys[0].hashSlot(), 0, positionsOf(keys), write, takesMemory, null, null);
+        return new ShardTask(keys[0].hashSlot(), 0, positionsOf(keys), write, takesMemory, null, null, false);
     }
 
     /** Creates a read of keys in one hash slot. */
     public static ShardTask read(Key[] keys, ShardRead read) {
-        return new ShardTask(keys[0].hashSlot(), 0, positionsOf(keys), null, false, read, null);
+        return new ShardTask(keys[0].hashSlot(), 0, positionsOf(keys), null, false, read, null, false);
     }
 
     /** Creates a write of any keys of the shard that holds a hash slot. */
     public static ShardTask writeShard(int hashSlot, Bytes write, boolean takesMemory) {
-        return new ShardTask(hashSlot, 0, NO_KEYS, write, takesMemory, null, null);
+        return new ShardTask(hashSlot, 0, NO_KEYS, write, takesMemory, null, null, false);
     }
 
     /** Creates a read of any keys of the shard that holds a hash slot. */
     public static ShardTask readShard(int hashSlot, int database, ShardRead read) {
-        return new ShardTask(hashSlot, database, NO_KEYS, null, false, read, null);
+        return new ShardTask(hashSlot, database, NO_KEYS, null, false, read, null, false);
     }
 
     /**
@@ -55,7 +57,13 @@ public record ShardTask(
      * @param write null if the command only reads
      */
     public static ShardTask blocking(int hashSlot, @Nullable Bytes write, boolean takesMemory, BlockingCall call) {
-        return new ShardTask(hashSlot, call.database(), NO_KEYS, write, takesMemory, write == null ? call : null, call);
+        return new ShardTask(
+                hashSlot, call.database(), NO_KEYS, write, takesMemory, write == null ? call : null, call, false);
+    }
+
+    /** Returns this read as one that a follower may serve. It stays linearizable. */
+    public ShardTask atAnyReplica() {
+        return new ShardTask(hashSlot, database, positions, write, takesMemory, read, blocking, true);
     }
 
     private static long[] positionsOf(Key[] keys) {

@@ -17,6 +17,7 @@ import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import io.raftkv.resp.SubcommandTable;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -39,6 +40,8 @@ final class ClusterCommands {
 
     SubcommandTable table() {
         CommandHandler none = (connection, args, reply) -> reply.send(RespValue.array());
+        CommandHandler replicas =
+                (connection, args, reply) -> reply.send(text().replicas(new String(args[2], StandardCharsets.UTF_8)));
         return new SubcommandTable(KvCommands.get("cluster"))
                 .on("slots", (connection, args, reply) -> reply.send(text().slots()))
                 .on("nodes", (connection, args, reply) -> reply.send(new RespValue.Verbatim("txt", text().nodes())))
@@ -51,8 +54,8 @@ final class ClusterCommands {
                         "myshardid",
                         (connection, args, reply) -> reply.send(RespValue.bulk(Topology.nodeIdOf(table.serverId()))))
                 .on("links", none)
-                .on("replicas", none)
-                .on("slaves", none)
+                .on("replicas", replicas)
+                .on("slaves", replicas)
                 .on("keyslot", (connection, args, reply) -> reply.integer(KeySlot.of(args[2])))
                 .on("countkeysinslot", Handlers.checked(this::count))
                 .on("getkeysinslot", Handlers.checked(this::keys))

@@ -10,13 +10,13 @@ import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replies of CLUSTER for one topology. Each server appears as a master with the hash slots of the shards that it leads. No
- * server appears as a replica, because Redis has one role per node, and Raft has one role per shard. Some clients store the last
- * role of a node, and send SCAN and DBSIZE only to masters.
+ * The replies of CLUSTER for one topology. Each server appears as a master with the hash slots of the shards that it leads. A
+ * server appears as a replica only with the setting {@code leaders together}, see {@link Topology#masters}.
  *
  * <p>Threads: immutable.
  */
@@ -77,8 +77,12 @@ final class ClusterText {
         List<RespValue> rows = new ArrayList<>();
         for (Range range : ranges) {
             if (range.leader() != null) {
-                rows.add(RespValue.array(
+                List<RespValue> row = new ArrayList<>(List.of(
                         RespValue.integer(range.first()), RespValue.integer(range.last()), endpoint(range.leader())));
+                topology.replicasOf(range.leader()).stream()
+                        .filter(Node::alive)
+                        .forEach(replica -> row.add(endpoint(replica)));
+                rows.add(RespValue.array(row));
             }
         }
         return RespValue.array(rows);
@@ -93,31 +97,45 @@ final class ClusterText {
     }
 
     private String renderNodes() {
-        StringBuilder out = new StringBuilder();
-        for (Node node : topology.nodes()) {
-            out.append(node.id())
-                    .append(' ')
-                    .append(node.address())
-                    .append('@')
-                    .append(node.address().port()) // Peers use the same port.
-                    .append(node.self() ? " myself,master" : node.alive() ? " master" : " master,fail")
-                    .append(" - 0 0 ")
-                    .append(topology.mapVersion())
-                    .append(node.alive() ? " connected" : " disconnected");
-            for (Range range : rangesOf(node)) {
-                out.append(' ').append(range.first());
-                if (range.last() > range.first()) {
-                    out.append('-').append(range.last());
-                }
+        return topology.nodes().stream().map(node -> line(node) + "\n").collect(Collectors.joining());
+    }
+
+    /** Returns the reply to CLUSTER REPLICAS. */
+    RespValue replicas(String id) {
+        return RespValue.array(topology.nodes().stream()
+                .filter(node -> node.id().equals(id))
+                .flatMap(master -> topology.replicasOf(master).stream())
+                .map(replica -> RespValue.bulk(line(replica)))
+                .toList());
+    }
+
+    private String line(Node node) {
+        Node master = topology.masters().get(node);
+        StringBuilder out = new StringBuilder(node.id())
+                .append(' ')
+                .append(node.address())
+                .append('@')
+                .append(node.address().port()) // Peers use the same port.
+                .append(node.self() ? " myself," : " ")
+                .append(master == null ? "master" : "slave")
+                .append(node.alive() ? " " : ",fail ")
+                .append(master == null ? "-" : master.id())
+                .append(" 0 0 ")
+                .append(topology.mapVersion())
+                .append(node.alive() ? " connected" : " disconnected");
+        for (Range range : rangesOf(node)) {
+            out.append(' ').append(range.first());
+            if (range.last() > range.first()) {
+                out.append('-').append(range.last());
             }
-            out.append('\n');
         }
         return out.toString();
     }
 
-    /** Returns one row for each server, because clients use the address of the master as the name of the row. */
+    /** Returns one row for each master, because clients use the address of the master as the name of the row. */
     private RespValue renderShards() {
         return RespValue.array(topology.nodes().stream()
+                .filter(node -> !topology.masters().containsKey(node))
                 .map(node -> new Fields()
                         .add(
                                 "slots",
@@ -125,18 +143,22 @@ final class ClusterText {
                                         .flatMap(range -> Stream.of(range.first(), range.last()))
                                         .map(RespValue::integer)
                                         .toList()))
-                        .add("nodes", RespValue.array(member(node)))
+                        .add(
+                                "nodes",
+                                Stream.concat(Stream.of(node), topology.replicasOf(node).stream())
+                                        .toList(),
+                                this::member)
                         .toReply())
                 .toList());
     }
 
-    private static RespValue member(Node node) {
+    private RespValue member(Node node) {
         return new Fields()
                 .add("id", node.id())
                 .add("port", node.address().port())
                 .add("ip", node.address().host())
                 .add("endpoint", node.address().host())
-                .add("role", "master")
+                .add("role", topology.masters().containsKey(node) ? "replica" : "master")
                 .add("replication-offset", 0) // Offsets have no meaning here, because each shard has its own log.
                 .add("health", node.alive() ? "online" : "fail")
                 .toReply();

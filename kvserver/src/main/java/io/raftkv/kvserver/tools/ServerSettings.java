@@ -3,6 +3,7 @@ package io.raftkv.kvserver.tools;
 import io.raftkv.access.AccessLog;
 import io.raftkv.access.UserGate;
 import io.raftkv.config.EventClasses;
+import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.metrics.ServerActivity;
@@ -44,6 +45,9 @@ final class ServerSettings {
         });
         EvictionRows.addTo(settings, shards.table.memory());
         TuningRows.addTo(settings);
+        ShardTable table = shards.table;
+        settings.add("follower-reads", "no", "yes", table::readsAtFollowers, table::setReadsAtFollowers)
+                .add("leaders", "spread", "together", table::leadersTogether, table::setLeadersTogether);
         SlowLog slowLog = statistics.slowLog();
         AccessLog refusals = gate.control().log();
         settings.add(PasswordSetting.NAME, new PasswordSetting(gate)::shown)

@@ -27,7 +27,9 @@ final class SettingChanges {
 
     private static final Set<String> OF_CLUSTER = Set.of(
             "acllog-max-len",
+            "follower-reads",
             "latency-monitor-threshold",
+            "leaders",
             "maxmemory-policy",
             "maxmemory-policy-overrides",
             "notify-keyspace-events",

@@ -11,6 +11,8 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -67,6 +69,16 @@ final class Settings {
                 throw new CommandException("RaftKV supports only '" + only + "'");
             }
             return () -> {};
+        });
+    }
+
+    /** Adds a setting that is one of two words. */
+    Settings add(String name, String off, String on, BooleanSupplier value, Consumer<Boolean> change) {
+        return add(name, () -> value.getAsBoolean() ? on : off, text -> {
+            if (!text.equalsIgnoreCase(off) && !text.equalsIgnoreCase(on)) {
+                throw new CommandException("argument must be '" + on + "' or '" + off + "'");
+            }
+            return () -> change.accept(text.equalsIgnoreCase(on));
         });
     }
 

@@ -35,8 +35,7 @@ final class StatusCommand implements CommandHandler {
 
     @Override
     public void command(RespConnection connection, byte[][] args, Reply reply) {
-        Map<Integer, HostPort> preferred =
-                LeaderBalancer.preferred(table.state().map());
+        Map<Integer, HostPort> preferred = LeaderBalancer.preferred(table);
         SortedMap<Integer, RespValue> rows = new TreeMap<>();
         table.waiting().forEach((shard, reason) -> rows.put(shard, waiting(shard, reason)));
         table.groups().forEach(group -> rows.put(group.shard(), open(group, preferred.get(group.shard()))));

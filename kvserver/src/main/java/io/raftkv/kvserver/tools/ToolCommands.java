@@ -199,6 +199,9 @@ public final class ToolCommands {
             if (client.order.isBlocked() || pause.holds(connection)) {
                 fields.flag('b');
             }
+            if (client.readsAtFollowers) {
+                fields.flag('r');
+            }
             if (client.isMonitor) {
                 fields.flag('O');
             }
@@ -207,6 +210,7 @@ public final class ToolCommands {
             messages.reset(connection);
             ClientState client = ClientState.of(connection);
             client.isMonitor = false;
+            client.readsAtFollowers = false;
             if (connection.isAtSecondPort()) {
                 client.database = PlainDatabases.inEngine(0);
             }

@@ -160,7 +160,8 @@ final class SimulatedShard implements Service<SimulatedShard.Sent> {
             new Delivery(
                             order,
                             directory,
-                            ShardTask.read(keys, view -> command.run(view, new Args(args, LEVEL))),
+                            ShardTask.read(keys, view -> command.run(view, new Args(args, LEVEL)))
+                                    .atAnyReplica(),
                             reply)
                     .submit();
         }

@@ -183,7 +183,15 @@ public record ServerConfig(
         MemoryLimit maxWriteBytes,
 
         EvictionSettings eviction,
-        PlacementSettings placement) {
+        PlacementSettings placement,
+
+        @Setting(
+                name = "follower-reads",
+                text =
+                        "Whether this server serves the reads of its plain port from its own replica. They stay linearizable. This takes load off the"
+                                + " leader. A value of `CONFIG SET` replaces it in the whole cluster, also after restarts.",
+                defaultValue = "false")
+        boolean followerReads) {
     static final int MIB = 1024 * 1024;
     static final int DEFAULT_WRITE_STEPS = 1_000_000_000;
     static final String DEFAULT_WRITE_BYTES = "85%";
@@ -261,7 +269,8 @@ public record ServerConfig(
                 DEFAULT_WRITE_STEPS,
                 MemoryLimit.parse(DEFAULT_WRITE_BYTES),
                 EvictionSettings.NONE,
-                PlacementSettings.NONE);
+                PlacementSettings.NONE,
+                false);
     }
 
     /** Starts with the defaults. The setting {@code ip} has none. */

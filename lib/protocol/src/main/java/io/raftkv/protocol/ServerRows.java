@@ -192,24 +192,18 @@ final class ServerRows {
     private static List<KvRow> cluster() {
         return new CommandRows("cluster")
                 .keyless("cluster", -2, "Returns the state of shards and servers.")
-                .differs("Every server is a master with the hash slots that it leads. There are no replicas.")
+                .differs(
+                        "Every server is a master with the hash slots that it leads. There are replicas only with [`leaders together`](operations.md#reads-at-followers).")
                 .keyless("routing", 2, "Returns the shard map and the leaders of the shards.", "stale")
                 .categories("@connection")
                 .keyless(
-                        "readonly", 1, "Does nothing, because the leader serves all reads.", "loading", "stale", "fast")
+                        "readonly", 1, "Lets followers serve the reads of this connection.", "loading", "stale", "fast")
                 .categories("@connection")
-                .differs("Has no effect, because the leader serves all reads.")
+                .differs("The reads stay linearizable.")
                 .keyless("asking", 1, "Does nothing, because no server replies ASK.", "fast")
                 .categories("@connection")
-                .keyless(
-                        "readwrite",
-                        1,
-                        "Does nothing, because the leader serves all reads.",
-                        "loading",
-                        "stale",
-                        "fast")
+                .keyless("readwrite", 1, "Ends READONLY.", "loading", "stale", "fast")
                 .categories("@connection")
-                .differs("Has no effect, because the leader serves all reads.")
                 .all();
     }
 
