@@ -151,7 +151,7 @@ public final class KvServer implements AutoCloseable {
         Limits limits = Limits.of(config, table.memory().heapBytes());
         Map<String, String> values = ServerConfig.SETTINGS.values(config);
         KvHandler handler = new KvHandler(table, limits, values, access, settings);
-        ServerPages pages = new ServerPages(table, replicas.counters(), replicas::startedNode, handler);
+        ServerPages pages = new ServerPages(table, replicas.counters(), replicas::startedNode, handler, security.tls());
         handler.setMetrics(pages::metrics);
         selectEvents(handler);
         HostPort operators = config.admin().listen();

@@ -92,7 +92,14 @@ class AdminPagesTest {
         String metrics;
         try (TestCluster cluster = new TestCluster(folder, 1, 1);
                 Coordinator node = Coordinator.start(config)) {
-            cluster.start(0, cluster.config(0).toBuilder().set("admin", server).build());
+            cluster.start(
+                    0,
+                    cluster.config(0).toBuilder()
+                            .set("admin", server)
+                            .set("tls-cert-file", certificate)
+                            .build());
+            assertThat(get(server, "/metrics"))
+                    .contains("raftkv_certificate_reload_failed{certificate=\"server\"} 0.0");
             assertThat(node.awaitReady(LONGEST)).isTrue();
             try (RoutingClient client = new RoutingClient()) {
                 client.ask(cluster.address(0), "PING");

@@ -2,6 +2,7 @@ package io.raftkv.kvserver.admin;
 
 import io.netty.channel.EventLoopGroup;
 import io.raftkv.access.PageGate;
+import io.raftkv.admin.CertificateMetrics;
 import io.raftkv.admin.HealthPage;
 import io.raftkv.admin.LoopCheck;
 import io.raftkv.admin.Metrics;
@@ -12,6 +13,7 @@ import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.sentinel.Sentinel;
 import io.raftkv.kvserver.service.KvHandler;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.net.tls.ServerTls;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.raft.RaftCounters;
 import io.raftkv.raft.driver.RaftNode;
@@ -30,13 +32,20 @@ public final class ServerPages {
     private final Supplier<@Nullable RaftNode> node;
     private final ClientMetrics clients;
     private final Sentinel sentinel;
+    private final @Nullable ServerTls tls;
     private final MetricsPage metrics = new MetricsPage(this::collect);
 
     /** @param node returns null until the node is open */
-    public ServerPages(ShardTable table, RaftCounters counters, Supplier<@Nullable RaftNode> node, KvHandler handler) {
+    public ServerPages(
+            ShardTable table,
+            RaftCounters counters,
+            Supplier<@Nullable RaftNode> node,
+            KvHandler handler,
+            @Nullable ServerTls tls) {
         this.table = table;
         this.counters = counters;
         this.node = node;
+        this.tls = tls;
         this.clients = new ClientMetrics(handler);
         this.sentinel = handler.sentinel();
     }
@@ -79,6 +88,7 @@ public final class ServerPages {
                 table.groups().stream().mapToLong(ShardGroup::evictedKeys).sum());
         DiskMetrics.add(metrics, table.disk());
         clients.addTo(metrics);
+        CertificateMetrics.add(metrics, tls);
         RaftNodeMetrics.add(metrics, counters, node.get());
     }
 }
