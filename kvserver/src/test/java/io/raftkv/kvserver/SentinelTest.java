@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftkv.config.DatabaseLayout;
 import io.raftkv.config.ReadPolicy;
 import io.raftkv.resp.RespValue;
 import io.raftkv.testkit.Patience;
@@ -80,6 +81,25 @@ class SentinelTest {
                 listener.unsubscribe();
                 Patience.get(listening);
             }
+        }
+    }
+
+    @Test
+    void serversAlsoAgreeIfTheDatabasesHaveDifferentLeaders() throws Exception {
+        try (TestCluster cluster =
+                        new TestCluster(folder, 3, 1, 2, ReadPolicy.STRICT, DatabaseLayout.SPREAD).startAll();
+                RoutingClient clients = new RoutingClient()) {
+            int first = await().until(() -> master(cluster, 3), server -> server >= 0 && server < 3);
+            cluster.stop(first);
+            int second = await().until(() -> master(cluster, 3), server -> server >= 0 && server != first);
+            await().until(() -> IntStream.range(0, 4)
+                    .filter(server -> server != first)
+                    .allMatch(server -> master(cluster, server) == second));
+            assertThat(clients.ask(cluster.plain(second), "SENTINEL", "HELP").asList())
+                    .isNotEmpty();
+            assertThat(clients.ask(cluster.plain(second), "SENTINEL", "MYID", "x")
+                            .isError())
+                    .isTrue();
         }
     }
 

@@ -4,20 +4,29 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.netty.channel.EventLoopGroup;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.coordinator.Coordinator;
+import io.raftkv.net.SocketIo;
+import io.raftkv.overview.ClusterView;
+import io.raftkv.overview.ReplicaReader;
 import io.raftkv.protocol.Plan;
+import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -85,6 +94,18 @@ class SpareServersTest {
         });
     }
 
+    /** Otherwise a rolling restart would wait for a server that was replaced. */
+    private static Set<String> serversOfStatus(CoordinatorClient client) {
+        EventLoopGroup loops = SocketIo.newLoops(1, new DefaultThreadFactory("test-loop", true));
+        try (ReplicaReader reader = new ReplicaReader(loops, RespClient.Options.DEFAULT)) {
+            ClusterView view = ClusterView.read(client, reader);
+            return Stream.concat(view.replicas().keySet().stream(), view.silent().keySet().stream())
+                    .collect(Collectors.toSet());
+        } finally {
+            loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
+        }
+    }
+
     @Test
     void serversTakeThePlacesOfDeadOnesAndAFalseAlarmCostsOnlyACopy() throws Exception {
         try (CoordinatorClient client = CoordinatorClient.open(ClientConfig.of(List.of(coordinator.address())));
@@ -105,6 +126,8 @@ class SpareServersTest {
             running.remove(0).close();
             awaitVoters(client, 3, 1, 2);
 
+            assertThat(serversOfStatus(client)).doesNotContain(addresses.get(0).toString());
+
             start(0, "folder-0");
             await().until(() -> client.plan().servers().stream().anyMatch(Plan.Server::isSpare));
             await().until(() ->
@@ -112,8 +135,11 @@ class SpareServersTest {
 
             // The spare server has the wrong zone for this place.
             long lost = client.servers().get(addresses.get(1).toString());
+            client.setReplaceAfterMs(0);
             running.remove(1).close();
             start(1, "empty");
+            await().until(() -> clients.ask(addresses.get(1), "RKV.STATUS").isError());
+            client.setReplaceAfterMs(1_000);
             await().until(() -> client.servers().getOrDefault(addresses.get(1).toString(), lost) != lost);
             awaitVoters(client, 3, 1, 2);
             assertThat(client.plan().done())

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
 import java.util.List;
 
 /**
@@ -116,6 +117,10 @@ public final class CertificateFolder {
                 .validDays(days)
                 .issuedBy(issuer())
                 .pem();
+    }
+
+    Instant authorityEnd() throws IOException {
+        return issuer().certificate().getNotAfter().toInstant();
     }
 
     private IssuedCertificate issuer() throws IOException {

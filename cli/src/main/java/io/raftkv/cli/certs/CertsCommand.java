@@ -5,6 +5,8 @@ import io.raftkv.cli.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -76,7 +78,20 @@ public final class CertsCommand implements Callable<Integer> {
         } else {
             create(files);
         }
+        warnOfAuthority(files);
         return ExitCode.OK;
+    }
+
+    private void warnOfAuthority(CertificateFolder files) throws IOException {
+        if (hosts.isEmpty() && clients.isEmpty() && !renews) {
+            return;
+        }
+        Instant end = files.authorityEnd();
+        if (end.isBefore(Instant.now().plus(Duration.ofDays(days)))) {
+            console.err()
+                    .println("warning: " + files.authority() + " expires at " + end
+                            + ", and the new certificates are refused from then on");
+        }
     }
 
     private void renew(CertificateFolder files) throws IOException {

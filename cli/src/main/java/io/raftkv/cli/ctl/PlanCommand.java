@@ -43,7 +43,7 @@ final class PlanCommand implements Callable<Integer> {
         session.print(summary(plan));
         plan.done()
                 .forEach(done -> session.print(
-                        "done at " + Instant.ofEpochMilli(done.timeMs()).truncatedTo(ChronoUnit.SECONDS) + ": "
+                        "decided at " + Instant.ofEpochMilli(done.timeMs()).truncatedTo(ChronoUnit.SECONDS) + ": "
                                 + done.action() + ": " + done.reason()));
         plan.steps().forEach(step -> session.print(line(step)));
         if (plan.steps().isEmpty()) {
@@ -67,13 +67,25 @@ final class PlanCommand implements Callable<Integer> {
             description = "Set how long a server must be dead before it is replaced. A new cluster has 10m.",
             footer = "Example: plan replace-after 30m")
     void replaceAfter(
-            @Parameters(paramLabel = "TIME|off", description = "At least 1s. Use off during a long maintenance.")
+            @Parameters(paramLabel = "TIME|off", description = "1s to 1440m. Use off during a long maintenance.")
                     String time) {
-        long ms = time.equalsIgnoreCase("off")
-                ? 0
-                : ClusterOptions.duration("replace-after", time).toMillis();
+        long ms = time.equalsIgnoreCase("off") ? 0 : milliseconds(time);
         session.coordinator().setReplaceAfterMs(ms);
         session.print(summary(session.coordinator().plan()));
+    }
+
+    private static long milliseconds(String time) {
+        String wrong = "'" + time + "' is not allowed; allowed: off, or 1s to 1440m";
+        long ms;
+        try {
+            ms = ClusterOptions.duration("replace-after", time).toMillis();
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(wrong, e);
+        }
+        if (ms < 1_000) {
+            throw new IllegalArgumentException(wrong);
+        }
+        return ms;
     }
 
     private static String summary(Plan plan) {

@@ -73,4 +73,12 @@ class CertsCommandTest {
         assertThat(withoutKey.err()).contains("ca.key is missing");
         assertThat(read("server.pem")).isEqualTo(server);
     }
+
+    @Test
+    void warnsOfACertificateThatOutlivesItsAuthority() {
+        assertThat(certs("--host", "kv.example").err()).isEmpty();
+        Run renewal = certs("--renew", "--days", "4000");
+        assertThat(renewal.code()).isZero();
+        assertThat(renewal.err()).contains("warning: " + folder.resolve("ca.pem") + " expires at");
+    }
 }

@@ -11,6 +11,7 @@ import java.util.Set;
  * @param ledShards the shards with a recent report of their leader
  * @param replying the ids of the servers that reply to one of these leaders
  * @param deadMs by address, for how long a server has been dead without a break
- * @param claimed the addresses of dead servers at which a server with an empty data folder has reported
+ * @param claimed by the address of a dead server, the zone of the server with an empty data folder that reports there
  */
-public record Evidence(Set<Integer> ledShards, Set<Long> replying, Map<String, Long> deadMs, Set<String> claimed) {}
+public record Evidence(
+        Set<Integer> ledShards, Set<Long> replying, Map<String, Long> deadMs, Map<String, String> claimed) {}

@@ -57,6 +57,7 @@ public final class Planner {
     public static Decision plan(Inventory cluster, Evidence evidence) {
         Planner planner = new Planner(cluster, evidence);
         planner.down.forEach(planner::replace);
+        cluster.map().groups().keySet().forEach(planner::showMoves);
         cluster.map().groups().keySet().forEach(planner::checkZones);
         return new Decision(planner.action, List.copyOf(planner.steps));
     }
@@ -115,23 +116,38 @@ public final class Planner {
 
     /** Returns whether a move is in progress that a new map would abort, and no move waits for the dead server. */
     private boolean movesWithout(Server dead) {
-        Set<Long> wanted = cluster.group(dead.gid()).stream().map(Server::id).collect(Collectors.toSet());
-        List<Set<Long>> moving = cluster.shardsOf(dead.gid()).stream()
+        List<Set<Long>> moving = moving(dead.gid());
+        return !moving.isEmpty() && moving.stream().allMatch(voters -> voters.contains(dead.id()));
+    }
+
+    /** Returns the present voters of each shard that moves to the servers of a group. */
+    private List<Set<Long>> moving(int gid) {
+        Set<Long> wanted = cluster.group(gid).stream().map(Server::id).collect(Collectors.toSet());
+        return cluster.shardsOf(gid).stream()
                 .map(shard -> cluster.voters().getOrDefault(shard, wanted))
                 .filter(voters -> !voters.equals(wanted))
                 .toList();
-        return !moving.isEmpty() && moving.stream().allMatch(voters -> voters.contains(dead.id()));
+    }
+
+    private void showMoves(int gid) {
+        int shards = moving(gid).size();
+        if (shards > 0) {
+            steps.add(new Plan.Step(
+                    0,
+                    "move " + shards + (shards == 1 ? " shard" : " shards") + " to the servers of group " + gid,
+                    "the map has changed; follow with: ctl wait"));
+        }
     }
 
     /** Prefers a server at the same address, and then one of the same zone. */
     private @Nullable Server successor(Server dead) {
-        if (evidence.claimed().contains(dead.address())) {
-            return dead;
-        }
+        Stream<Server> empty = Stream.ofNullable(evidence.claimed().get(dead.address()))
+                .map(zone -> new Server(dead.address(), 0, 0, zone, true, false));
         boolean dependsOnZone = vitalZone(cluster.group(dead.gid()).stream()).isPresent();
-        return spares.stream()
+        return Stream.concat(empty, spares.stream())
                 .filter(spare -> dependsOnZone || vitalZone(with(spare, dead)).isEmpty())
-                .min(Comparator.comparing((Server spare) -> !spare.zone().equals(dead.zone()))
+                .min(Comparator.comparing((Server spare) -> !spare.address().equals(dead.address()))
+                        .thenComparing(spare -> !spare.zone().equals(dead.zone()))
                         .thenComparing(spare -> spare.zone().isEmpty())
                         .thenComparingLong(spare -> with(spare, dead)
                                 .filter(other -> other.zone().equals(spare.zone()))
@@ -150,7 +166,7 @@ public final class Planner {
 
     private String missingSpare(Server dead) {
         String remedy = "; start a server with --spare" + (dead.zone().isEmpty() ? "" : " --zone " + dead.zone());
-        return spares.isEmpty()
+        return spares.isEmpty() && !evidence.claimed().containsKey(dead.address())
                 ? "there is no spare server" + remedy
                 : "with any spare server, group " + dead.gid() + " would depend on one zone" + remedy;
     }

@@ -29,14 +29,20 @@ public final class ServerWatch {
 
     private final Map<Integer, Seen> shards = new HashMap<>();
 
-    /** When each server has reported last. */
-    private final Map<Identity, Long> reportedMs = new HashMap<>();
+    /** @param isRepeated whether the server had reported before. After a single start by hand, nothing would take the address */
+    private record Reporter(long id, String zone, long timeMs, boolean isRepeated) {}
+
+    /** The last one at each address. */
+    private final Map<String, Reporter> reporters = new HashMap<>();
 
     private Map<Identity, Long> deadSinceMs = Map.of();
 
     /** Notes a report. That of a former leader does not replace a valid one of its successor. */
     public void add(ServerReport report, long nowMs) {
-        reportedMs.put(new Identity(report.address().toString(), report.server()), nowMs);
+        reporters.compute(
+                report.address().toString(),
+                (address, last) -> new Reporter(
+                        report.server(), report.zone(), nowMs, last != null && last.id() == report.server()));
         for (ServerReport.Shard shard : report.led()) {
             Seen known = shards.get(shard.number());
             if (known == null || known.shard().term() <= shard.term()) {
@@ -48,13 +54,13 @@ public final class ServerWatch {
     /** Returns the present evidence. Must be called more often than servers report. */
     public Evidence update(Inventory cluster, long nowMs) {
         shards.values().removeIf(seen -> nowMs - seen.timeMs() > REPORT_VALID_MS);
-        reportedMs.values().removeIf(timeMs -> nowMs - timeMs > CLAIM_VALID_MS);
+        reporters.values().removeIf(last -> nowMs - last.timeMs() > CLAIM_VALID_MS);
         Set<Long> replying = new HashSet<>();
         shards.values().forEach(seen -> replying.addAll(seen.shard().replying()));
 
         Map<Identity, Long> since = new HashMap<>();
         Map<String, Long> deadMs = new HashMap<>();
-        Set<String> claimed = new HashSet<>();
+        Map<String, String> claimed = new HashMap<>();
         for (Inventory.Server server : cluster.servers().values()) {
             if (server.gid() != 0
                     && !server.isUp()
@@ -64,20 +70,18 @@ public final class ServerWatch {
                 long beginMs = deadSinceMs.getOrDefault(identity, nowMs);
                 since.put(identity, beginMs);
                 deadMs.put(server.address(), nowMs - beginMs);
-                if (server.id() != 0 && isClaimed(identity, beginMs)) {
-                    claimed.add(server.address());
+                Reporter last = reporters.get(server.address());
+                if (last != null
+                        && last.isRepeated()
+                        && last.timeMs() >= beginMs
+                        && server.id() != 0
+                        && server.id() != last.id()) {
+                    claimed.put(server.address(), last.zone());
                 }
             }
         }
         deadSinceMs = since;
         return new Evidence(Set.copyOf(shards.keySet()), replying, deadMs, claimed);
-    }
-
-    private boolean isClaimed(Identity dead, long sinceMs) {
-        return reportedMs.entrySet().stream()
-                .anyMatch(report -> report.getKey().address().equals(dead.address())
-                        && report.getKey().id() != dead.id()
-                        && report.getValue() >= sinceMs);
     }
 
     private boolean areLed(List<Integer> numbers) {

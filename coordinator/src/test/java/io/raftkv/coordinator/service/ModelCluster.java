@@ -38,7 +38,7 @@ final class ModelCluster {
 
     static final class Server {
         final String address;
-        final PlacementSettings placement;
+        PlacementSettings placement;
         long id;
         boolean reachesCoordinator = true;
         boolean reachesPeers = true;
@@ -130,7 +130,8 @@ final class ModelCluster {
             return;
         } else if (apply(new Command.BindServer(server.address, server.id, FeatureLevel.NEWEST))
                 .isError()) {
-            planner.add(new ServerReport(server.id, HostPort.parse(server.address), List.of()));
+            planner.add(
+                    new ServerReport(server.id, HostPort.parse(server.address), server.placement.zone(), List.of()));
             return;
         }
         assertThat(apply(new Command.DescribeServer(server.id, server.placement)))
@@ -184,6 +185,7 @@ final class ModelCluster {
             ServerReport report = new ServerReport(
                     leader.id,
                     HostPort.parse(leader.address),
+                    "",
                     List.of(new ServerReport.Shard(shard, seconds, replying)));
             planner.add(ServerReport.parse(report.format()));
             SortedMap<Long, Long> replicas = new TreeMap<>();

@@ -2,9 +2,12 @@ package io.raftkv.coordinator.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftkv.config.HostPort;
+import io.raftkv.config.PlacementSettings;
 import io.raftkv.coordinator.service.ModelCluster.Server;
 import io.raftkv.coordinator.state.Command;
 import io.raftkv.protocol.Plan;
+import io.raftkv.protocol.ServerReport;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -127,6 +130,29 @@ class PlanExecutorTest {
                 .containsExactly("replace 127.0.0.1:1 by the empty server at its address");
         assertThat(cluster.groupOf(1)).contains(server.address);
         assertThat(cluster.isWhole()).isTrue();
+    }
+
+    @Test
+    void anEmptyFolderInTheWrongZoneIsNoSuccessor() {
+        Server server = runningGroup("a", "b", "c");
+        cluster.emptyFolder(server);
+        server.placement = new PlacementSettings("c", true);
+        cluster.run(DEAD_SECONDS);
+        assertThat(steps()).singleElement().asString().contains("group 1 would depend on one zone");
+    }
+
+    @Test
+    void aSingleStartWithAnEmptyFolderDoesNotDelayTheSpareServer() {
+        Server server = runningGroup("a", "b", "c");
+        Server spare = cluster.start("a", true);
+        server.setUp(false);
+        cluster.run(500);
+        cluster.planner.add(new ServerReport(99, HostPort.parse(server.address), "a", List.of()));
+        cluster.run(DEAD_SECONDS - 500);
+        assertThat(cluster.groupOf(1)).contains(spare.address);
+        assertThat(steps())
+                .containsExactly(
+                        "planned: move 6 shards to the servers of group 1: the map has changed; follow with: ctl wait");
     }
 
     @Test

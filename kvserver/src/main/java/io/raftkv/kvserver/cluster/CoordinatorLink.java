@@ -210,6 +210,7 @@ public final class CoordinatorLink implements AutoCloseable {
 
     /** The planner frees the address if its server stays dead. A spare server waits for that; another one must be started again. */
     private void addressIsTaken(CoordinatorException refusal) {
+        table.setAddressTaken(true);
         reporter.claimAddress();
         if (reporter.isSpare()) {
             failed(refusal);
@@ -283,6 +284,7 @@ public final class CoordinatorLink implements AutoCloseable {
         }
         String key = session.coordinator().bind(table.self(), table.serverId());
         table.update(state -> state.withClusterKey(key).withDatabases(DatabaseLayout.of(info.databases())));
+        table.setAddressTaken(false);
         reporter.bound(session.coordinator());
         session.join(0, table.self().toString());
     }

@@ -68,6 +68,7 @@ public final class ServerReporter {
         ServerReport report = new ServerReport(
                 table.serverId(),
                 table.self(),
+                placement.zone(),
                 table.led().stream().map(ServerReporter::of).toList());
         return coordinator.call("SERVER.REPORT", report.format()).exceptionally(failure -> {
             LOG.debug("the coordinator has not received a report: {}", failure.getMessage());

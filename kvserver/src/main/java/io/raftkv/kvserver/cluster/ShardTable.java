@@ -77,6 +77,7 @@ public final class ShardTable implements ShardFinder {
 
     private volatile boolean readsAtFollowers;
     private volatile boolean leadersTogether;
+    private volatile boolean isAddressTaken;
 
     /**
      * Creates a table whose shards may use the whole heap.
@@ -239,6 +240,15 @@ public final class ShardTable implements ShardFinder {
     public void setLeadersTogether(boolean isOn) {
         leadersTogether = isOn;
         changed();
+    }
+
+    /** Returns whether the coordinator refuses this server, because its address belongs to another one. */
+    public boolean isAddressTaken() {
+        return isAddressTaken;
+    }
+
+    void setAddressTaken(boolean isTaken) {
+        isAddressTaken = isTaken;
     }
 
     /** Adds a replica of this server. */

@@ -28,6 +28,7 @@ final class RosterLink {
     private static final int PATIENCE_MS = 5_000;
 
     private final ShardTable table;
+    private final int shard;
     private final EventLoop loop;
 
     /** The leader as the table had it at the last call. */
@@ -41,22 +42,34 @@ final class RosterLink {
     /** The request that has no reply yet. */
     private @Nullable CompletableFuture<RespValue> pending;
 
-    RosterLink(ShardTable table, EventLoop loop) {
+    /** Calls of {@link #send} since the last reply. */
+    private long unanswered = RosterKeeper.DOWN_TICKS;
+
+    RosterLink(ShardTable table, int shard, EventLoop loop) {
+        this.shard = shard;
         this.table = table;
         this.loop = loop;
     }
 
-    /** Sends a command unless the last one still waits. {@code onReply} receives only a reply of the leader. */
-    void send(int shard, String[] command, Consumer<RespValue> onReply) {
+    /**
+     * Sends a command unless the last one still waits. To be called at each tick.
+     *
+     * @param onReply receives only a reply of the leader
+     * @return whether the leader has replied lately
+     */
+    boolean send(String[] command, Consumer<RespValue> onReply) {
         HostPort leader = table.topology().ownerOf(shard);
         if (!Objects.equals(leader, known)) {
             known = leader;
             turnTo(leader);
         }
-        HostPort server = target;
-        if (server == null || pending != null) {
-            return;
+        if (target != null && pending == null) {
+            request(target, command, onReply);
         }
+        return ++unanswered < RosterKeeper.DOWN_TICKS;
+    }
+
+    private void request(HostPort server, String[] command, Consumer<RespValue> onReply) {
         if (connection == null) {
             connection = table.peers().connect(loop, server, RespClient.Options.DEFAULT.withProtocol(3));
         }
@@ -71,17 +84,18 @@ final class RosterLink {
                     }
                     pending = null;
                     if (failure == null && !reply.isError()) {
+                        unanswered = 0;
                         onReply.accept(reply);
                     } else {
                         LOG.debug("{} has not accepted a report: {}", server, failure == null ? reply : failure);
-                        turnTo(next(shard, server, reply));
+                        turnTo(next(server, reply));
                     }
                 },
                 loop);
     }
 
     /** Returns whom to ask after a server has failed, or has redirected. Without the coordinator, only members know a new leader. */
-    private @Nullable HostPort next(int shard, HostPort failed, @Nullable RespValue reply) {
+    private @Nullable HostPort next(HostPort failed, @Nullable RespValue reply) {
         if (reply instanceof RespValue.Error error && error.code().equals("MOVED")) {
             return HostPort.parseOrNull(
                     error.message().substring(error.message().lastIndexOf(' ') + 1));

@@ -17,10 +17,14 @@ import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,18 +53,20 @@ public final class Sentinel {
 
     /**
      * @param master null if this server knows none that might work
-     * @param reachesLeader whether this server can serve the databases
+     * @param missingShard one with databases whose leader this server does not reach, or {@link #NONE}
      * @param silentMs the time since the last reply of the leader
-     * @param quorum the number of servers that the shard needs
+     * @param quorum the number of servers that a shard needs
      */
     record View(
             long self,
             Roster roster,
             Roster.@Nullable Server master,
-            boolean reachesLeader,
+            int missingShard,
             boolean isCutOff,
             long silentMs,
-            int quorum) {}
+            int quorum) {
+        static final int NONE = -1;
+    }
 
     private final ShardTable table;
     private final int port;
@@ -70,6 +76,9 @@ public final class Sentinel {
 
     /** Clients may use any name for the master, and listen only to messages with that name. */
     private final Set<String> names = new TreeSet<>();
+
+    /** By shard. Only the loop uses them. */
+    private final SortedMap<Integer, RosterLink> links = new TreeMap<>();
 
     /** Completes when this server knows a master, or is cut off. */
     private final CompletableFuture<Void> settled = new CompletableFuture<>();
@@ -81,6 +90,9 @@ public final class Sentinel {
 
     /** The master that the clients of this Sentinel were last told; null before the first one. */
     private @Nullable HostPort announced;
+
+    /** The shard whose leader chooses the master. */
+    private int shard;
 
     private long silentTicks;
     private boolean isUsed;
@@ -101,8 +113,8 @@ public final class Sentinel {
 
     /** Starts the reports. They end with the loop. */
     public void start(EventLoop loop) {
-        RosterLink link = new RosterLink(table, loop);
-        loop.scheduleWithFixedDelay(() -> tick(link), 0, TICK_MS, TimeUnit.MILLISECONDS);
+
+        loop.scheduleWithFixedDelay(() -> tick(loop), 0, TICK_MS, TimeUnit.MILLISECONDS);
     }
 
     /** Returns whether a client waits for the messages of this Sentinel. */
@@ -114,33 +126,37 @@ public final class Sentinel {
         return table.self().withPort(port);
     }
 
-    /** Returns the first shard with databases that has a leader; 0 if there is none. */
-    private int shard() {
-        List<Topology.Shard> shards = table.topology().shards();
-        return shards.stream()
-                .limit(table.state().databases().shardsUsed(shards.size()))
-                .filter(shard -> shard.service() == Topology.Service.SERVED)
-                .mapToInt(Topology.Shard::number)
-                .findFirst()
-                .orElse(0);
+    /** Returns the shards with databases. */
+    private Stream<Topology.Shard> shards() {
+        List<Topology.Shard> all = table.topology().shards();
+        return all.stream().limit(table.state().databases().shardsUsed(all.size()));
     }
 
-    private synchronized void tick(RosterLink link) {
-        int shard = shard();
-        ShardGroup group = table.group(shard);
-        if (group != null && group.view().ready()) {
-            link.close();
+    /** The first leader of databases that replies chooses the master. Without the coordinator, the table may name leaders that are gone. */
+    private synchronized void tick(EventLoop loop) {
+        List<Integer> served = shards().filter(one -> one.service() == Topology.Service.SERVED)
+                .map(Topology.Shard::number)
+                .toList();
+        boolean leads = false;
+        for (int candidate :
+                served.isEmpty() ? shards().limit(1).map(Topology.Shard::number).toList() : served) {
+            shard = candidate;
+            ShardGroup group = table.group(candidate);
+            leads = group != null && group.view().ready();
+            if (leads
+                    || port != 0
+                            && report(links.computeIfAbsent(candidate, first -> new RosterLink(table, first, loop)))) {
+                break;
+            }
+        }
+        links.tailMap(leads ? shard : shard + 1).values().forEach(RosterLink::close);
+        if (leads) {
             lead();
             return;
         }
         keeper = null;
-        if (port == 0) {
-            return;
-        } else if (++silentTicks == CUT_OFF_TICKS) {
+        if (port != 0 && ++silentTicks == CUT_OFF_TICKS) {
             cutOff();
-        }
-        if (!table.topology().shards().isEmpty()) {
-            report(link, shard);
         }
     }
 
@@ -153,12 +169,12 @@ public final class Sentinel {
                 table.topology().nodes().stream().anyMatch(node -> node.id().equals(Topology.nodeIdOf(server)))));
     }
 
-    private void report(RosterLink link, int shard) {
+    /** Returns whether the leader has replied lately. */
+    private boolean report(RosterLink link) {
         long self = table.serverId();
         if (table.state().level() < LEVEL) {
             Roster alone = new Roster(0, self, false, List.of(new Roster.Server(self, address(), true)));
-            link.send(shard, new String[] {"RKV.VERSION"}, reply -> received(alone));
-            return;
+            return link.send(new String[] {"RKV.VERSION"}, reply -> received(alone));
         }
         Roster known = roster;
         String[] command = {
@@ -169,7 +185,7 @@ public final class Sentinel {
             isUsed ? "1" : "0",
             Long.toString(known.digest())
         };
-        link.send(shard, command, reply -> received(reply.isNull() ? known : Roster.of(reply)));
+        return link.send(command, reply -> received(reply.isNull() ? known : Roster.of(reply)));
     }
 
     /** Executes {@code RKV.SENTINEL id address master isUsed digest}. The reply is the roster, or null if it has this digest. */
@@ -179,7 +195,7 @@ public final class Sentinel {
             if (address == null) {
                 throw new CommandException("ERR the second argument must be an address");
             } else if (keeper == null) {
-                reply.send(table.redirect(table.shards() == 0 ? 0 : KeySlot.firstSlot(shard(), table.shards())));
+                reply.send(table.redirect(table.shards() == 0 ? 0 : KeySlot.firstSlot(shard, table.shards())));
             } else {
                 long digest = Decimal.parse(args[5]);
                 keeper.report(Decimal.parse(args[1]), address, Decimal.parse(args[3]), Decimal.parse(args[4]) != 0);
@@ -241,9 +257,9 @@ public final class Sentinel {
                 .orElse(null);
     }
 
-    /** Returns whether the commands of the plain port reach a leader. */
+    /** Returns whether the commands of the plain port reach a leader, at least for one database. */
     public synchronized boolean reachesLeader() {
-        ShardGroup group = table.group(shard());
+        ShardGroup group = table.group(shard);
         return port != 0
                 && roster.master() != 0
                 && silentTicks < RosterKeeper.DOWN_TICKS
@@ -268,13 +284,16 @@ public final class Sentinel {
     }
 
     private synchronized View viewNow() {
-        List<Topology.Shard> shards = table.topology().shards();
-        int quorum = shards.isEmpty() ? 1 : shards.get(shard()).members() / 2 + 1;
+        int quorum = shards().findFirst().map(first -> first.members() / 2 + 1).orElse(1);
+        OptionalInt leaderless = shards().filter(one -> one.service() != Topology.Service.SERVED)
+                .mapToInt(Topology.Shard::number)
+                .findFirst();
+        int missing = leaderless.orElse(reachesLeader() ? View.NONE : shard);
         return new View(
                 table.serverId(),
                 roster,
                 master(),
-                reachesLeader(),
+                missing,
                 silentTicks >= CUT_OFF_TICKS,
                 silentTicks * TICK_MS,
                 quorum);

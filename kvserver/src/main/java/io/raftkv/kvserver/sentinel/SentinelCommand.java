@@ -9,6 +9,7 @@ import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -18,6 +19,22 @@ import java.util.stream.Stream;
  * <p>Threads: any.
  */
 public final class SentinelCommand implements CommandHandler {
+    private static final Set<String> WITHOUT_NAME = Set.of("help", "masters", "myid");
+    private static final String HELP = """
+        SENTINEL <subcommand> [<name of the master>]. Subcommands are:
+        GET-MASTER-ADDR-BY-NAME <name>
+            Returns the host and port of the server that clients should use.
+        MASTER <name>, MASTERS
+            Describes that server.
+        SENTINELS <name>
+            Describes the other servers with a plain port.
+        REPLICAS <name>
+            Returns an empty list.
+        CKQUORUM <name>
+            Returns OK if this server reaches the leaders of all databases.
+        MYID
+            Returns the id of this server.""";
+
     private final Sentinel sentinel;
 
     public SentinelCommand(Sentinel sentinel) {
@@ -43,11 +60,14 @@ public final class SentinelCommand implements CommandHandler {
                                 others(view).map(server -> other(view, server)).toList());
                     case "ckquorum" -> SentinelCommand::quorum;
                     case "myid" -> view -> RespValue.bulk(Topology.nodeIdOf(view.self()));
+                    case "help" ->
+                        view -> RespValue.array(
+                                HELP.lines().map(RespValue::simple).toList());
                     default -> null;
                 };
         if (result == null) {
             reply.error(CommandTable.unknownSubcommand(args));
-        } else if (args.length != 3 && !subcommand.equals("masters") && !subcommand.equals("myid")) {
+        } else if (args.length != (WITHOUT_NAME.contains(subcommand) ? 2 : 3)) {
             reply.error(CommandTable.wrongArity("sentinel|" + subcommand));
         } else {
             if (subcommand.contains("master")) {
@@ -67,10 +87,10 @@ public final class SentinelCommand implements CommandHandler {
     }
 
     private static RespValue quorum(Sentinel.View view) {
-        return view.reachesLeader()
+        return view.missingShard() == Sentinel.View.NONE
                 ? RespValue.ok()
-                : RespValue.error("NOQUORUM this server reaches no leader of the databases, which needs "
-                        + view.quorum() + " servers; for more: raftkv ctl explain 0");
+                : RespValue.error("NOQUORUM this server reaches no leader of shard " + view.missingShard()
+                        + "; for more: raftkv ctl explain " + view.missingShard());
     }
 
     private static Stream<Roster.Server> others(Sentinel.View view) {

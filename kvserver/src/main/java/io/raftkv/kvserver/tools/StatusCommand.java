@@ -35,6 +35,11 @@ final class StatusCommand implements CommandHandler {
 
     @Override
     public void command(RespConnection connection, byte[][] args, Reply reply) {
+        if (table.isAddressTaken()) {
+            reply.error(
+                    "ADDRESSBOUND the server of this address is lost; one with another data folder waits for its place, see: ctl plan");
+            return;
+        }
         Map<Integer, HostPort> preferred = LeaderBalancer.preferred(table);
         SortedMap<Integer, RespValue> rows = new TreeMap<>();
         table.waiting().forEach((shard, reason) -> rows.put(shard, waiting(shard, reason)));

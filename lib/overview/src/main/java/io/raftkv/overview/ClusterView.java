@@ -2,6 +2,7 @@ package io.raftkv.overview;
 
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.config.HostPort;
+import io.raftkv.protocol.Genesis;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.ShardMap;
 import io.raftkv.protocol.ShardRouting;
@@ -9,12 +10,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -58,12 +57,18 @@ public record ClusterView(
         ShardMap map = coordinator.query();
         Map<Long, String> addresses = new TreeMap<>();
         coordinator.servers().forEach((address, id) -> addresses.put(id, address));
-        Set<Long> holders = new HashSet<>();
+        Map<Integer, Collection<Long>> holders = new HashMap<>();
+        coordinator
+                .genesis()
+                .forEach(first -> holders.put(
+                        first.shard(),
+                        first.voters().stream().map(Genesis.Voter::server).toList()));
         coordinator
                 .placements()
-                .forEach(placement -> holders.addAll(placement.voters().keySet()));
-        coordinator.genesis().forEach(genesis -> genesis.voters().forEach(voter -> holders.add(voter.server())));
-        addresses.keySet().retainAll(holders);
+                .forEach(later -> holders.put(later.shard(), later.voters().keySet()));
+        addresses
+                .keySet()
+                .retainAll(holders.values().stream().flatMap(Collection::stream).collect(Collectors.toSet()));
         return servers.read(map, coordinator.slots(ShardRouting.SERVICE), addresses.values())
                 .join();
     }

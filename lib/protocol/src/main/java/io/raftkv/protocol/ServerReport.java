@@ -12,9 +12,10 @@ import java.util.List;
  * <p>Threads: immutable.
  *
  * @param server the id of the server. If the address is bound to another id, the server has an empty data folder
+ * @param zone empty for none
  * @param led the shards that the server leads
  */
-public record ServerReport(long server, HostPort address, List<Shard> led) {
+public record ServerReport(long server, HostPort address, String zone, List<Shard> led) {
     /** The first {@link FeatureLevel} of clusters with reports, zones and spare servers. */
     public static final int LEVEL = 4;
 
@@ -58,6 +59,7 @@ public record ServerReport(long server, HostPort address, List<Shard> led) {
         return new ServerReport(
                 ServerId.of(fields.get("server")),
                 HostPort.parse(fields.get("address").asText()),
+                fields.get("zone").asText(),
                 fields.list("led", Shard::of));
     }
 
@@ -66,6 +68,7 @@ public record ServerReport(long server, HostPort address, List<Shard> led) {
         RespValue map = new Fields()
                 .add("server", ServerId.toReply(server))
                 .add("address", address.toString())
+                .add("zone", zone)
                 .add("led", led, Shard::toReply)
                 .toReply();
         return new String(map.toBytes(), StandardCharsets.UTF_8);
