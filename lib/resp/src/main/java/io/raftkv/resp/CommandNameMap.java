@@ -13,12 +13,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threads: filled by one thread, then read by any.
  */
-final class CommandNameMap<V> {
+public final class CommandNameMap<V> {
     private final SortedMap<String, V> sorted = new TreeMap<>();
     private byte[] @Nullable [] names = new byte[16][];
     private @Nullable Object[] values = new Object[16];
 
-    void put(String name, V value) {
+    /** Adds a value, or replaces the one with the same name. */
+    public void put(String name, V value) {
         sorted.put(name.toLowerCase(Locale.ROOT), value);
         int capacity = Integer.highestOneBit(sorted.size() * 4) * 2;
         names = new byte[capacity][];
@@ -36,9 +37,9 @@ final class CommandNameMap<V> {
         values[at] = value;
     }
 
+    /** Returns the value with this name, or null. */
     @SuppressWarnings("unchecked")
-    @Nullable
-    V get(byte[] name) {
+    public @Nullable V get(byte[] name) {
         int mask = names.length - 1;
         for (int at = hash(name) & mask; ; at = (at + 1) & mask) {
             byte[] candidate = names[at];

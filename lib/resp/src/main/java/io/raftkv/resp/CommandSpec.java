@@ -3,6 +3,7 @@ package io.raftkv.resp;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -51,7 +52,7 @@ public record CommandSpec(
         if (firstKey < 0 || (firstKey > 0) != (keyStep > 0)) {
             throw new IllegalArgumentException(name + ": keys from " + firstKey + " in steps of " + keyStep);
         }
-        flags = Collections.unmodifiableSortedSet(new TreeSet<>(flags));
+        flags = Collections.unmodifiableSet(new LinkedHashSet<>(new TreeSet<>(flags))); // Sorted, and quick to search.
     }
 
     /** Creates the description of a command whose keys have fixed places. */

@@ -3,7 +3,6 @@ package io.raftkv.kvserver.command.script;
 import io.raftkv.access.MissingRight;
 import io.raftkv.access.User;
 import io.raftkv.kvserver.apply.CommandLog;
-import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.Calls;
 import io.raftkv.kvserver.command.Command;
@@ -13,13 +12,12 @@ import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Meter;
-import io.raftkv.protocol.KvCommands;
+import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.UserLines;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -215,40 +213,39 @@ public final class ScriptCommands {
 
         @Override
         public boolean knows(byte[] name) {
-            return find(nameOf(name)) != null;
+            return find(name) != null;
         }
 
-        private @Nullable CommandSpec find(String name) {
-            CommandSpec spec = KvCommands.find(name);
-            return spec == null || script.isEarly() && !EarlyScripts.knows(spec) ? null : spec;
+        private @Nullable Callee find(byte[] name) {
+            Callee callee = Callee.find(name);
+            return callee == null || script.isEarly() && !EarlyScripts.knows(callee.spec()) ? null : callee;
         }
 
         @Override
         public boolean mayCall(byte[][] args) {
-            CommandSpec spec = KvCommands.find(nameOf(args[0]));
+            Callee callee = Callee.find(args[0]);
             return user == null
-                    || spec == null
-                    || user.check(spec, args, PlainDatabases.forRights(calls.database())) == null;
-        }
-
-        private static String nameOf(byte[] name) {
-            return new String(name, 0, Math.min(name.length, 32), StandardCharsets.ISO_8859_1).toLowerCase(Locale.ROOT);
+                    || callee == null
+                    || user.check(callee.spec(), args, PlainDatabases.forRights(calls.database())) == null;
         }
 
         @Override
         public RespValue call(byte[][] args, boolean mayWrite, boolean mayGrow) {
-            String name = nameOf(args[0]);
-            CommandSpec spec = find(name);
+            Callee callee = find(args[0]);
+            if (callee == null) {
+                return UNKNOWN;
+            }
+            CommandSpec spec = callee.spec();
             boolean isInCluster = calls.database() == 0;
-            Command command = isInCluster ? DataCommands.find(name) : DataCommands.findOnDatabase(name);
-            CommandSpec subcommand = spec == null ? null : spec.find(args);
-            if (spec == null || subcommand == null || script.isEarly() && !EarlyScripts.knows(subcommand)) {
+            Command command = isInCluster ? callee.inCluster() : callee.onDatabase();
+            CommandSpec subcommand = spec.find(args);
+            if (subcommand == null || script.isEarly() && !EarlyScripts.knows(subcommand)) {
                 return UNKNOWN;
             } else if (!spec.accepts(args.length)
                     || !subcommand.accepts(args.length)
                     || script.isEarly() && !EarlyScripts.accepts(spec, args.length)) {
                 return RespValue.error("ERR Wrong number of args calling Redis command from script");
-            } else if (spec.flags().contains("noscript") || script.isEarly() && EarlyScripts.refuses(spec)) {
+            } else if (!callee.isForScripts() || script.isEarly() && EarlyScripts.refuses(spec)) {
                 return NOT_ALLOWED;
             } else if (command == null || command.level() > script.level()) {
                 return own(NOT_ALLOWED);
@@ -281,13 +278,14 @@ public final class ScriptCommands {
                     return refusal;
                 }
             }
-            hasWritten |= command.isWrite() && command.spec().flags().contains("write");
+            hasWritten =
+                    hasWritten || command.isWrite() && command.spec().flags().contains("write");
             RespValue reply = calls.call(command, args);
             CommandException spread = reply.isError() ? PlainDatabases.refusal(command, args) : null;
             if (spread != null && reply.equals(spread.reply())) {
                 own(reply);
             }
-            if (name.equals("select") && !reply.isError()) {
+            if (spec.name().equals("select") && !reply.isError()) {
                 calls.select(PlainDatabases.inEngine((int) Decimal.valueOf(args[1])));
             }
             return reply;
@@ -323,7 +321,7 @@ public final class ScriptCommands {
                 return own(RespValue.error(
                         "ERR Script attempted to access a key, but has declared none; pass its keys as KEYS"));
             }
-            return Key.of(key).hashSlot() == first.hashSlot()
+            return KeySlot.of(key) == first.hashSlot()
                     ? null
                     : RespValue.error("ERR Script attempted to access keys that do not hash to the same slot");
         }
