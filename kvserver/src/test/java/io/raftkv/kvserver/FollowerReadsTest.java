@@ -14,6 +14,7 @@ import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Protocol;
 import redis.clients.jedis.Transaction;
 import redis.clients.jedis.exceptions.JedisMovedDataException;
+import redis.clients.jedis.params.SetParams;
 
 /** Reads at followers, at both ports. The simulations of the package {@code shard} check them under faults. */
 @Tag("full")
@@ -57,7 +58,7 @@ class FollowerReadsTest {
                         .isBetween(400L, 410L);
 
                 // The key expires before its log entry, so the follower passes the read on.
-                plain.psetex("short", 20, "value");
+                plain.set("short", "value", SetParams.setParams().px(20));
                 await().pollInterval(Duration.ofMillis(1)).until(() -> plain.get("short") == null);
 
                 plain.watch("new");
