@@ -145,7 +145,7 @@ final class ReplicaManager implements ShardOpener {
         }
         Path onDisk = config.data().resolve(SHARDS_ON_DISK);
         if (config.engine() == StorageEngine.ROCKSDB || Files.exists(onDisk)) {
-            ShardStores opened = new ShardStores(onDisk, table.memory().maxBytes() / PAGES_PART);
+            ShardStores opened = new ShardStores(onDisk, () -> table.memory().maxBytes() / PAGES_PART);
             stores = opened;
             table.setDisk(opened::status);
             dataLoops = dataLoops == null ? new DataLoops() : dataLoops;

@@ -214,4 +214,21 @@ class EvictionTest {
             }
         }
     }
+
+    @Test
+    void cachedPagesFollowALowerMaxmemory(@TempDir Path root) throws Exception {
+        try (TestCluster disk = new TestCluster(root, 1, 1)) {
+            disk.start(0, disk.config(0, StorageEngine.ROCKSDB));
+            try (Jedis client = connect(disk, 0, 0)) {
+                await().ignoreExceptions().until(() -> client.flushAll().equals("OK"));
+                write(client, "k", 0, 3 * FITTING, 0);
+                client.configSet("maxmemory", Integer.toString(MAX_BYTES));
+
+                await().ignoreExceptions()
+                        .until(() -> info(client, "used_memory") < MAX_BYTES
+                                && client.set("new", VALUE).equals("OK"));
+                assertThat(client.dbSize()).isEqualTo(3L * FITTING + 1);
+            }
+        }
+    }
 }

@@ -6,6 +6,7 @@ import io.raftkv.config.DatabaseLayout;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.ReadPolicy;
 import io.raftkv.config.ServerConfig;
+import io.raftkv.config.StorageEngine;
 import io.raftkv.kvserver.cluster.ClusterFiles;
 import io.raftkv.protocol.Genesis;
 import io.raftkv.protocol.ShardMap;
@@ -87,10 +88,14 @@ final class TestCluster implements AutoCloseable {
     }
 
     ServerConfig config(int server) {
+        return config(server, TestEngine.of(server));
+    }
+
+    ServerConfig config(int server, StorageEngine engine) {
         return ServerConfig.builder()
                 .set("ip", addresses.get(server))
                 .set("data", folder(server))
-                .set("engine", TestEngine.of(server))
+                .set("engine", engine)
                 .set("plain", plainPorts.get(server))
                 .set("coordinator", List.of(HostPort.parse(NO_COORDINATOR)))
                 .set("ioThreads", 2) // So that some requests change their loop.

@@ -17,7 +17,7 @@ public final class CacheMemory {
     /** Larger batches are not much faster. */
     private static final long MIN_CHANGED_BYTES = 1 << 20;
 
-    private final long maxBytes;
+    private final LongSupplier maxBytes;
     private final LongSupplier nanoTime;
     private final AtomicLong usedBytes = new AtomicLong();
     private final AtomicInteger engines = new AtomicInteger();
@@ -33,6 +33,11 @@ public final class CacheMemory {
 
     /** @param nanoTime the clock for waits. Data never depends on it */
     public CacheMemory(long maxBytes, LongSupplier nanoTime) {
+        this(() -> maxBytes, nanoTime);
+    }
+
+    /** @param maxBytes may change; each engine follows at its next command, or when it tidies up */
+    public CacheMemory(LongSupplier maxBytes, LongSupplier nanoTime) {
         this.maxBytes = maxBytes;
         this.nanoTime = nanoTime;
     }
@@ -94,19 +99,20 @@ public final class CacheMemory {
 
     /** Returns what each engine may use in any case. */
     long shareBytes() {
-        return maxBytes / Math.max(1, engines.get());
+        return maxBytes.getAsLong() / Math.max(1, engines.get());
     }
 
     /** Returns the bytes of changed pages after which an engine has to write them. */
     long maxChangedBytes() {
+        long max = maxBytes.getAsLong();
         long part = shareBytes() / CHANGED_PART;
         // Changed pages cannot be evicted. If many engines have some, even small batches have to be written.
-        boolean isFull = usedBytes.get() > maxBytes + maxBytes / CHANGED_PART;
-        return isFull ? part : Math.max(Math.min(MIN_CHANGED_BYTES, maxBytes / CHANGED_PART), part);
+        boolean isFull = usedBytes.get() > max + max / CHANGED_PART;
+        return isFull ? part : Math.max(Math.min(MIN_CHANGED_BYTES, max / CHANGED_PART), part);
     }
 
     /** Returns whether an engine has to evict pages. */
     boolean isExceededBy(long ownBytes) {
-        return usedBytes.get() > maxBytes && ownBytes > shareBytes();
+        return usedBytes.get() > maxBytes.getAsLong() && ownBytes > shareBytes();
     }
 }

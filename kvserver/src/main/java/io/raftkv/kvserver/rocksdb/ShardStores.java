@@ -16,6 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -47,12 +48,17 @@ public final class ShardStores implements AutoCloseable {
     private final ExecutorService compactions =
             Executors.newSingleThreadExecutor(new DefaultThreadFactory("raftkv-kvserver-compactions"));
 
+    /** Opens the folder, with a cache of a fixed size. */
+    public ShardStores(Path folder, long cacheBytes) throws IOException {
+        this(folder, () -> cacheBytes);
+    }
+
     /**
      * Opens the folder.
      *
      * @param cacheBytes the heap for frequently used pages of all shards
      */
-    public ShardStores(Path folder, long cacheBytes) throws IOException {
+    public ShardStores(Path folder, LongSupplier cacheBytes) throws IOException {
         this.folder = folder;
         this.settings = new RocksSettings(folder);
         RocksPageStore.syncNames(folder.resolve(".."));
