@@ -65,5 +65,4 @@ const flow = await new FlowProducer(options).add({
 await flow.job.waitUntilFinished(events, 30_000)
 assert.equal(Object.keys(await flow.job.getChildrenValues()).length, 10)
 
-await Promise.all([...workers, events, queue].map((part) => part.close()))
-connection.disconnect()
+process.exit() // Closes all connections. With a server down, closing them one by one does not always end.
