@@ -44,14 +44,11 @@ public final class Planner {
         this.cluster = cluster;
         this.evidence = evidence;
         down = cluster.servers().values().stream()
-                .filter(server -> server.gid() != 0
-                        && !server.isUp()
-                        && !evidence.replying().contains(server.id()))
+                .filter(server -> server.isMissing(evidence.replying()))
                 .sorted(Comparator.comparingLong(
                         (Server server) -> -evidence.deadMs().getOrDefault(server.address(), -1L)))
                 .toList();
-        spares = new ArrayList<>(
-                cluster.servers().values().stream().filter(Server::isSpare).toList());
+        spares = new ArrayList<>(cluster.spares());
     }
 
     public static Decision plan(Inventory cluster, Evidence evidence) {

@@ -62,10 +62,7 @@ public final class ServerWatch {
         Map<String, Long> deadMs = new HashMap<>();
         Map<String, String> claimed = new HashMap<>();
         for (Inventory.Server server : cluster.servers().values()) {
-            if (server.gid() != 0
-                    && !server.isUp()
-                    && !replying.contains(server.id())
-                    && areLed(cluster.shardsOf(server.gid()))) {
+            if (server.isMissing(replying) && areLed(cluster.shardsOf(server.gid()))) {
                 Identity identity = new Identity(server.address(), server.id());
                 long beginMs = deadSinceMs.getOrDefault(identity, nowMs);
                 since.put(identity, beginMs);

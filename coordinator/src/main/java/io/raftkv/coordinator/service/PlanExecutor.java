@@ -94,9 +94,7 @@ final class PlanExecutor {
         lastCheckMs = nowMs();
         Inventory cluster = state.inventory();
         figures = new Figures(
-                cluster.servers().values().stream()
-                        .filter(Inventory.Server::isSpare)
-                        .count(),
+                cluster.spares().size(),
                 state.plannerActions().stream()
                         .mapToLong(Plan.Done::timeMs)
                         .max()

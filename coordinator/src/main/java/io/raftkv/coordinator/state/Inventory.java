@@ -29,7 +29,17 @@ public record Inventory(
      * @param isSpare whether the server can take the place of another one now
      * @param isUp whether the server has a session with the coordinator
      */
-    public record Server(String address, long id, int gid, String zone, boolean isSpare, boolean isUp) {}
+    public record Server(String address, long id, int gid, String zone, boolean isSpare, boolean isUp) {
+        /** Returns whether this server of a group has no session, and is not among the servers that reply to leaders. */
+        public boolean isMissing(Set<Long> replying) {
+            return gid != 0 && !isUp && !replying.contains(id);
+        }
+    }
+
+    /** Returns the servers that can take the place of a dead one. */
+    public List<Server> spares() {
+        return servers.values().stream().filter(Server::isSpare).toList();
+    }
 
     /** Returns the servers of a group. */
     public List<Server> group(int gid) {
