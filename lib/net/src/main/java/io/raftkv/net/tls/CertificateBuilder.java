@@ -111,7 +111,7 @@ public final class CertificateBuilder {
         return issue(null);
     }
 
-    /** Makes a certificate that is trusted by those who trust the issuer. The key of the issuer is of type EC or RSA. */
+    /** Makes a certificate that the issuer signs. The issuer needs an EC or RSA key. */
     public IssuedCertificate issuedBy(IssuedCertificate issuer) {
         return issue(issuer);
     }
