@@ -9,18 +9,22 @@
 //   op=set|get|fill     fill: writes each key once and prints nothing
 //   op=hset|zadd|lpush|xadd|eval|exec    eval: a script that sets a key; exec: a transaction that does
 //   connections=50  pipeline=1  size=100  keys=100000  warmup=0  seconds=10
-//   wait=1              sends `WAIT 1 0` after the commands, for Redis
+//   wait=1              sends `WAIT 1 0` after the commands, for Valkey; waitaof=1 sends `WAITAOF 1 1 0`
+//   readonly=1          begins each connection with READONLY
+//   rate=N              sends N requests per second. The latency counts from when a request was due, also if no connection was free
 //   pids=PID,PID,...    the processes whose CPU time counts
 //
 // Output: operations per second, latency in us (p50, p99, p99.9), CPU time in us per operation, number of errors.
 #include <arpa/inet.h>
 #include <err.h>
+#include <errno.h>
 #include <netinet/tcp.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/timerfd.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -29,8 +33,9 @@ enum { MAX_CONNECTIONS = 4096, INPUT = 1 << 16, STEPS = 64 };         // STEPS o
 struct connection {
     int fd, port;
     long due;                                                         // replies that are missing
-    long next_key;                                                    // of `fill`
     char *request, *first_key;
+    size_t command_bytes, request_bytes;
+    long *next_key;                                                   // of `fill`; shared by the connections of one target
     size_t value_rest, received;                                      // value_rest: bytes of a reply that are still to come
     uint64_t sent_at;
     char input[INPUT];
@@ -39,8 +44,8 @@ struct connection {
 static struct connection connections[MAX_CONNECTIONS];
 static uint64_t latencies[64 * STEPS], operations, errors;
 static long count = 50, pipeline = 1, size = 100, keys = 100000, seconds = 10, warmup = 0, wait_for = 0;
+static long wait_aof = 0, readonly = 0, rate = 0, next_keys[MAX_CONNECTIONS];
 static const char *op = "set", *pids = "";
-static size_t command_bytes, request_bytes;
 
 // The words of each command. K: key, V: value, S: script; a point begins the next command. `lines`: lines of the replies.
 static const struct operation { const char *name; int lines; const char *words; } operations_known[] = {
@@ -48,7 +53,7 @@ static const struct operation { const char *name; int lines; const char *words; 
     {"lpush", 1, "LPUSH K V"}, {"xadd", 1, "XADD K * field V"}, {"eval", 1, "EVAL S 1 K V"}, {"exec", 4, "MULTI . SET K V . EXEC"}};
 static const struct operation *operation;
 static const char script[] = "return redis.call('SET', KEYS[1], ARGV[1])";
-static int poll_fd;
+static int poll_fd, timer_fd;
 
 static uint64_t now(void) {
     struct timespec time;
@@ -87,22 +92,21 @@ static void open_connection(struct connection *at) {
     at->fd = socket(AF_INET, SOCK_STREAM, 0);
     setsockopt(at->fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
     if (connect(at->fd, (void *)&address, sizeof address)) err(1, "port %d", at->port);
+    if (readonly && (write(at->fd, "READONLY\r\n", 10) != 10 || read(at->fd, at->input, INPUT) != 5)) errx(1, "READONLY is refused");
     epoll_ctl(poll_fd, EPOLL_CTL_ADD, at->fd, &(struct epoll_event){.events = EPOLLIN, .data.ptr = at});
     at->received = at->value_rest = 0;
 }
 
 static void send_request(struct connection *to) {
-    to->due = pipeline * operation->lines + (wait_for > 0);
-    to->sent_at = now();
-    if (write(to->fd, to->request, request_bytes) != (ssize_t)request_bytes) err(1, "port %d", to->port);
+    to->due = pipeline * operation->lines + (wait_for > 0) + 3 * (wait_aof > 0);
+    if (write(to->fd, to->request, to->request_bytes) != (ssize_t)to->request_bytes) err(1, "port %d", to->port);
 }
 
-static void send_next(struct connection *to) {
+static void send_next(struct connection *to, uint64_t due_at) {
+    to->sent_at = due_at;
     for (long i = 0; i < pipeline; i++) {
-        char digits[16];
-        long key = *op == 'f' ? to->next_key++ % keys : (long)(random_number() % keys);
-        snprintf(digits, sizeof digits, "%08ld", key);
-        memcpy(to->first_key + i * command_bytes, digits, 8);
+        long key = *op == 'f' ? (*to->next_key)++ % keys : (long)(random_number() % keys);
+        for (int digit = 7; digit >= 0; digit--, key /= 10) to->first_key[i * to->command_bytes + digit] = '0' + key % 10;
     }
     send_request(to);
 }
@@ -140,11 +144,12 @@ static void prepare(struct connection *of, const char *tag) {
     for (long i = 0; i < pipeline; i++) {
         char *begin = at;
         at = write_commands(at, tag, &digits);
-        command_bytes = at - begin;
+        of->command_bytes = at - begin;
         if (i == 0) of->first_key = digits;
     }
     if (wait_for) at += sprintf(at, "*3\r\n$4\r\nWAIT\r\n$1\r\n%ld\r\n$1\r\n0\r\n", wait_for);
-    request_bytes = at - of->request;
+    if (wait_aof) at += sprintf(at, "*4\r\n$7\r\nWAITAOF\r\n$1\r\n1\r\n$1\r\n%ld\r\n$1\r\n0\r\n", wait_aof);
+    of->request_bytes = at - of->request;
 }
 
 // Reads replies. Returns whether all have arrived.
@@ -195,7 +200,8 @@ static double quantile(double part) {
 
 static void set_option(const char *name, const char *value) {
     struct { const char *name; long *number; } numbers[] = {{"connections", &count}, {"pipeline", &pipeline}, {"size", &size},
-        {"keys", &keys}, {"warmup", &warmup}, {"seconds", &seconds}, {"wait", &wait_for}};
+        {"keys", &keys}, {"warmup", &warmup}, {"seconds", &seconds}, {"wait", &wait_for}, {"waitaof", &wait_aof},
+        {"readonly", &readonly}, {"rate", &rate}};
     for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
         if (strncmp(name, numbers[i].name, value - name - 1) == 0) {
             *numbers[i].number = atol(value);
@@ -206,6 +212,13 @@ static void set_option(const char *name, const char *value) {
     else errx(2, "unknown option %s; see the head of load.c", name);
 }
 
+// Ends the wait for replies four times in a millisecond.
+static void wake_often(void) {
+    timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK);
+    timerfd_settime(timer_fd, 0, &(struct itimerspec){{0, 250000}, {0, 250000}}, NULL);
+    epoll_ctl(poll_fd, EPOLL_CTL_ADD, timer_fd, &(struct epoll_event){.events = EPOLLIN, .data.ptr = NULL});
+}
+
 int main(int argc, char **args) {
     char **target = args + 1;
     for (; *target && strchr(*target, '='); target++) set_option(*target, strchr(*target, '=') + 1);
@@ -214,8 +227,8 @@ int main(int argc, char **args) {
         if (strcmp(op, operations_known[i].name) == 0) operation = &operations_known[i];
     if (!operation || targets == 0 || count < 1 || count > MAX_CONNECTIONS || pipeline < 1) errx(2, "usage: load [option=value ...] PORT[:TAG] ...");
     if (*op == 'f') {
-        count = targets;
-        pipeline = 100;
+        count = count < targets ? targets : count;
+        pipeline = 20;
     }
     keys = (keys + targets - 1) / targets;
     poll_fd = epoll_create1(0);
@@ -223,9 +236,16 @@ int main(int argc, char **args) {
         char *tag = strchr(target[i % targets], ':');
         connections[i].port = atoi(target[i % targets]);
         prepare(&connections[i], tag ? tag + 1 : "a");
+        connections[i].next_key = &next_keys[i % targets];
         open_connection(&connections[i]);
-        send_next(&connections[i]);
     }
+    struct connection *idle[MAX_CONNECTIONS];
+    long idle_count = 0;
+    for (long i = 0; i < count; i++)
+        if (rate) idle[idle_count++] = &connections[i];
+        else send_next(&connections[i], now());
+    if (rate) wake_often();
+    uint64_t next_due = now();
     uint64_t begin = now() + warmup * 1000000000ull, end = begin + seconds * 1000000000ull, cpu_before = warmup ? 0 : cpu();
     for (long filling = count; *op != 'f' || filling > 0;) {
         struct epoll_event events[1024];
@@ -235,11 +255,14 @@ int main(int argc, char **args) {
         if (cpu_before == 0 && time >= begin) cpu_before = cpu();
         for (int i = 0; i < ready; i++) {
             struct connection *from = events[i].data.ptr;
-            if (!receive(from)) continue;
+            if (!from || !receive(from)) continue;
             if (time >= begin) record_latency(now() - from->sent_at);
-            if (*op == 'f' && from->next_key >= keys) filling--;
-            else send_next(from);
+            if (*op == 'f' && *from->next_key >= keys) filling--;
+            else if (rate) idle[idle_count++] = from;
+            else send_next(from, now());
         }
+        if (rate && read(timer_fd, &(uint64_t){0}, 8) < 0 && errno != EAGAIN) err(1, "timer");
+        for (; idle_count > 0 && next_due <= time; next_due += 1000000000ull / rate) send_next(idle[--idle_count], next_due);
     }
     if (*op != 'f')
         printf("%.0f %.0f %.0f %.0f %.1f %lu\n", (double)operations / seconds, quantile(0.5), quantile(0.99), quantile(0.999),
