@@ -119,12 +119,19 @@ class ApplicationsTest {
             assertThat(browser.get(item, "/price/" + item)).isEqualTo(String.valueOf(item * 100 + 99));
         }
         assertThat(lookups()).as("all prices are cached").isEqualTo(looked);
-        cluster.repair(); // KEYS asks all servers that the client lists.
+        // The client sends KEYS to each server that it believes to be up. It misses a shard that changes its leader meanwhile.
+        cluster.repair();
+        cluster.awaitLeaders();
+        lettuce(shops.get(0)).refreshPartitions();
         browser.send(0, "DELETE", "/prices");
         for (int item = 0; item < 100; item++) {
             browser.get(1, "/price/" + item);
         }
         assertThat(lookups()).as("no price was cached").isEqualTo(looked + 100);
+    }
+
+    private static RedisClusterClient lettuce(ConfigurableApplicationContext shop) {
+        return (RedisClusterClient) shop.getBean(LettuceConnectionFactory.class).getRequiredNativeClient();
     }
 
     private static int lookups() {
@@ -176,12 +183,10 @@ class ApplicationsTest {
 
     /** Returns a bucket of 200 tokens for a day, which all instances share. */
     private static Bucket bucket(ConfigurableApplicationContext shop) {
-        RedisClusterClient client =
-                (RedisClusterClient) shop.getBean(LettuceConnectionFactory.class).getRequiredNativeClient();
         BucketConfiguration limit = BucketConfiguration.builder()
                 .addLimit(bandwidth -> bandwidth.capacity(200).refillIntervally(200, Duration.ofDays(1)))
                 .build();
-        return Bucket4jLettuce.casBasedBuilder(client)
+        return Bucket4jLettuce.casBasedBuilder(lettuce(shop))
                 .build()
                 .builder()
                 .build("orders".getBytes(StandardCharsets.UTF_8), () -> limit);

@@ -52,6 +52,11 @@ final class Cluster implements AutoCloseable {
                 "--shards",
                 String.valueOf(SHARDS));
         servers.forEach(this::startServer);
+        awaitLeaders();
+    }
+
+    /** Waits until each shard has its preferred leader. A server that has restarted gets its shards back one by one. */
+    void awaitLeaders() throws Exception {
         ctl("setup", "--for", "180s", "--have", nodes(), "1", nodes());
     }
 
