@@ -45,7 +45,7 @@ public final class LeaderBalancer {
         ClusterState known = table.state();
         List<ShardGroup> groups = table.groups();
         sent.keySet().retainAll(groups);
-        preferredVersion = -1;
+        preferredVersion = -1; // With leaders together, the result also depends on which servers are up.
         groups.forEach(group -> prefer(known, group));
     }
 

@@ -34,6 +34,7 @@ public record Topology(long change, long mapVersion, List<Node> nodes, List<Shar
     public Topology {
         nodes = List.copyOf(nodes);
         shards = List.copyOf(shards);
+        masters = Map.copyOf(masters);
     }
 
     /**
@@ -73,6 +74,16 @@ public record Topology(long change, long mapVersion, List<Node> nodes, List<Shar
     public @Nullable HostPort ownerOf(int shard) {
         Node leader = shards.get(shard).leader();
         return leader == null ? null : leader.address();
+    }
+
+    /** Returns this server. */
+    public Node self() {
+        return nodes.stream().filter(Node::self).findFirst().orElseThrow();
+    }
+
+    /** Returns the server for which clients see this one as a replica, or null. */
+    public @Nullable Node master() {
+        return masters.isEmpty() ? null : masters.get(self());
     }
 
     /** Returns the servers that clients see as the replicas of a server. */
@@ -115,22 +126,21 @@ public record Topology(long change, long mapVersion, List<Node> nodes, List<Shar
                 table.leadersTogether() ? masters(state.map(), shards, nodes) : Map.of());
     }
 
-    /** Redis has one role for each node. So a server is a replica only if it leads nothing, and one server leads all shards of its group. */
+    /** Redis has one role for each node. So a server is a replica only if it leads nothing. Its master leads the first shard of its group. */
     private static Map<Node, Node> masters(ShardMap map, List<Shard> shards, Map<String, Node> nodes) {
-        Map<Integer, Set<@Nullable Node>> leadersOf = new HashMap<>();
-        Set<@Nullable Node> leaders = new HashSet<>();
+        Map<Integer, Node> byGroup = new HashMap<>();
+        Set<Node> leaders = new HashSet<>();
         for (Shard shard : shards) {
-            leadersOf
-                    .computeIfAbsent(map.gids().get(shard.number()), gid -> new HashSet<>())
-                    .add(shard.leader());
-            leaders.add(shard.leader());
+            if (shard.leader() != null) {
+                byGroup.putIfAbsent(map.gids().get(shard.number()), shard.leader());
+                leaders.add(shard.leader());
+            }
         }
         Map<Node, Node> masters = new HashMap<>();
-        leadersOf.forEach((gid, ofGroup) -> {
-            Node master = ofGroup.size() == 1 ? ofGroup.iterator().next() : null;
+        byGroup.forEach((gid, master) -> {
             for (String address : map.groups().getOrDefault(gid, List.of())) {
                 Node node = nodes.get(HostPort.parse(address).toString());
-                if (master != null && node != null && !leaders.contains(node)) {
+                if (node != null && !leaders.contains(node)) {
                     masters.put(node, master);
                 }
             }

@@ -90,7 +90,8 @@ public final class DatabaseShards {
         return table.state().databases().shardOf(database, table.shards());
     }
 
-    private ShardClient client(int shard) {
+    /** Returns the access to any shard. */
+    public ShardClient client(int shard) {
         return clients.computeIfAbsent(shard, access::apply);
     }
 

@@ -7,7 +7,6 @@ import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.pubsub.PlainCache;
 import io.raftkv.kvserver.shard.PipelineOrder;
 import io.raftkv.resp.Reply;
-import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
@@ -106,23 +105,7 @@ public final class PlainClient {
 
     /** Executes a command when its keys have something for it. No later command is executed before. */
     public void await(Queued command, long timeoutMs, Reply reply) throws CommandException {
-        ShardClient shard = shardsFor(true).of(command.database());
-        RespConnection connection = reply.connection();
-        connection.pauseInput();
-        connection.watchEnd();
-        Runnable[] whenDone = {() -> {}};
-        WaitingCommand waiting = shard.await(command, timeoutMs, reply, value -> {
-            reply.send(value);
-            whenDone[0].run();
-            connection.resumeInput();
-        });
-        order.barrier(
-                reply::nil,
-                done -> {
-                    whenDone[0] = done;
-                    waiting.start();
-                },
-                waiting::end);
+        shardsFor(true).of(command.database()).await(order, command, timeoutMs, reply);
     }
 
     /** See {@link DatabaseShards#countElsewhere}. */

@@ -6,9 +6,11 @@ import io.raftkv.kvserver.apply.CommandEncoder.Watched;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.plain.Sessions.Session;
 import io.raftkv.kvserver.pubsub.PlainCache;
+import io.raftkv.kvserver.shard.PipelineOrder;
 import io.raftkv.kvserver.shard.ShardRead;
 import io.raftkv.raft.transport.netty.NettyLoop;
 import io.raftkv.resp.Reply;
+import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.util.List;
 import java.util.function.Consumer;
@@ -97,13 +99,27 @@ public final class ShardClient {
     }
 
     /**
-     * Executes a command as soon as its keys have something for it.
+     * Executes a command as soon as its keys have something for it. No later command of the client is executed before.
      *
      * @param timeoutMs the longest time to wait, or {@link io.raftkv.kvserver.command.Command.Timeout#NONE}
-     * @param result receives the reply
      */
-    public WaitingCommand await(Queued command, long timeoutMs, Reply reply, Consumer<RespValue> result) {
-        return new WaitingCommand(sessions, loop, link, command, timeoutMs, reply, result);
+    public void await(PipelineOrder order, Queued command, long timeoutMs, Reply reply) {
+        RespConnection connection = reply.connection();
+        connection.pauseInput();
+        connection.watchEnd();
+        Runnable[] whenDone = {() -> {}};
+        WaitingCommand waiting = new WaitingCommand(sessions, loop, link, command, timeoutMs, reply, value -> {
+            reply.send(value);
+            whenDone[0].run();
+            connection.resumeInput();
+        });
+        order.barrier(
+                reply::nil,
+                done -> {
+                    whenDone[0] = done;
+                    waiting.start();
+                },
+                waiting::end);
     }
 
     private void write(Function<Session, ShardWork> work, Reply reply, Consumer<RespValue> result) {

@@ -8,6 +8,7 @@ import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.kvserver.command.script.ScriptRights;
 import io.raftkv.kvserver.shard.SessionToken;
 import io.raftkv.resp.CommandSpec;
 import java.util.ArrayList;
@@ -68,11 +69,7 @@ final class WorkReader {
     }
 
     private int database() throws CommandException {
-        int database = (int) number(PlainDatabases.inEngine(PlainDatabases.COUNT - 1));
-        if (database == 0) {
-            throw malformed(); // It belongs to cluster clients.
-        }
-        return database;
+        return (int) number(PlainDatabases.inEngine(PlainDatabases.COUNT - 1));
     }
 
     SessionToken session() throws CommandException {
@@ -86,7 +83,11 @@ final class WorkReader {
     List<Watched> watched() throws CommandException {
         List<Watched> watched = new ArrayList<>();
         for (long left = number(args.length); left > 0; left--) {
-            watched.add(new Watched(database(), limits.key(next()), number(Long.MAX_VALUE)));
+            int database = database();
+            if (!PlainDatabases.isPlain(database)) {
+                throw malformed();
+            }
+            watched.add(new Watched(database, limits.key(next()), number(Long.MAX_VALUE)));
         }
         return watched;
     }
@@ -111,9 +112,12 @@ final class WorkReader {
                 throw malformed();
             }
             String name = CommandSpec.lowerCase(ofCommand[0]);
-            Command command = DataCommands.findOnDatabase(name);
+            boolean isPlain = PlainDatabases.isPlain(database);
+            Command command = isPlain ? DataCommands.findOnDatabase(name) : DataCommands.find(name);
             if (command == null || !command.spec().accepts(count)) {
                 throw malformed();
+            } else if (!isPlain && !ScriptRights.onlyReads(command, ofCommand)) {
+                throw malformed(); // A write could store a key of a cluster client in the wrong shard.
             }
             command.anyKeys(ofCommand, limits);
             commands.add(new Queued(database, command, ofCommand));

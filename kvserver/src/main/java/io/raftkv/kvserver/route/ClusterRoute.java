@@ -51,8 +51,11 @@ public final class ClusterRoute implements Route {
     private final CommandStatistics statistics;
     private final ChangeNotifier notifier;
     private final PubSubCommands messages;
+    private final ReplicaReads replicas;
 
-    public ClusterRoute(LocalShards shards, CommandStatistics statistics, ClientMessages messages) {
+    /** @param plain has the connections to the leaders */
+    public ClusterRoute(LocalShards shards, CommandStatistics statistics, ClientMessages messages, PlainRoute plain) {
+        this.replicas = new ReplicaReads(shards, plain::shardsOf);
         this.shards = shards;
         this.table = shards.table;
         this.limits = shards.limits;
@@ -73,25 +76,36 @@ public final class ClusterRoute implements Route {
         client.statistics().used(0, keys, args);
         Command.Blocking blocking = command.blocking();
         long timeoutMs = command.timeoutMs(args, level);
+        ShardGroup follower = replicas.followerFor(client, command, args, keys);
         if (blocking != null && timeoutMs != Command.Timeout.NO_WAIT) {
             Bytes write = command.isWrite() ? CommandEncoder.encode(command, level, args, limits) : null;
             LocalShards.expectValue(command, args, reply);
+            if (follower != null) {
+                replicas.await(
+                        client, follower, new Queued(0, command, args), timeoutMs, client.waits(command, args, reply));
+                return;
+            }
             BlockingCall call = new BlockingCall(command, blocking, 0, keys, args, level, timeoutMs);
             ShardTask task = ShardTask.blocking(keys[0].hashSlot(), write, command.needsMemory(), call);
             shards.inOrder(task, client.waits(command, args, reply)).submit();
         } else if (command.isWrite()) {
             LocalShards.expectValue(command, args, reply);
+            if (follower != null) {
+                replicas.script(client, follower, new Queued(0, command, args), reply);
+                return;
+            }
             int slot = keys.length == 0 ? table.ledSlot() : keys[0].hashSlot();
             boolean needsMemory = keys.length > 0 && command.needsMemory();
             ShardWrite.Encoder encoder = () -> CommandEncoder.encode(command, level, args, limits);
             shards.writeInOrder(new ShardWrite(slot, keys, RequestSize.of(args), needsMemory, encoder), reply);
         } else {
             ShardRead read = new DataRead(command, new Args(args, level), statistics);
-            ShardRead observed = notifier.observed(client.tracked, keys, read);
-            ShardTask task = ShardTask.read(keys, observed);
-            // Only the leader sends invalidations and events.
-            boolean isForAny = client.readsAtFollowers && observed == read && command.readsOnlyData();
-            shards.inOrder(isForAny ? task.atAnyReplica() : task, reply).submit();
+            ShardTask task = ShardTask.read(keys, notifier.observed(client.tracked, keys, read));
+            if (follower == null) {
+                shards.inOrder(task, reply).submit();
+            } else {
+                replicas.read(follower, new Queued(0, command, args), task, reply);
+            }
         }
     }
 

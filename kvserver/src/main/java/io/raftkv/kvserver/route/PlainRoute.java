@@ -48,11 +48,13 @@ public final class PlainRoute implements Route {
     public void open(RespConnection connection) {
         ClientState client = ClientState.of(connection);
         if (client.plain == null) {
-            client.plain = new PlainClient(
-                    client.order,
-                    byLoop.computeIfAbsent(
-                            connection.eventLoop(), loop -> new DatabaseShards(shards.table, loop, leader)));
+            client.plain = new PlainClient(client.order, shardsOf(connection.eventLoop()));
         }
+    }
+
+    /** Returns the access to the leaders that all clients of a loop share. */
+    DatabaseShards shardsOf(EventLoop loop) {
+        return byLoop.computeIfAbsent(loop, added -> new DatabaseShards(shards.table, added, leader));
     }
 
     private static PlainClient plainOf(ClientState client) {

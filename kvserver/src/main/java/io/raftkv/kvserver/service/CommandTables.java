@@ -59,7 +59,7 @@ final class CommandTables {
         leader = new LocalLeader(shards, statistics);
         plainRoute = new PlainRoute(shards, leader, messages.plain());
         plain = common(plainRoute, false);
-        cluster = common(new ClusterRoute(shards, statistics, messages), true);
+        cluster = common(new ClusterRoute(shards, statistics, messages, plainRoute), true);
         DatabaseSelection databases = new DatabaseSelection(plainRoute, plain.commands, monitors);
         addPlain(plain.commands, databases);
         addCluster(cluster.commands, databases);

@@ -17,7 +17,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes RANDOMKEY over the shards that this server leads. Each key has the same probability.
+ * Executes RANDOMKEY over the {@link VisibleShards}. Each key has the same probability.
  *
  * <p>Threads: the loops of the connections and of the shards.
  */
@@ -34,14 +34,16 @@ final class RandomKeyCommand implements CommandHandler {
     @Override
     public void command(RespConnection connection, byte[][] args, Reply reply) {
         ClientState.orderOf(connection).barrier(reply::nil, done -> {
-            List<ShardGroup> shards = new ArrayList<>(table.led());
-            shards.removeIf(shard -> shard.engine().size(0) == 0);
-            choose(shards, reply, done);
+            VisibleShards visible = new VisibleShards(table, connection);
+            List<ShardGroup> shards = new ArrayList<>(visible.all());
+            // A follower may not have applied the first key yet.
+            shards.removeIf(shard -> !visible.areFollowed() && shard.engine().size(0) == 0);
+            choose(visible, shards, reply, done);
         });
     }
 
     /** Chooses a shard by its number of keys, and removes it from the list. */
-    private static void choose(List<ShardGroup> shards, Reply reply, Runnable done) {
+    private static void choose(VisibleShards visible, List<ShardGroup> shards, Reply reply, Runnable done) {
         if (shards.isEmpty()) {
             ScanCommands.send(reply, RespValue.nil(), done);
             return;
@@ -56,13 +58,13 @@ final class RandomKeyCommand implements CommandHandler {
             number -= shards.get(chosen).engine().size(0);
         }
         ShardGroup shard = shards.remove(chosen);
-        shard.read(RandomKeyCommand::randomKey, new Completion() {
+        visible.read(shard, RandomKeyCommand::randomKey, new Completion() {
             @Override
             public void succeeded(@Nullable Object result) {
                 if (result instanceof Key key) {
                     ScanCommands.send(reply, RespValue.bulk(key.bytes()), done);
                 } else {
-                    choose(shards, reply, done);
+                    choose(visible, shards, reply, done);
                 }
             }
 
@@ -71,8 +73,10 @@ final class RandomKeyCommand implements CommandHandler {
                 if (failure instanceof RaftException.QueryFailed) {
                     RespValue error = RespValue.error("ERR the read failed on the server: " + failure.getCause());
                     ScanCommands.send(reply, error, done);
+                } else if (visible.areFollowed()) {
+                    ScanCommands.send(reply, VisibleShards.interrupted(failure), done);
                 } else {
-                    choose(shards, reply, done);
+                    choose(visible, shards, reply, done);
                 }
             }
         });

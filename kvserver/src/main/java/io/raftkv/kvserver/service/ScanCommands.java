@@ -23,7 +23,7 @@ import io.raftkv.resp.RespValue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes SCAN and KEYS over the shards that this server leads, and RKV.SCAN over the shard of the cursor (docs/adr/0001).
+ * Executes SCAN and KEYS over the {@link VisibleShards}, and RKV.SCAN over the shard of the cursor (docs/adr/0001).
  *
  * <p>Threads: the loops of the connections and of the shards.
  */
@@ -55,8 +55,8 @@ final class ScanCommands {
 
     private void keys(byte[] pattern, Reply reply, Runnable done) {
         long most = reply.connection().maxReplyBytes();
-        long bytes =
-                table.led().stream().mapToLong(group -> group.engine().bytes()).sum();
+        long bytes = new VisibleShards(table, reply.connection())
+                .all().stream().mapToLong(group -> group.engine().bytes()).sum();
         // The keys take less memory than the data. Their number is not known before the walk.
         if (reply.reserve(Math.min(bytes, most), () -> keys(pattern, reply, done))) {
             new Scan(new KeysRequest(pattern, most), reply, done).from(0);
@@ -91,6 +91,7 @@ final class ScanCommands {
         private final KeyWalk request;
         private final Reply reply;
         private final Runnable done;
+        private final VisibleShards shards;
         private long at;
         private @Nullable ShardGroup current;
         /** The end of the current shard. */
@@ -100,11 +101,12 @@ final class ScanCommands {
             this.request = request;
             this.reply = reply;
             this.done = done;
+            this.shards = new VisibleShards(table, reply.connection());
         }
 
         void from(long position) {
             at = position;
-            ShardGroup next = nextLed();
+            ShardGroup next = nextShard();
             if (next == null) {
                 finish(request.answer(Position.END));
             } else if (!request.wantsMore()) {
@@ -117,16 +119,14 @@ final class ScanCommands {
             }
         }
 
-        private @Nullable ShardGroup nextLed() {
-            int shards = table.shards();
+        private @Nullable ShardGroup nextShard() {
+            int count = table.shards();
             if (at == Position.END) {
                 return null;
             }
-            for (int shard = shards == 0 ? 0 : KeySlot.shardOf(Position.hashSlotOf(at), shards);
-                    shard < shards;
-                    shard++) {
+            for (int shard = count == 0 ? 0 : KeySlot.shardOf(Position.hashSlotOf(at), count); shard < count; shard++) {
                 ShardGroup group = table.group(shard);
-                if (group != null && group.view().ready()) {
+                if (group != null && shards.contains(group)) {
                     return group;
                 }
             }
@@ -134,7 +134,7 @@ final class ScanCommands {
         }
 
         private void walk(ShardGroup shard) {
-            shard.read(view -> request.walk(view, at, end), this);
+            shards.read(shard, view -> request.walk(view, at, end), this);
         }
 
         @Override
@@ -155,7 +155,7 @@ final class ScanCommands {
 
         @Override
         public void failed(RaftException failure) {
-            if (failure instanceof RaftException.NotLeader && current != null) {
+            if (failure instanceof RaftException.NotLeader && current != null && !shards.areFollowed()) {
                 from(end); // This server no longer leads the shard.
             } else if (failure instanceof RaftException.QueryFailed) {
                 finish(

@@ -5,9 +5,12 @@ import io.raftkv.kvserver.cluster.Topology;
 import io.raftkv.kvserver.metrics.ProcessFacts;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.Handlers;
+import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.RedisNames;
 import io.raftkv.protocol.ShardMap;
 import io.raftkv.protocol.ShardRouting;
+import io.raftkv.raft.Completion;
+import io.raftkv.raft.RaftException;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandTable;
 import io.raftkv.resp.Reply;
@@ -15,8 +18,11 @@ import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.time.Clock;
 import java.time.Instant;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The small commands on the server itself. Threads: the loop of the connection. */
 final class ServerCommands {
@@ -80,10 +86,35 @@ final class ServerCommands {
 
     private void dbsize(RespConnection connection, byte[][] args, Reply reply) {
         ClientState.orderOf(connection).barrier(reply::nil, done -> {
-            reply.integer(table.led().stream()
-                    .mapToLong(group -> group.engine().size(0))
-                    .sum());
-            done.run();
+            VisibleShards shards = new VisibleShards(table, connection);
+            Consumer<RespValue> result = value -> ScanCommands.send(reply, value, done);
+            if (shards.areFollowed()) {
+                count(shards, shards.all().iterator(), 0, result);
+            } else {
+                result.accept(RespValue.integer(shards.all().stream()
+                        .mapToLong(group -> group.engine().size(0))
+                        .sum()));
+            }
+        });
+    }
+
+    /** Counts the keys of followers, after each has applied the acknowledged writes. */
+    private static void count(VisibleShards shards, Iterator<ShardGroup> rest, long keys, Consumer<RespValue> result) {
+        if (!rest.hasNext()) {
+            result.accept(RespValue.integer(keys));
+            return;
+        }
+        ShardGroup group = rest.next();
+        shards.read(group, view -> null, new Completion() {
+            @Override
+            public void succeeded(@Nullable Object nothing) {
+                count(shards, rest, keys + group.engine().size(0), result);
+            }
+
+            @Override
+            public void failed(RaftException failure) {
+                result.accept(VisibleShards.interrupted(failure));
+            }
         });
     }
 

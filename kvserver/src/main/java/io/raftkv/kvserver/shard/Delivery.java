@@ -2,6 +2,7 @@ package io.raftkv.kvserver.shard;
 
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,9 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
 
     private boolean holdsClient;
 
+    /** Null if the client gets a redirection. */
+    private @Nullable Consumer<Consumer<RespValue>> forwarding;
+
     /** Creates a request that takes its place among the others of its connection. */
     public Delivery(PipelineOrder order, ShardFinder shards, ShardTask task, Reply reply) {
         this(order, shards, task, reply, false);
@@ -39,6 +43,11 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
         this.shards = shards;
         this.reply = reply;
         this.isShared = isShared;
+    }
+
+    /** Sets a task that gets the reply elsewhere if the shard replies MOVED. The request keeps its place in the order meanwhile. */
+    public void insteadOfRedirection(Consumer<Consumer<RespValue>> forward) {
+        forwarding = forward;
     }
 
     /** Submits the request. If it may wait for its keys, its client executes no further command before the reply. */
@@ -150,6 +159,14 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
     }
 
     private void deliver(RespValue result) {
+        Consumer<Consumer<RespValue>> forward = forwarding;
+        if (forward != null
+                && result instanceof RespValue.Error error
+                && error.code().equals("MOVED")) {
+            forwarding = null;
+            forward.accept(this::deliver);
+            return;
+        }
         reply.send(result);
         order.finished(this);
         if (holdsClient) {

@@ -304,11 +304,14 @@ public final class ShardGroup {
     }
 
     /**
-     * Reads the keys of cluster clients, see {@link ShardService#READ_MODE}. If {@code query} throws an exception, the read fails with it. Threads:
-     * any; completes on the loop.
+     * Reads the keys of cluster clients, linearizably. If {@code query} throws an exception, the read fails with it. Threads: any; completes on the
+     * loop.
+     *
+     * @param mayFollow whether this replica need not be the leader
      */
-    public void read(Function<View, ? extends @Nullable Object> query, Completion completion) {
-        execute(() -> group.read(ShardService.READ_MODE, () -> query.apply(keys()), completion));
+    public void read(boolean mayFollow, Function<View, ? extends @Nullable Object> query, Completion completion) {
+        execute(() ->
+                group.read(mayFollow ? ReadMode.ANY : ShardService.READ_MODE, () -> query.apply(keys()), completion));
     }
 
     /** Returns the number of requests that this replica has received. Threads: any. */

@@ -20,6 +20,7 @@ import io.raftkv.resp.SubcommandTable;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -50,9 +51,7 @@ final class ClusterCommands {
                 .on(
                         "myid",
                         (connection, args, reply) -> reply.send(RespValue.bulk(Topology.nodeIdOf(table.serverId()))))
-                .on(
-                        "myshardid",
-                        (connection, args, reply) -> reply.send(RespValue.bulk(Topology.nodeIdOf(table.serverId()))))
+                .on("myshardid", (connection, args, reply) -> reply.send(RespValue.bulk(masterId())))
                 .on("links", none)
                 .on("replicas", replicas)
                 .on("slaves", replicas)
@@ -60,6 +59,11 @@ final class ClusterCommands {
                 .on("countkeysinslot", Handlers.checked(this::count))
                 .on("getkeysinslot", Handlers.checked(this::keys))
                 .on("slot-stats", new SlotStatistics(table, statistics)::command);
+    }
+
+    private String masterId() {
+        Topology topology = table.topology();
+        return Objects.requireNonNullElse(topology.master(), topology.self()).id();
     }
 
     /** Returns the replies for the current topology. They are cached, because all clients ask at once after a change. */

@@ -102,9 +102,16 @@ final class ClusterText {
 
     /** Returns the reply to CLUSTER REPLICAS. */
     RespValue replicas(String id) {
-        return RespValue.array(topology.nodes().stream()
+        Node master = topology.nodes().stream()
                 .filter(node -> node.id().equals(id))
-                .flatMap(master -> topology.replicasOf(master).stream())
+                .findFirst()
+                .orElse(null);
+        if (master == null) {
+            return RespValue.error("ERR Unknown node " + id);
+        } else if (topology.masters().containsKey(master)) {
+            return RespValue.error("ERR The specified node is not a master");
+        }
+        return RespValue.array(topology.replicasOf(master).stream()
                 .map(replica -> RespValue.bulk(line(replica)))
                 .toList());
     }

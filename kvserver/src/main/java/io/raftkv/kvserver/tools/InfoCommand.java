@@ -210,9 +210,8 @@ final class InfoCommand implements CommandHandler {
     }
 
     private void replication(Text text) {
-        text.line("role", "master")
-                .line("connected_slaves", 0)
-                .line("master_failover_state", "no-failover")
+        ReplicationRole.of(table, isCluster).describe(text);
+        text.line("master_failover_state", "no-failover")
                 .line("master_replid", Topology.nodeIdOf(table.serverId()))
                 .line("master_repl_offset", sum(group -> group.group().status().lastApplied()));
     }

@@ -141,7 +141,7 @@ public final class ToolCommands {
                 rows,
                 "role",
                 (connection, args, reply) ->
-                        reply.send(RespValue.array(RespValue.bulk("master"), RespValue.integer(0), RespValue.array())));
+                        reply.send(ReplicationRole.of(table, isCluster).toReply()));
         if (isCluster) {
             rows.register(new ClusterCommands(table, statistics).table());
             Handlers.add(rows, "rkv.status", new StatusCommand(table, zone));

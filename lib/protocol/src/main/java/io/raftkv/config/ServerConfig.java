@@ -189,7 +189,7 @@ public record ServerConfig(
                 name = "follower-reads",
                 text =
                         "Whether this server serves the reads of its plain port from its own replica. They stay linearizable. This takes load off the"
-                                + " leader. A value of `CONFIG SET` replaces it in the whole cluster, also after restarts.",
+                                + " leader. `CONFIG SET follower-reads yes` or `no` replaces it in the whole cluster, also after restarts.",
                 defaultValue = "false")
         boolean followerReads) {
     static final int MIB = 1024 * 1024;

@@ -30,7 +30,7 @@ final class GenericRows {
                 .differs("Does not compress, because replicas would spend time on it.")
                 .read("object", -2, Keys.SECOND, "Returns internal properties of a value.")
                 .differs(
-                        "`ENCODING` returns the name that Redis gives to a new value of this size. `IDLETIME` is always 0, because reads leave no trace.")
+                        "`ENCODING` returns the name that Redis gives to a new value of this size. `IDLETIME` and `FREQ` are estimates of the leader.")
                 .write("del", -2, Keys.ALL, "Deletes one or more keys of one slot.")
                 .uses(DELETE)
                 .eventIfKept('g', "del")

@@ -84,7 +84,14 @@ final class ServerRows {
                 .keyless("monitor", 1, "Returns all commands that this server receives.", ADMIN)
                 .differs("Shows the clients of this server, and the commands of scripts in the shards that it leads.")
                 .keyless("module", -2, "Returns an empty list of modules.")
-                .keyless("role", 1, "Returns that this server is a master.", "noscript", "loading", "stale", "fast")
+                .keyless(
+                        "role",
+                        1,
+                        "Returns whether clients see this server as a master or as a replica.",
+                        "noscript",
+                        "loading",
+                        "stale",
+                        "fast")
                 .categories("@admin", "@dangerous")
                 .keyless(
                         "sentinel",

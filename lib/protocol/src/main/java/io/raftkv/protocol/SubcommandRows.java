@@ -208,10 +208,10 @@ final class SubcommandRows {
                         "object|encoding", 3, "<key>", "Returns the name that Redis gives to the form of the value.")
                 .uses(LOOK)
                 .tips("nondeterministic_output")
-                .readingSubcommand("object|freq", 3, "<key>", "Is refused: RaftKV evicts no keys.")
+                .readingSubcommand("object|freq", 3, "<key>", "Returns how often the key is used, with an LFU policy.")
                 .uses(LOOK)
                 .tips("nondeterministic_output")
-                .readingSubcommand("object|idletime", 3, "<key>", "Returns 0.")
+                .readingSubcommand("object|idletime", 3, "<key>", "Returns the seconds since the last use of the key.")
                 .uses(LOOK)
                 .tips("nondeterministic_output")
                 .readingSubcommand("object|refcount", 3, "<key>", "Returns 1.")
@@ -341,7 +341,7 @@ final class SubcommandRows {
                         "cluster|myshardid",
                         2,
                         "",
-                        "Returns the id of this server, because it is a master without replicas.",
+                        "Returns the id of this server, or that of its master.",
                         "loading",
                         "stale")
                 .tips("nondeterministic_output")
@@ -357,7 +357,7 @@ final class SubcommandRows {
                         "cluster|replicas",
                         3,
                         "<node-id>",
-                        "Returns an empty list: each server is a master.",
+                        "Returns the replicas of a master. There are some only with leaders together.",
                         "admin",
                         "loading",
                         "stale")

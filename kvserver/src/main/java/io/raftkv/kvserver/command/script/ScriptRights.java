@@ -64,6 +64,13 @@ public final class ScriptRights {
         return DataCommands.get(NAME);
     }
 
+    /** Returns whether a command changes nothing. It may be a script with rights. */
+    public static boolean onlyReads(Command command, byte[][] args) {
+        return command.spec().name().equals(NAME)
+                ? CommandSpec.lowerCase(args[ADDED]).endsWith("_ro")
+                : command.spec().flags().contains("readonly");
+    }
+
     /** Returns the description of the command with rights. */
     static CommandSpec spec() {
         CommandSpec eval = KvCommands.get("eval");

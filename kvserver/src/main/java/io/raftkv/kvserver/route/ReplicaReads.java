@@ -1,0 +1,82 @@
+package io.raftkv.kvserver.route;
+
+import io.netty.channel.EventLoop;
+import io.raftkv.kvserver.apply.CommandEncoder.Queued;
+import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.script.ScriptRights;
+import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.plain.DatabaseShards;
+import io.raftkv.kvserver.plain.ShardClient;
+import io.raftkv.kvserver.shard.Delivery;
+import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.kvserver.shard.ShardTask;
+import io.raftkv.resp.Reply;
+import io.raftkv.resp.RespValue;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Executes the reads that a cluster client sends to a follower after READONLY. Clients that read only from replicas ignore MOVED, and fail after
+ * some attempts. So what the follower cannot serve, it forwards to the leader.
+ *
+ * <p>Threads: the loops of the connections.
+ */
+final class ReplicaReads {
+    /** The first feature level whose leaders accept forwarded reads of cluster clients. */
+    private static final int LEVEL = 4;
+
+    private final LocalShards shards;
+    private final Function<EventLoop, DatabaseShards> leaders;
+
+    ReplicaReads(LocalShards shards, Function<EventLoop, DatabaseShards> leaders) {
+        this.shards = shards;
+        this.leaders = leaders;
+    }
+
+    /** Returns the follower that has to answer a command, or null. A client with a cache needs the leader, which sends the invalidations. */
+    @Nullable
+    ShardGroup followerFor(ClientState client, Command command, byte[][] args, Key[] keys) {
+        if (!client.readsAtFollowers || keys.length == 0 || client.tracked != null && client.tracked.mayKeep()) {
+            return null;
+        }
+        ShardGroup group = shards.table.groupOf(keys[0].hashSlot());
+        return group != null
+                        && !group.leads()
+                        && shards.levels.level() >= LEVEL
+                        && ScriptRights.onlyReads(command, args)
+                ? group
+                : null;
+    }
+
+    /** Executes a read at the follower if that is possible, and otherwise at the leader. */
+    void read(ShardGroup follower, Queued command, ShardTask task, Reply reply) {
+        Delivery request = shards.inOrder(command.command().readsOnlyData() ? task.atAnyReplica() : task, reply);
+        request.insteadOfRedirection(result -> leader(follower, reply).read(List.of(command), reply, only(result)));
+        request.submit();
+    }
+
+    /** Executes a script that only reads. It needs a log entry like any other one. */
+    void script(ClientState client, ShardGroup follower, Queued command, Reply reply) {
+        client.order.barrier(reply::nil, done -> leader(follower, reply).write(List.of(command), reply, only(value -> {
+            reply.send(value);
+            done.run();
+        })));
+    }
+
+    /** Executes a read that waits for its keys. */
+    void await(ClientState client, ShardGroup follower, Queued command, long timeoutMs, Reply reply) {
+        leader(follower, reply).await(client.order, command, timeoutMs, reply);
+    }
+
+    private ShardClient leader(ShardGroup follower, Reply reply) {
+        return leaders.apply(reply.connection().eventLoop()).client(follower.shard());
+    }
+
+    /** The leader returns a list of replies, or an error for all. */
+    private static Consumer<RespValue> only(Consumer<RespValue> result) {
+        return value -> result.accept(
+                value instanceof RespValue.Array replies ? replies.items().get(0) : value);
+    }
+}

@@ -1,0 +1,64 @@
+package io.raftkv.kvserver.tools;
+
+import io.raftkv.config.HostPort;
+import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.cluster.Topology;
+import io.raftkv.kvserver.cluster.Topology.Node;
+import io.raftkv.resp.RespValue;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The role of this server in ROLE and INFO. At the cluster port, it agrees with CLUSTER NODES. Offsets have no meaning, because each shard has its
+ * own log.
+ *
+ * @param master null if this server is a master
+ */
+record ReplicationRole(@Nullable Node master, List<Node> replicas) {
+    /** At the plain port, each server is a master without replicas. */
+    static ReplicationRole of(ShardTable table, boolean isCluster) {
+        if (!isCluster) {
+            return new ReplicationRole(null, List.of());
+        }
+        Topology topology = table.topology();
+        return new ReplicationRole(
+                topology.master(),
+                topology.replicasOf(topology.self()).stream()
+                        .filter(Node::alive)
+                        .toList());
+    }
+
+    /** Returns the reply to ROLE. */
+    RespValue toReply() {
+        if (master != null) {
+            return RespValue.array(
+                    RespValue.bulk("slave"),
+                    RespValue.bulk(master.address().host()),
+                    RespValue.integer(master.address().port()),
+                    RespValue.bulk(master.alive() ? "connected" : "connect"),
+                    RespValue.integer(0));
+        }
+        List<RespValue> rows = replicas.stream()
+                .<RespValue>map(replica -> RespValue.array(
+                        RespValue.bulk(replica.address().host()),
+                        RespValue.bulk(Integer.toString(replica.address().port())),
+                        RespValue.bulk("0")))
+                .toList();
+        return RespValue.array(RespValue.bulk("master"), RespValue.integer(0), RespValue.array(rows));
+    }
+
+    /** Adds the first lines of INFO replication. */
+    void describe(InfoCommand.Text text) {
+        text.line("role", master == null ? "master" : "slave");
+        if (master != null) {
+            text.line("master_host", master.address().host())
+                    .line("master_port", master.address().port())
+                    .line("master_link_status", master.alive() ? "up" : "down");
+        }
+        text.line("connected_slaves", replicas.size());
+        for (int i = 0; i < replicas.size(); i++) {
+            HostPort address = replicas.get(i).address();
+            text.line("slave" + i, "ip=" + address.host() + ",port=" + address.port() + ",state=online,offset=0,lag=0");
+        }
+    }
+}
