@@ -11,7 +11,8 @@ public final class KeySlot {
     /** The number of hash slots. */
     public static final int SLOTS = 16384;
 
-    private static final int[] CRC = table();
+    /** The CRC of each byte, followed by none, one, two and three zero bytes. */
+    private static final char[] CRC = table();
 
     private KeySlot() {}
 
@@ -64,21 +65,29 @@ public final class KeySlot {
 
     private static int crc16(byte[] bytes, int from, int to) {
         int crc = 0;
-        for (int i = from; i < to; i++) {
+        int i = from;
+        // These four look-ups do not wait for each other.
+        for (; i + 4 <= to; i += 4) {
+            crc = CRC[0x300 | (crc >>> 8 ^ bytes[i]) & 0xFF]
+                    ^ CRC[0x200 | (crc ^ bytes[i + 1]) & 0xFF]
+                    ^ CRC[0x100 | bytes[i + 2] & 0xFF]
+                    ^ CRC[bytes[i + 3] & 0xFF];
+        }
+        for (; i < to; i++) {
             crc = (crc << 8 ^ CRC[(crc >>> 8 ^ bytes[i]) & 0xFF]) & 0xFFFF;
         }
         return crc;
     }
 
     // The polynomial is 0x1021, as in the Redis Cluster specification.
-    private static int[] table() {
-        int[] table = new int[256];
-        for (int i = 0; i < 256; i++) {
-            int crc = i << 8;
+    private static char[] table() {
+        char[] table = new char[4 * 256];
+        for (int i = 0; i < table.length; i++) {
+            int crc = i < 256 ? i << 8 : table[i - 256];
             for (int bit = 0; bit < 8; bit++) {
                 crc = (crc & 0x8000) != 0 ? crc << 1 ^ 0x1021 : crc << 1;
             }
-            table[i] = crc & 0xFFFF;
+            table[i] = (char) crc;
         }
         return table;
     }

@@ -3,6 +3,7 @@ package io.raftkv.protocol;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,7 +32,20 @@ class KeySlotTest {
 
     @Test
     void takesBytesAsTheyAre() {
-        assertThat(KeySlot.of(new byte[] {(byte) 0xFF, 0, (byte) 0x80})).isBetween(0, KeySlot.SLOTS - 1);
+        SplittableRandom random = new SplittableRandom(1);
+        for (int i = 0; i < 10_000; i++) {
+            byte[] key = new byte[random.nextInt(40)];
+            random.nextBytes(key);
+            int crc = 0;
+            for (int at = 0; at < key.length; at++) {
+                key[at] = key[at] == '{' ? 0 : key[at];
+                crc ^= (key[at] & 0xFF) << 8;
+                for (int bit = 0; bit < 8; bit++) {
+                    crc = (crc & 0x8000) != 0 ? crc << 1 ^ 0x1021 : crc << 1;
+                }
+            }
+            assertThat(KeySlot.of(key)).isEqualTo((crc & 0xFFFF) % KeySlot.SLOTS);
+        }
         assertThat(KeySlot.of("键".getBytes(StandardCharsets.UTF_8))).isEqualTo(KeySlot.of("键"));
     }
 
