@@ -24,7 +24,8 @@ measure_commands() {
     done
     for op in get "${others[@]}"; do warm_up $((warm / 5 + 1)) op="$op" "${strict[@]}"; done
     warm_up "$warm" "${strict[@]}"
-    warm_up $((warm / 2)) op=get "${leases[@]}"
+    warm_up $((warm / 2)) pipeline=16 "${strict[@]}"
+    warm_up "$warm" op=get "${leases[@]}"
 
     local valkey floor
     mapfile -t valkey < <(tagged valkey)
@@ -80,7 +81,7 @@ measure_jobs() {
     local own=$((port[raftkv] + 1000)) other=${port[valkey]}
     # Node is warm after its first rounds with Valkey.
     order=("$other" "$other" "$own")
-    for ((round = 0; round < warm / 3; round++)); do order+=("$own"); done
+    for ((round = 0; round < warm / 2; round++)); do order+=("$own"); done
     for ((round = 0; round < rounds; round++)); do order+=("$own" "$other"); done
     node "$node/throughput.js" "${order[@]}" | tee "$work/jobs" >&2
     note jobs-cold "$(sed -n '3s/.* //p' "$work/jobs")"
@@ -99,8 +100,8 @@ measure_shards() {
     await leads_all "${port[together]}"
     for name in one spread together; do
         mapfile -t targets < <(tagged $name)
-        warm_up "$warm" "${targets[@]}"
-        warm_up $((warm / 4)) op=get "${targets[@]}"
+        warm_up $((2 * warm)) "${targets[@]}"
+        warm_up $((warm / 2)) op=get "${targets[@]}"
     done
     for ((round = 0; round < rounds; round++)); do
         for op in set get; do
@@ -174,24 +175,30 @@ measure_size() {
 }
 
 measure_network() {
-    local options=(size=1000 keys=1000000) plain half taken
+    local options=(size=1000 keys=1000000) plain half
     delay=1000 start_raftkv raftkv 3 '--shards 1'
     plain=$((port[raftkv] + 1000))
     load op=fill "${options[@]}" "$plain"
     measure network-highest raftkv "${options[@]}" connections=256 seconds=$((warm / 2)) "$plain"
     measure network-alone raftkv "${options[@]}" connections=1 "$plain"
     half=$(($(figure network-highest 1) / 2))
-    measure network-half raftkv "${options[@]}" connections=256 rate="$half" seconds=$((warm / 2)) "$plain"
-    # BGSAVE is refused while a snapshot is in progress.
-    (while sleep 0.2; do for i in 0 1 2; do redis-cli -p $((plain + i)) bgsave; done; done > "$work/snapshots") &
-    started+=($!)
-    measure network-snapshots raftkv "${options[@]}" connections=256 rate="$half" seconds="$warm" "$plain"
-    taken=$(grep -c started "$work/snapshots")
+    at_half() { measure "$1" raftkv "${options[@]}" connections=256 rate="$half" seconds="$warm" "$plain"; }
+    with_snapshots() { # key, servers
+        # BGSAVE is refused while a snapshot is in progress.
+        (while sleep 0.2; do for i in "${@:2}"; do redis-cli -p $((plain + i)) bgsave; done; done > "$work/$1") &
+        started+=($!)
+        at_half "$1"
+        kill "${started[-1]}"
+    }
+    at_half network-half
+    with_snapshots network-leader 0
+    with_snapshots network-all 0 1 2
     header "\`SET\`" 'per second' latency CPU
     row 'one at a time' "$(cells network-alone)"
     row '256 in flight' "$(cells network-highest)"
     row 'half of that rate' "$(cells network-half)"
-    row "the same while all servers write snapshots ($taken in $warm s)" "$(cells network-snapshots)"
+    row "the same while the leader writes snapshots ($(grep -c started "$work/network-leader") in $warm s)" "$(cells network-leader)"
+    row "the same while all servers write snapshots ($(grep -c started "$work/network-all") in $warm s)" "$(cells network-all)"
 }
 
 measure_disk() {
@@ -200,7 +207,7 @@ measure_disk() {
     start_kvrocks kvrocks
     for name in raftkv kvrocks; do
         load op=fill "${options[@]}" "${port[$name]}"
-        for op in set get; do warm_up $((warm / 4)) op="$op" "${options[@]}" "${port[$name]}"; done
+        for op in set get; do warm_up $((warm / 2)) op="$op" "${options[@]}" "${port[$name]}"; done
     done
     for ((round = 0; round < rounds; round++)); do
         for op in set get; do

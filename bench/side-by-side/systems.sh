@@ -58,7 +58,7 @@ start_server() { # name, command ...
 # With the variable `delay`, the servers reach each other through a program that delays each direction by so many microseconds.
 start_raftkv() { # name, servers, options of the coordinator, further options of the servers ...
     reserve "$1"
-    local first=${port[$1]} raftkv=$here/bin/raftkv data=$work/data/$1 i announced group=()
+    local first=${port[$1]} raftkv=$here/bin/raftkv data=$work/data/$1 i announced group=
     local -x RAFTKV_COORDINATORS=127.0.0.1:$((first + 9))
     # shellcheck disable=SC2086 # Several options.
     start "$1" "$raftkv" coordinator --listen "$RAFTKV_COORDINATORS" --cluster-size 1 --cluster-name "$1" --data "$data/coordinator" $3
@@ -67,9 +67,9 @@ start_raftkv() { # name, servers, options of the coordinator, further options of
         [ -z "${delay:-}" ] || start "$1" "$work/delay" "$delay" "$announced:$((first + i))"
         start_server "$1" "$raftkv" server --listen "127.0.0.1:$((first + i))" --announce "127.0.0.1:$announced" \
             --plain $((first + 1000 + i)) --data "$data/$i" "${@:4}"
-        group+=(":$announced")
+        group+=${group:+,}127.0.0.1:$announced
     done
-    "$raftkv" ctl setup --for 120s 1 "$(IFS=, && echo "${group[*]}")" > "$data.ctl.log" 2>&1 || fail "$1 does not start"
+    "$raftkv" ctl setup --for 120s --have "$group" 1 "$group" > "$data.ctl.log" 2>&1 || fail "$1 does not start"
     await leads "$first" 0
 }
 leads() { # port, shard
