@@ -27,7 +27,7 @@ measure_commands() {
     warm_up $((warm / 2)) pipeline=16 "${strict[@]}"
     warm_up "$warm" op=get "${leases[@]}"
 
-    local valkey floor
+    local valkey floor synced
     mapfile -t valkey < <(tagged valkey)
     mapfile -t floor < <(tagged floor)
     for ((round = 0; round < rounds; round++)); do
@@ -52,8 +52,10 @@ measure_commands() {
     header "\`SET\`, in flight" RaftKV latency CPU "Valkey + \`WAIT\`" latency CPU ratio "Valkey + \`WAITAOF\`" ratio floor ratio
     for shape in "${loads[@]}"; do
         key=set-${shape/ /x}
+        synced=$(ratio "$key" "$key-waitaof")
+        [ "$shape" != '1 1' ] || synced= # Valkey waits for a timer here.
         row "$(in_flight "$shape")" "$(cells "$key")" "$(cells "$key-wait")" "$(ratio "$key" "$key-wait")" \
-            "$(rate "$key-waitaof")" "$(ratio "$key" "$key-waitaof")" "$(rate "$key-floor")" "$(ratio "$key" "$key-floor")"
+            "$(rate "$key-waitaof")" "$synced" "$(rate "$key-floor")" "$(ratio "$key" "$key-floor")"
     done
     echo
     header "\`GET\`, in flight" RaftKV latency CPU Valkey latency CPU ratio 'with leases' ratio floor ratio
