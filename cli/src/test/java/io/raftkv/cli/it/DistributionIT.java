@@ -17,6 +17,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks what users without a checkout get. The Debian package takes its manual from the archive. */
 class DistributionIT {
@@ -78,6 +80,20 @@ class DistributionIT {
                                 Project.ROOT.resolve("bin/raftkv").toString(),
                                 "version")))
                 .isEqualTo("the newest Java\n");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "JAVA_TOOL_OPTIONS=-Xmx128m",
+                "JDK_JAVA_OPTIONS=-XX:MaxRAM=400m",
+                "RAFTKV_JAVA_OPTS=-XX:NewRatio=2"
+            })
+    void theFlagsOfAServerFitThoseOfTheUser(String variable, @TempDir Path folder) throws Exception {
+        String launcher = Project.ROOT.resolve("bin/raftkv").toString();
+        assertThat(Build.output(folder, List.of("env", variable, launcher, "server", "--help")))
+                .contains("--listen")
+                .doesNotContainIgnoringCase("warning");
     }
 
     private static void script(Path file, String command) throws IOException {
