@@ -21,7 +21,8 @@
 # All processes listen on 127.0.0.1. The script stops them at the end.
 set -euo pipefail
 
-usage() { sed -n '2,21s/^# \{0,1\}//p' "$0" >&2 && exit 2; }
+usage() { sed -n '2,21s/^# \{0,1\}//p' "$0"; }
+refuse() { echo "side-by-side.sh: $*" >&2 && exit 2; }
 all=(commands jobs shards followers size network disk)
 rounds=3 seconds=3 shards=1 value_size=100 write=0 warm=20 parts=()
 while [ $# -gt 0 ]; do
@@ -30,15 +31,18 @@ while [ $# -gt 0 ]; do
         --write) write=1 ;;
         commands | jobs | shards | followers | size | network | disk) parts+=("$1") ;;
         --rounds | --seconds | --shards | --value-size)
-            case ${2:-} in '' | *[!0-9]* | 0*) echo "side-by-side.sh: $1 needs a positive number" >&2 && exit 2 ;; esac
+            case ${2:-} in '' | *[!0-9]* | 0*) refuse "$1 needs a positive number" ;; esac
             option=${1#--}
             printf -v "${option/-/_}" %s "$2"
             shift
             ;;
-        *) usage ;;
+        --help) usage && exit ;;
+        *) usage >&2 && exit 2 ;;
     esac
     shift
 done
+[ "$value_size" -le 1000 ] || refuse "--value-size allows at most 1000"
+[ "$write" = 0 ] || [ "$rounds $shards $value_size" = '3 1 100' ] || refuse "--write needs the defaults that docs/benchmarks.md describes"
 [ "${#parts[@]}" -gt 0 ] || parts=("${all[@]}")
 
 here=$(cd "$(dirname "$0")/.." && pwd)
