@@ -107,7 +107,7 @@ class FollowerReadsTest {
             assertThatThrownBy(() -> master.clusterReplicas(replica.clusterMyId()))
                     .hasMessageContaining("not a master");
 
-            replica.readonly();
+            // Lettuce scans without READONLY.
             master.set("a", "1");
             assertThat(replica.randomKey()).isEqualTo("a");
             master.set("b", "2");
@@ -116,6 +116,7 @@ class FollowerReadsTest {
             assertThat(replica.keys("*")).containsExactlyInAnyOrder("a", "b", "c");
             assertThat(replica.scan("0").getResult()).containsExactlyInAnyOrder("a", "b", "c");
 
+            replica.readonly();
             for (int i = 0; i < 20; i++) {
                 master.set("short", "value", SetParams.setParams().px(5));
                 await().pollInterval(Duration.ofMillis(1)).until(() -> replica.get("short") == null);
@@ -142,10 +143,6 @@ class FollowerReadsTest {
             assertThat(replica.get("large")).isEqualTo(large);
             assertThat(replica.mget("a", "{a}missing")).containsExactly("1", null);
 
-            replica.readwrite();
-            assertThat(replica.dbSize())
-                    .as("tools add up the keys of all servers")
-                    .isZero();
             assertThatThrownBy(() -> master.sendCommand(
                             () -> "RKV.FORWARD".getBytes(UTF_8), "0", "WRITE", "1-1", "1", "0", "3", "set", "a", "2"))
                     .hasMessageContaining("malformed");

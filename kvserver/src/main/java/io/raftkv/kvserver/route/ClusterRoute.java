@@ -76,13 +76,13 @@ public final class ClusterRoute implements Route {
         client.statistics().used(0, keys, args);
         Command.Blocking blocking = command.blocking();
         long timeoutMs = command.timeoutMs(args, level);
-        ShardGroup follower = replicas.followerFor(client, command, args, keys);
+        ShardGroup replica = replicas.replicaFor(client, command, args, keys);
         if (blocking != null && timeoutMs != Command.Timeout.NO_WAIT) {
             Bytes write = command.isWrite() ? CommandEncoder.encode(command, level, args, limits) : null;
             LocalShards.expectValue(command, args, reply);
-            if (follower != null) {
+            if (replica != null && !replica.leads()) {
                 replicas.await(
-                        client, follower, new Queued(0, command, args), timeoutMs, client.waits(command, args, reply));
+                        client, replica, new Queued(0, command, args), timeoutMs, client.waits(command, args, reply));
                 return;
             }
             BlockingCall call = new BlockingCall(command, blocking, 0, keys, args, level, timeoutMs);
@@ -90,8 +90,8 @@ public final class ClusterRoute implements Route {
             shards.inOrder(task, client.waits(command, args, reply)).submit();
         } else if (command.isWrite()) {
             LocalShards.expectValue(command, args, reply);
-            if (follower != null) {
-                replicas.script(client, follower, new Queued(0, command, args), reply);
+            if (replica != null && !replica.leads()) {
+                replicas.script(client, replica, new Queued(0, command, args), reply);
                 return;
             }
             int slot = keys.length == 0 ? table.ledSlot() : keys[0].hashSlot();
@@ -101,10 +101,10 @@ public final class ClusterRoute implements Route {
         } else {
             ShardRead read = new DataRead(command, new Args(args, level), statistics);
             ShardTask task = ShardTask.read(keys, notifier.observed(client.tracked, keys, read));
-            if (follower == null) {
+            if (replica == null) {
                 shards.inOrder(task, reply).submit();
             } else {
-                replicas.read(follower, new Queued(0, command, args), task, reply);
+                replicas.read(replica, new Queued(0, command, args), task, reply);
             }
         }
     }

@@ -35,25 +35,20 @@ final class ReplicaReads {
         this.leaders = leaders;
     }
 
-    /** Returns the follower that has to answer a command, or null. A client with a cache needs the leader, which sends the invalidations. */
+    /** Returns the replica that has to answer a command, whether it leads or not; or null. A client with a cache needs the leader, which sends the invalidations. */
     @Nullable
-    ShardGroup followerFor(ClientState client, Command command, byte[][] args, Key[] keys) {
+    ShardGroup replicaFor(ClientState client, Command command, byte[][] args, Key[] keys) {
         if (!client.readsAtFollowers || keys.length == 0 || client.tracked != null && client.tracked.mayKeep()) {
             return null;
         }
         ShardGroup group = shards.table.groupOf(keys[0].hashSlot());
-        return group != null
-                        && !group.leads()
-                        && shards.levels.level() >= LEVEL
-                        && ScriptRights.onlyReads(command, args)
-                ? group
-                : null;
+        return group != null && shards.levels.level() >= LEVEL && ScriptRights.onlyReads(command, args) ? group : null;
     }
 
-    /** Executes a read at the follower if that is possible, and otherwise at the leader. */
-    void read(ShardGroup follower, Queued command, ShardTask task, Reply reply) {
+    /** Executes a read at this server if that is possible, and otherwise at the leader. */
+    void read(ShardGroup replica, Queued command, ShardTask task, Reply reply) {
         Delivery request = shards.inOrder(command.command().readsOnlyData() ? task.atAnyReplica() : task, reply);
-        request.insteadOfRedirection(result -> leader(follower, reply).read(List.of(command), reply, only(result)));
+        request.insteadOfRedirection(result -> leader(replica, reply).read(List.of(command), reply, only(result)));
         request.submit();
     }
 
@@ -70,8 +65,8 @@ final class ReplicaReads {
         leader(follower, reply).await(client.order, command, timeoutMs, reply);
     }
 
-    private ShardClient leader(ShardGroup follower, Reply reply) {
-        return leaders.apply(reply.connection().eventLoop()).client(follower.shard());
+    private ShardClient leader(ShardGroup replica, Reply reply) {
+        return leaders.apply(reply.connection().eventLoop()).client(replica.shard());
     }
 
     /** The leader returns a list of replies, or an error for all. */

@@ -4,6 +4,7 @@ import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.route.ClientState;
+import io.raftkv.kvserver.route.VisibleShards;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;
@@ -34,7 +35,7 @@ final class RandomKeyCommand implements CommandHandler {
     @Override
     public void command(RespConnection connection, byte[][] args, Reply reply) {
         ClientState.orderOf(connection).barrier(reply::nil, done -> {
-            VisibleShards visible = new VisibleShards(table, connection);
+            VisibleShards visible = new VisibleShards(table);
             List<ShardGroup> shards = new ArrayList<>(visible.all());
             // A follower may not have applied the first key yet.
             shards.removeIf(shard -> !visible.areFollowed() && shard.engine().size(0) == 0);
@@ -74,7 +75,7 @@ final class RandomKeyCommand implements CommandHandler {
                     RespValue error = RespValue.error("ERR the read failed on the server: " + failure.getCause());
                     ScanCommands.send(reply, error, done);
                 } else if (visible.areFollowed()) {
-                    ScanCommands.send(reply, VisibleShards.interrupted(failure), done);
+                    ScanCommands.send(reply, VisibleShards.interrupted(shard), done);
                 } else {
                     choose(visible, shards, reply, done);
                 }

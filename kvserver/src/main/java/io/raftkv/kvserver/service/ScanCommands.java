@@ -10,6 +10,7 @@ import io.raftkv.kvserver.engine.Position;
 import io.raftkv.kvserver.engine.TooManyStepsException;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.UpgradeGate;
+import io.raftkv.kvserver.route.VisibleShards;
 import io.raftkv.kvserver.shard.Delivery;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.ShardRead;
@@ -55,7 +56,7 @@ final class ScanCommands {
 
     private void keys(byte[] pattern, Reply reply, Runnable done) {
         long most = reply.connection().maxReplyBytes();
-        long bytes = new VisibleShards(table, reply.connection())
+        long bytes = new VisibleShards(table)
                 .all().stream().mapToLong(group -> group.engine().bytes()).sum();
         // The keys take less memory than the data. Their number is not known before the walk.
         if (reply.reserve(Math.min(bytes, most), () -> keys(pattern, reply, done))) {
@@ -101,7 +102,7 @@ final class ScanCommands {
             this.request = request;
             this.reply = reply;
             this.done = done;
-            this.shards = new VisibleShards(table, reply.connection());
+            this.shards = new VisibleShards(table);
         }
 
         void from(long position) {

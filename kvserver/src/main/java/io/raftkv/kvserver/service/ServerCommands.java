@@ -5,6 +5,7 @@ import io.raftkv.kvserver.cluster.Topology;
 import io.raftkv.kvserver.metrics.ProcessFacts;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.Handlers;
+import io.raftkv.kvserver.route.VisibleShards;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.RedisNames;
 import io.raftkv.protocol.ShardMap;
@@ -86,7 +87,7 @@ final class ServerCommands {
 
     private void dbsize(RespConnection connection, byte[][] args, Reply reply) {
         ClientState.orderOf(connection).barrier(reply::nil, done -> {
-            VisibleShards shards = new VisibleShards(table, connection);
+            VisibleShards shards = new VisibleShards(table);
             Consumer<RespValue> result = value -> ScanCommands.send(reply, value, done);
             if (shards.areFollowed()) {
                 count(shards, shards.all().iterator(), 0, result);
@@ -113,7 +114,7 @@ final class ServerCommands {
 
             @Override
             public void failed(RaftException failure) {
-                result.accept(VisibleShards.interrupted(failure));
+                result.accept(VisibleShards.interrupted(group));
             }
         });
     }

@@ -10,6 +10,7 @@ import io.raftkv.kvserver.metrics.ProcessFacts;
 import io.raftkv.kvserver.metrics.ServerActivity;
 import io.raftkv.kvserver.plain.PlainClient;
 import io.raftkv.kvserver.route.ClientState;
+import io.raftkv.kvserver.route.VisibleShards;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.raft.GroupStatus;
 import io.raftkv.resp.CommandHandler;
@@ -260,7 +261,7 @@ final class InfoCommand implements CommandHandler {
     private void keyspace(Text text, int database, int inEngine) {
         long keys = text.keysElsewhere[2 * database];
         long expiring = text.keysElsewhere[2 * database + 1];
-        for (ShardGroup group : isCluster ? table.led() : table.groups()) {
+        for (ShardGroup group : isCluster ? new VisibleShards(table).all() : table.groups()) {
             keys += group.engine().size(inEngine);
             expiring += group.engine().expiringKeys(inEngine);
         }

@@ -69,7 +69,7 @@ final class ServerRows {
                 .tips("request_policy:all_shards", "response_policy:agg_sum")
                 .categories("@keyspace")
                 .differs(
-                        "At the cluster port, covers the shards that this server leads, as a node of a Redis cluster does.")
+                        "At the cluster port, covers the shards that this server leads, as a node of a Redis cluster does. A replica covers those of its master.")
                 .keyless("info", -1, "Returns the state of this server as text.", "loading", "stale")
                 .tips("nondeterministic_output", "request_policy:all_shards", "response_policy:special")
                 .categories("@dangerous")
@@ -136,16 +136,16 @@ final class ServerRows {
                 .keyless("scan", -2, "Returns a page of the keys that this server leads.", "readonly")
                 .tips("nondeterministic_output", "request_policy:special", "response_policy:special")
                 .differs(
-                        "At the cluster port, covers the shards that this server leads, as a node of a Redis cluster does.")
+                        "At the cluster port, covers the shards that this server leads, as a node of a Redis cluster does. A replica covers those of its master.")
                 .keyless("keys", 2, "Returns the keys that match a pattern and that this server leads.", "readonly")
                 .tips("request_policy:all_shards", "nondeterministic_output_order")
                 .categories("@dangerous", "@keyspace")
                 .differs(
-                        "At the cluster port, covers the shards that this server leads, as a node of a Redis cluster does.")
+                        "At the cluster port, covers the shards that this server leads, as a node of a Redis cluster does. A replica covers those of its master.")
                 .keyless("randomkey", 1, "Returns a random key that this server leads.", "readonly")
                 .tips("request_policy:all_shards", "response_policy:special", "nondeterministic_output")
                 .differs(
-                        "At the cluster port, covers the shards that this server leads, as a node of a Redis cluster does.")
+                        "At the cluster port, covers the shards that this server leads, as a node of a Redis cluster does. A replica covers those of its master.")
                 .onKeys("move", 3, Keys.FIRST, "Moves a key to another database.", "write", "fast")
                 .uses(READ_AND_UPDATE)
                 .differs(

@@ -1,13 +1,10 @@
-package io.raftkv.kvserver.service;
+package io.raftkv.kvserver.route;
 
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.cluster.Topology;
 import io.raftkv.kvserver.engine.View;
-import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.raft.Completion;
-import io.raftkv.raft.RaftException;
-import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.util.List;
 import java.util.function.Function;
@@ -15,44 +12,45 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The shards that SCAN, KEYS, DBSIZE and RANDOMKEY cover at the cluster port: those that this server leads. A replica covers the shards of its
- * master, for clients that have sent READONLY.
+ * master. As in Redis, that needs no READONLY: Lettuce scans without it.
  *
  * <p>Threads: any.
  */
-final class VisibleShards {
+public final class VisibleShards {
     private final ShardTable table;
     private final Topology topology;
-    /** Null unless the client reads from a replica. */
+    /** Null unless this server is a replica. */
     private final Topology.@Nullable Node master;
 
-    VisibleShards(ShardTable table, RespConnection connection) {
+    public VisibleShards(ShardTable table) {
         this.table = table;
         this.topology = table.topology();
-        this.master = ClientState.of(connection).readsAtFollowers ? topology.master() : null;
+        this.master = topology.master();
     }
 
     /** Returns whether these are the shards of another server. */
-    boolean areFollowed() {
+    public boolean areFollowed() {
         return master != null;
     }
 
-    boolean contains(ShardGroup group) {
+    public boolean contains(ShardGroup group) {
         return group.view().ready()
                 || master != null
                         && master.equals(topology.shards().get(group.shard()).leader());
     }
 
-    List<ShardGroup> all() {
+    public List<ShardGroup> all() {
         return table.groups().stream().filter(this::contains).toList();
     }
 
     /** See {@link ShardGroup#read}. */
-    void read(ShardGroup group, Function<View, ? extends @Nullable Object> query, Completion completion) {
+    public void read(ShardGroup group, Function<View, ? extends @Nullable Object> query, Completion completion) {
         group.read(areFollowed(), query, completion);
     }
 
-    /** Returns the reply after a read has failed. */
-    static RespValue interrupted(RaftException failure) {
-        return RespValue.error("TRYAGAIN this replica cannot read now: " + failure.getMessage());
+    /** Returns the reply after a follower has failed to read a shard. */
+    public static RespValue interrupted(ShardGroup group) {
+        return RespValue.error(
+                "TRYAGAIN this replica cannot read shard " + group.shard() + " now, because it moves or has no leader");
     }
 }
