@@ -35,7 +35,10 @@ final class ReplicaReads {
         this.leaders = leaders;
     }
 
-    /** Returns the replica that has to answer a command, whether it leads or not; or null. A client with a cache needs the leader, which sends the invalidations. */
+    /**
+     * Returns the replica that has to answer a command, whether it leads or not; or null. A client with a cache needs the leader, which sends the
+     * invalidations.
+     */
     @Nullable
     ShardGroup replicaFor(ClientState client, Command command, byte[][] args, Key[] keys) {
         if (!client.readsAtFollowers || keys.length == 0 || client.tracked != null && client.tracked.mayKeep()) {

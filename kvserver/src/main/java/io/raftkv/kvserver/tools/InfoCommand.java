@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.tools;
 
+import io.raftkv.config.HostPort;
 import io.raftkv.config.ReadPolicy;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.cluster.Topology;
@@ -211,7 +212,19 @@ final class InfoCommand implements CommandHandler {
     }
 
     private void replication(Text text) {
-        ReplicationRole.of(table, isCluster).describe(text);
+        ReplicationRole role = ReplicationRole.of(table, isCluster);
+        Topology.Node master = role.master();
+        text.line("role", master == null ? "master" : "slave");
+        if (master != null) {
+            text.line("master_host", master.address().host())
+                    .line("master_port", master.address().port())
+                    .line("master_link_status", master.alive() ? "up" : "down");
+        }
+        text.line("connected_slaves", role.replicas().size());
+        for (int i = 0; i < role.replicas().size(); i++) {
+            HostPort address = role.replicas().get(i).address();
+            text.line("slave" + i, "ip=" + address.host() + ",port=" + address.port() + ",state=online,offset=0,lag=0");
+        }
         text.line("master_failover_state", "no-failover")
                 .line("master_replid", Topology.nodeIdOf(table.serverId()))
                 .line("master_repl_offset", sum(group -> group.group().status().lastApplied()));

@@ -1,6 +1,5 @@
 package io.raftkv.kvserver.tools;
 
-import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.cluster.Topology;
 import io.raftkv.kvserver.cluster.Topology.Node;
@@ -45,20 +44,5 @@ record ReplicationRole(@Nullable Node master, List<Node> replicas) {
                         RespValue.bulk("0")))
                 .toList();
         return RespValue.array(RespValue.bulk("master"), RespValue.integer(0), RespValue.array(rows));
-    }
-
-    /** Adds the first lines of INFO replication. */
-    void describe(InfoCommand.Text text) {
-        text.line("role", master == null ? "master" : "slave");
-        if (master != null) {
-            text.line("master_host", master.address().host())
-                    .line("master_port", master.address().port())
-                    .line("master_link_status", master.alive() ? "up" : "down");
-        }
-        text.line("connected_slaves", replicas.size());
-        for (int i = 0; i < replicas.size(); i++) {
-            HostPort address = replicas.get(i).address();
-            text.line("slave" + i, "ip=" + address.host() + ",port=" + address.port() + ",state=online,offset=0,lag=0");
-        }
     }
 }
