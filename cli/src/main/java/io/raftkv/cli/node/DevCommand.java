@@ -122,6 +122,7 @@ public final class DevCommand implements Callable<Integer> {
                 .println("metrics      http://"
                         + cluster.admin().get(cluster.coordinators().size()) + "/metrics");
         if (noShell) {
+            cluster.awaitFirstLeaders();
             console.err().println("ready");
             return ForegroundProcess.run(console, "cluster", cluster, cluster.failure());
         }

@@ -8,6 +8,7 @@ import io.raftkv.config.HostPort;
 import io.raftkv.config.MemoryLimit;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.coordinator.Coordinator;
+import io.raftkv.kvclient.KvClient;
 import io.raftkv.kvserver.KvServer;
 import io.raftkv.protocol.ShardRouting;
 import java.io.IOException;
@@ -53,6 +54,9 @@ final class LocalCluster implements AutoCloseable {
     private final List<HostPort> admin;
     /** Null if the cluster is open to this machine. */
     private @Nullable ClusterSecrets secrets;
+
+    /** Whether the servers have never run before. */
+    private boolean isNew;
 
     private LocalCluster(Plan plan) {
         this.plan = plan;
@@ -101,6 +105,18 @@ final class LocalCluster implements AutoCloseable {
         } catch (Exception e) {
             cluster.close();
             throw e;
+        }
+    }
+
+    /**
+     * Waits until all shards of a new cluster serve. Before that, its servers do not even know the users. After a restart, they have all that in
+     * their folders.
+     */
+    void awaitFirstLeaders() {
+        if (isNew) {
+            try (KvClient client = KvClient.connect(clientConfig())) {
+                client.scan("*").forEachRemaining(key -> {}); // Asks each shard until it replies.
+            }
         }
     }
 
@@ -199,6 +215,7 @@ final class LocalCluster implements AutoCloseable {
             if (!client.query().groups().containsKey(1)) {
                 List<String> group = servers.stream().map(HostPort::toString).toList();
                 client.join(new TreeMap<>(Map.of(1, group)));
+                isNew = true;
             }
         }
     }
