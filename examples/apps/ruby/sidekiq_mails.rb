@@ -23,5 +23,7 @@ unless Sidekiq.server?
   ENV["JOBS"].to_i.times do |mail|
     Send.perform_async(mail)
     sleep 0.02
+  rescue Redis::ConnectionError # The connection broke between the replies to one pipeline.
+    retry
   end
 end
