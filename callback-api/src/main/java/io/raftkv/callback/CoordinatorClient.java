@@ -20,6 +20,7 @@ import io.raftkv.protocol.ServerId;
 import io.raftkv.protocol.SettingValues;
 import io.raftkv.protocol.ShardMap;
 import io.raftkv.protocol.ShardRouting;
+import io.raftkv.protocol.SlotRange;
 import io.raftkv.protocol.UserLines;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
@@ -243,6 +244,44 @@ public final class CoordinatorClient implements AutoCloseable {
      */
     public long move(int shard, int gid) {
         return ask(RespValue::asLong, "SHARD.MOVE", Integer.toString(shard), Integer.toString(gid));
+    }
+
+    /**
+     * Begins to give the hash slots of a shard from {@code firstSlot} on to a new shard, or to an unused one.
+     *
+     * @return the version of the new shard map, which is the id of the {@link Migration}
+     */
+    public long split(int shard, int firstSlot) {
+        return ask(RespValue::asLong, "SHARD.SPLIT", Integer.toString(shard), Integer.toString(firstSlot));
+    }
+
+    /**
+     * Begins to give all hash slots of a shard to another one. The shard moves to the group of the other one first.
+     *
+     * @return as {@link #split}
+     */
+    public long merge(int shard, int into) {
+        return ask(RespValue::asLong, "SHARD.MERGE", Integer.toString(shard), Integer.toString(into));
+    }
+
+    /**
+     * Ends the split or merge in which a shard takes part. The slots that have moved stay where they are.
+     *
+     * @return the version of the new shard map
+     */
+    public long cancelMigration(int shard) {
+        return ask(RespValue::asLong, "SHARD.CANCEL", Integer.toString(shard));
+    }
+
+    /**
+     * Reports the end of a migration. Has no effect if it was reported before.
+     *
+     * @param isUnused whether the source has neither slots nor databases now
+     */
+    public void migrated(long id, boolean isUnused, List<SlotRange> moved) {
+        List<String> words = new ArrayList<>(List.of("MIGRATED", Long.toString(id), isUnused ? "1" : "0"));
+        moved.forEach(range -> words.addAll(List.of(Integer.toString(range.first()), Integer.toString(range.last()))));
+        execute(words.toArray(String[]::new));
     }
 
     /** Returns all slots of a service by index, in a new list. A slot that was never set is null. */

@@ -34,6 +34,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -179,6 +180,15 @@ public final class ClientCommands implements RespHandler {
         write("join", Parsers::join);
         write("leave", Parsers::leave);
         write("shard.move", args -> new Command.MoveShard(args.integer(1), args.integer(2)));
+        write("shard.split", args -> new Command.SplitShard(args.integer(1), args.integer(2)));
+        write("shard.merge", args -> new Command.MergeShard(args.integer(1), args.integer(2)));
+        write("shard.cancel", args -> new Command.CancelMigration(args.integer(1)));
+        write(
+                "migrated",
+                args -> new Command.EndMigration(
+                        args.number(1),
+                        args.integer(2) != 0,
+                        IntStream.range(3, args.size()).mapToObj(args::integer).toList()));
     }
 
     private void servers(NodeReports reports) {

@@ -3,6 +3,7 @@ package io.raftkv.coordinator.state;
 import io.raftkv.config.PlacementSettings;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.Fence;
+import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.Placement;
 import io.raftkv.protocol.UserLines;
 import io.raftkv.raft.Bytes;
@@ -104,6 +105,8 @@ public sealed interface Command {
         T replaceDead(ReplaceDead command);
 
         T setReplaceAfter(SetReplaceAfter command);
+
+        T changeLayout(LayoutChange command);
     }
 
     /** Opens a session. The result is the session's id and the number of the last event before it. */
@@ -628,6 +631,41 @@ public sealed interface Command {
         @Override
         public <T> T dispatch(Handler<T> handler) {
             return handler.setReplaceAfter(this);
+        }
+    }
+
+    /** Begins or ends a {@link Migration}. The result is the version of the shard map. */
+    sealed interface LayoutChange extends OfLevelFour {
+        @Override
+        default <T> T dispatch(Handler<T> handler) {
+            return handler.changeLayout(this);
+        }
+    }
+
+    /** Gives the slots of a shard from {@code firstSlot} on to a shard without slots. */
+    record SplitShard(int shard, int firstSlot) implements LayoutChange {}
+
+    /** Gives all slots of a shard to another one. */
+    record MergeShard(int shard, int into) implements LayoutChange {}
+
+    /** Lets the migration of a shard end with the slots that have moved. */
+    record CancelMigration(int shard) implements LayoutChange {}
+
+    /**
+     * Ends a migration, as the leader of its source reports it.
+     *
+     * @param isUnused whether the source has neither slots nor databases now
+     * @param bounds the first and the last slot of each range that has moved
+     */
+    record EndMigration(long id, boolean isUnused, List<Integer> bounds) implements LayoutChange {
+        public EndMigration {
+            bounds = List.copyOf(bounds);
+            boolean areSlots = bounds.stream().allMatch(slot -> slot >= 0 && slot < KeySlot.SLOTS);
+            if (bounds.size() % 2 != 0
+                    || !areSlots
+                    || !bounds.equals(bounds.stream().sorted().toList())) {
+                throw Refusal.error("each range has a first and a last hash slot, in ascending order");
+            }
         }
     }
 }

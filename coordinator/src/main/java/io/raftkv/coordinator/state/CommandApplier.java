@@ -295,6 +295,13 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         return mapChanged();
     }
 
+    @Override
+    public RespValue changeLayout(Command.LayoutChange command) {
+        return data.shards.changeLayout(command)
+                ? mapChanged()
+                : RespValue.integer(data.shards.current().version());
+    }
+
     private RespValue mapChanged() {
         return inform(Event.Kind.MAP, data.shards.current().version());
     }

@@ -52,6 +52,10 @@ public final class CommandCodec {
     private static final int FORCE_JOIN = 51;
     private static final int REPLACE_DEAD = 52;
     private static final int SET_REPLACE_AFTER = 53;
+    private static final int SPLIT_SHARD = 54;
+    private static final int MERGE_SHARD = 55;
+    private static final int CANCEL_MIGRATION = 56;
+    private static final int END_MIGRATION = 57;
 
     private CommandCodec() {}
 
@@ -102,6 +106,10 @@ public final class CommandCodec {
             case FORCE_JOIN -> new Command.ForceJoin(new Command.JoinGroups(RecordCodec.groups(in)));
             case REPLACE_DEAD -> new Command.ReplaceDead(in.i64(), in.text(), in.text(), in.text());
             case SET_REPLACE_AFTER -> new Command.SetReplaceAfter(in.i64());
+            case SPLIT_SHARD -> new Command.SplitShard(in.i32(), in.i32());
+            case MERGE_SHARD -> new Command.MergeShard(in.i32(), in.i32());
+            case CANCEL_MIGRATION -> new Command.CancelMigration(in.i32());
+            case END_MIGRATION -> new Command.EndMigration(in.i64(), in.bool(), in.list(WireReader::i32));
             case REMOVE_SERVICE -> new Command.RemoveService(in.text());
             case JOIN_GROUPS -> new Command.JoinGroups(RecordCodec.groups(in));
             case LEAVE_GROUPS -> new Command.LeaveGroups(in.list(WireReader::i32));
@@ -349,6 +357,18 @@ public final class CommandCodec {
         @Override
         public WireWriter setReplaceAfter(Command.SetReplaceAfter command) {
             return out.u8(SET_REPLACE_AFTER).i64(command.ms());
+        }
+
+        @Override
+        public WireWriter changeLayout(Command.LayoutChange command) {
+            if (command instanceof Command.SplitShard split) {
+                return out.u8(SPLIT_SHARD).i32(split.shard()).i32(split.firstSlot());
+            } else if (command instanceof Command.MergeShard merge) {
+                return out.u8(MERGE_SHARD).i32(merge.shard()).i32(merge.into());
+            } else if (command instanceof Command.EndMigration end) {
+                return out.u8(END_MIGRATION).i64(end.id()).bool(end.isUnused()).list(end.bounds(), WireWriter::i32);
+            }
+            return out.u8(CANCEL_MIGRATION).i32(((Command.CancelMigration) command).shard());
         }
 
         @Override

@@ -56,13 +56,13 @@ public final class CoordinatorState implements StateMachine {
         default void commandFailed(RuntimeException why) {}
     }
 
-    /** @param shards the number of shards, which never changes */
+    /** @param shards the number of shards with which the cluster was created */
     public CoordinatorState(int shards, Observer observer) {
         this(shards, 0, List.of(), observer);
     }
 
     /**
-     * @param shards the number of shards, which never changes
+     * @param shards the number of shards with which the cluster was created
      * @param leaseMs see {@link io.raftkv.protocol.Genesis#leaseMs}; the same on all nodes, also after each restart
      * @param founders the first nodes of the coordinator; the same list on all nodes, also after each restart
      */
@@ -254,7 +254,7 @@ public final class CoordinatorState implements StateMachine {
      * @param isStale whether newer changes may be missing, because no leader confirmed the read
      */
     public RespValue routing(String service, boolean isStale) {
-        return ShardRouting.reply(isStale, data.shards.current(), slots(service));
+        return ShardRouting.reply(isStale, data.shards.current(), slots(service), data.level);
     }
 
     /** Returns the server that is bound to each address. */
@@ -319,9 +319,9 @@ public final class CoordinatorState implements StateMachine {
         } catch (WireException e) {
             throw new IOException("the snapshot cannot be read: " + e.getMessage(), e);
         }
-        if (read.shards.shards() != shards) {
-            throw new IOException(
-                    "the snapshot is of a cluster with " + read.shards.shards() + " shards, this one has " + shards);
+        if (read.shards.current().founders() != shards) {
+            throw new IOException("the snapshot is of a cluster with "
+                    + read.shards.current().founders() + " shards, this one has " + shards);
         }
         checkLevel(read.level);
         return () -> {

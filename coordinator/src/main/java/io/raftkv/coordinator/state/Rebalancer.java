@@ -1,5 +1,6 @@
 package io.raftkv.coordinator.state;
 
+import io.raftkv.protocol.ShardMap;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -7,6 +8,7 @@ import java.util.NavigableSet;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 
 /**
  * Distributes shards over groups, so that the sizes of two groups differ by at most one. Moves as few shards as possible.
@@ -28,6 +30,24 @@ final class Rebalancer {
     private Rebalancer(List<Integer> before, SortedSet<Integer> groups) {
         gids = new ArrayList<>(before);
         groups.forEach(gid -> shardsOf.put(gid, new TreeSet<>()));
+    }
+
+    /** Like the next method. Unused shards do not count, and the target of a migration stays with its source. */
+    static List<Integer> spread(ShardMap map, SortedSet<Integer> groups) {
+        SortedSet<Integer> uncounted = new TreeSet<>(map.layout().unused());
+        map.layout().migrations().forEach(migration -> uncounted.add(migration.target()));
+        List<Integer> counted = IntStream.range(0, map.shards())
+                .filter(shard -> !uncounted.contains(shard))
+                .boxed()
+                .toList();
+        List<Integer> spread = spread(counted.stream().map(map.gids()::get).toList(), groups);
+        List<Integer> gids = new ArrayList<>(map.gids());
+        gids.replaceAll(gid -> groups.contains(gid) ? gid : spread.get(0));
+        for (int i = 0; i < counted.size(); i++) {
+            gids.set(counted.get(i), spread.get(i));
+        }
+        map.layout().migrations().forEach(migration -> gids.set(migration.target(), gids.get(migration.source())));
+        return gids;
     }
 
     /** Returns the new group of each shard, or 0 for all shards if {@code groups} is empty. */

@@ -5,8 +5,12 @@ import io.raftkv.coordinator.wire.WireReader;
 import io.raftkv.coordinator.wire.WireWriter;
 import io.raftkv.protocol.Fence;
 import io.raftkv.protocol.Genesis;
+import io.raftkv.protocol.Migration;
 import io.raftkv.protocol.Placement;
 import io.raftkv.protocol.ShardMap;
+import io.raftkv.protocol.SlotLayout;
+import io.raftkv.protocol.SlotOwners;
+import io.raftkv.protocol.SlotRange;
 import io.raftkv.protocol.UserLines;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +42,28 @@ final class RecordCodec {
 
     static ShardMap shardMap(WireReader in) {
         return new ShardMap(in.i64(), in.list(WireReader::i32), groups(in));
+    }
+
+    static void write(WireWriter out, SlotLayout layout) {
+        out.i32(layout.owners().founders());
+        out.list(layout.owners().moved(), (o, range) -> o.i32(range.first())
+                .i32(range.last())
+                .i32(range.shard())
+                .i64(range.epoch()));
+        out.list(layout.migrations(), (o, migration) -> o.i64(migration.id())
+                .i32(migration.source())
+                .i32(migration.target())
+                .i32(migration.firstSlot())
+                .bool(migration.isMerge())
+                .bool(migration.isCancelled()));
+        out.list(layout.unused(), WireWriter::i32);
+    }
+
+    static SlotLayout layout(WireReader in) {
+        return new SlotLayout(
+                new SlotOwners(in.i32(), in.list(i -> new SlotRange(i.i32(), i.i32(), i.i32(), i.i64()))),
+                in.list(i -> new Migration(i.i64(), i.i32(), i.i32(), i.i32(), i.bool(), i.bool())),
+                in.list(WireReader::i32));
     }
 
     static WireWriter writeGroups(WireWriter out, SortedMap<Integer, List<String>> groups) {

@@ -4,6 +4,7 @@ import io.raftkv.coordinator.wire.WireException;
 import io.raftkv.coordinator.wire.WireReader;
 import io.raftkv.coordinator.wire.WireWriter;
 import io.raftkv.protocol.Genesis;
+import io.raftkv.protocol.Migration;
 import io.raftkv.protocol.Placement;
 import io.raftkv.protocol.ServerId;
 import io.raftkv.protocol.ShardMap;
@@ -108,7 +109,7 @@ final class ShardRegistry {
     }
 
     private void spread(SortedMap<Integer, List<String>> groups) {
-        change(1, Rebalancer.spread(current().gids(), new TreeSet<>(groups.keySet())), groups);
+        change(1, Rebalancer.spread(current(), new TreeSet<>(groups.keySet())), groups);
     }
 
     void move(Command.MoveShard command) {
@@ -119,7 +120,22 @@ final class ShardRegistry {
         }
         List<Integer> gids = new ArrayList<>(map.gids());
         gids.set(command.shard(), command.gid());
+        Migration running = map.layout().migrationOf(command.shard());
+        if (running != null) {
+            gids.set(running.source(), command.gid());
+            gids.set(running.target(), command.gid());
+        }
         change(1, gids, map.groups());
+    }
+
+    /** Begins or ends a migration. Returns whether the map has changed. */
+    boolean changeLayout(Command.LayoutChange command) {
+        ShardMap next = LayoutChanges.apply(current(), command);
+        boolean isNew = next.version() > current().version();
+        if (isNew) {
+            change(next);
+        }
+        return isNew;
     }
 
     /** Releases the address of a server that has lost its data. */
@@ -148,7 +164,11 @@ final class ShardRegistry {
     }
 
     private void change(int versions, List<Integer> gids, SortedMap<Integer, List<String>> groups) {
-        ShardMap next = new ShardMap(current().version() + versions, gids, groups);
+        change(new ShardMap(
+                current().version() + versions, gids, groups, current().layout()));
+    }
+
+    private void change(ShardMap next) {
         current()
                 .groups()
                 .forEach((gid, addresses) -> addresses.forEach(a -> draining.put(Names.normalAddress(a), gid)));
@@ -160,9 +180,10 @@ final class ShardRegistry {
         releaseDrained();
     }
 
-    /** Returns the number of shards and addresses in a map. */
+    /** Returns the number of shards, moved ranges and addresses in a map. */
     private static long items(ShardMap map) {
         return map.shards()
+                + map.owners().moved().size()
                 + map.groups().values().stream().mapToLong(List::size).sum();
     }
 
@@ -400,5 +421,18 @@ final class ShardRegistry {
             throw new WireException("a state without a shard map");
         }
         return control;
+    }
+
+    /** Returns whether a stored map has more than {@link #write} writes. */
+    boolean hasLayouts() {
+        return history.values().stream().anyMatch(map -> !map.layout().isFounding());
+    }
+
+    void writeLayouts(WireWriter out) {
+        history.values().forEach(map -> RecordCodec.write(out, map.layout()));
+    }
+
+    void readLayouts(WireReader in) {
+        history.replaceAll((version, map) -> new ShardMap(version, map.gids(), map.groups(), RecordCodec.layout(in)));
     }
 }

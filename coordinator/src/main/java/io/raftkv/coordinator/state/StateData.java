@@ -5,6 +5,7 @@ import io.raftkv.coordinator.wire.WireException;
 import io.raftkv.coordinator.wire.WireReader;
 import io.raftkv.coordinator.wire.WireWriter;
 import io.raftkv.protocol.FeatureLevels;
+import io.raftkv.protocol.Migration;
 import io.raftkv.protocol.SettingValues;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.protocol.UserLines;
@@ -21,16 +22,17 @@ import java.util.stream.Collectors;
  *
  * <pre>
  * u32 magic "RKCS" | u8 version | u8 level | i64 level changed | i64 next session
- * | in version 2: i64 last token, i64 last event of removed services, i64 last backup, i64 version of the settings, settings, planner
- * | sessions | services | shard registry | members | users, if they were ever changed
+ * | from version 2 on: i64 last token, i64 last event of removed services, i64 last backup, i64 version of the settings, settings, planner
+ * | sessions | services | shard registry | in version 3: the slot layout of each map | members | users, if they were ever changed
  * </pre>
  *
- * <p>Clusters write version 2 from {@link Service#LEVEL} on.
+ * <p>Clusters write version 2 from {@link Service#LEVEL} on, and version 3 after their first split or merge.
  *
  * <p>Threads: the group's event loop; a copy belongs to its creator.
  */
 final class StateData {
     private static final int MAGIC = 0x524b4353;
+    private static final int WITH_LAYOUTS = 3;
 
     final TreeMap<Long, ServiceSession> sessions = new TreeMap<>();
     final TreeMap<String, Service> services = new TreeMap<>();
@@ -131,7 +133,8 @@ final class StateData {
 
     byte[] encode() {
         WireWriter out = new WireWriter();
-        out.i32(MAGIC).u8(versionAt(level)).u8(level).i64(levelChangedMs).i64(nextSession);
+        int version = shards.hasLayouts() ? WITH_LAYOUTS : versionAt(level);
+        out.i32(MAGIC).u8(version).u8(level).i64(levelChangedMs).i64(nextSession);
         if (level >= Service.LEVEL) {
             out.i64(lastToken).i64(lastRemovedEvent).i64(lastBackupMs).i64(settings.version());
             RecordCodec.write(out, settings.values());
@@ -140,6 +143,9 @@ final class StateData {
         out.list(sessions.values(), ServiceSession::write);
         out.list(services.entrySet(), (o, service) -> service.getValue().write(o.text(service.getKey()), level));
         shards.write(out);
+        if (version == WITH_LAYOUTS) {
+            shards.writeLayouts(out);
+        }
         members.write(out);
         if (users.version() > 0) {
             RecordCodec.write(out, users);
@@ -152,7 +158,7 @@ final class StateData {
         int magic = in.i32();
         int version = in.u8();
         int level = in.u8();
-        if (magic != MAGIC || version != versionAt(level)) {
+        if (magic != MAGIC || version != versionAt(level) && (version != WITH_LAYOUTS || level < Migration.LEVEL)) {
             throw new WireException("no coordinator state of version " + versionAt(level) + ": it begins with "
                     + Integer.toHexString(magic) + ", version " + version);
         }
@@ -170,6 +176,9 @@ final class StateData {
         in.list(i -> Map.entry(i.text(), Service.read(i, level)))
                 .forEach(service -> services.put(service.getKey(), service.getValue()));
         ShardRegistry shards = ShardRegistry.read(in);
+        if (version == WITH_LAYOUTS) {
+            shards.readLayouts(in);
+        }
         StateData data = new StateData(shards, CoordinatorMembers.read(in));
         if (in.rest().hasRemaining()) {
             data.users = RecordCodec.users(in);

@@ -16,7 +16,11 @@ public enum DatabaseLayout {
     /** The number of databases, as in Redis. */
     public static final int COUNT = 16;
 
-    /** Returns the shard of a database. Both are numbered from 0. */
+    /**
+     * Returns the shard of a database. Both are numbered from 0.
+     *
+     * @param shards the number with which the cluster was created. Splits and merges move no database
+     */
     public int shardOf(int database, int shards) {
         return this == TOGETHER ? 0 : database % shards;
     }

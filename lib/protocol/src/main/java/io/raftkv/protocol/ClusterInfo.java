@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param clusterId random, chosen when the cluster was formed; empty before that
  * @param clusterName from the configuration
- * @param shards the number of shards, fixed when the cluster was formed
- * @param reads {@code strict} or {@code lease}, fixed like the number of shards
- * @param databases {@code together} or {@code spread}, fixed like the number of shards, see {@link io.raftkv.config.DatabaseLayout}
+ * @param shards the number of shards with which the cluster was formed; the {@link ShardMap} has the present number
+ * @param reads {@code strict} or {@code lease}, fixed when the cluster was formed
+ * @param databases {@code together} or {@code spread}, fixed when the cluster was formed, see {@link io.raftkv.config.DatabaseLayout}
  * @param leader the address of the Raft leader, or null if the node has none
  * @param term the Raft term
  * @param commit the index of the last committed entry

@@ -83,6 +83,10 @@ public final class CoordinatorCommands {
         cluster("join", -3, "shards", "Adds groups, or changes their servers.");
         cluster("leave", -2, "shards", "Removes groups.");
         cluster("shard.move", 3, "shards", "Gives a shard to a group.");
+        cluster("shard.split", 3, "shards", "Gives the slots of a shard from a slot on to another shard.");
+        cluster("shard.merge", 3, "shards", "Gives all slots of a shard to another one.");
+        cluster("shard.cancel", 2, "shards", "Ends the split or merge of a shard with the slots that have moved.");
+        internal("migrated", -3, "shards", "Reports the slots that a split or merge has moved.");
         internal("server.bind", 4, "servers", "Binds an address to a server, and reports its feature level.");
         cluster("server.replace", 2, "servers", "Lets another server take the place of one that lost its data.");
         internal("server.describe", 4, "servers", "Stores the zone of a server, and whether it is a spare server.");

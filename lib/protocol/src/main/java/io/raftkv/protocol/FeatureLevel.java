@@ -12,7 +12,7 @@ import io.raftkv.config.ConfigException;
  *   <tr><th>2</th><td>further types, transactions, scripts</td></tr>
  *   <tr><th>3</th><td>users, databases in different shards, {@code RKV.FORWARD} in its present form</td></tr>
  *   <tr><th>4</th><td>services: random ids of sessions, writes that need their session, the event {@code elected}; long writes;
- *       settings of the cluster; the commands of Redis 8, deadlines of fields, eviction, the commands of restore and import, zones and spare servers</td></tr>
+ *       settings of the cluster; the commands of Redis 8, deadlines of fields, eviction, the commands of restore and import, zones and spare servers, splits and merges</td></tr>
  * </table>
  *
  * <p>The system property {@value #PROPERTY} makes a process behave as an earlier build, for tests of upgrades.

@@ -3,7 +3,8 @@ package io.raftkv.protocol;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Maps a key to its hash slot, by the rule of Redis Cluster, and a hash slot to its shard. A shard is a contiguous range of hash slots.
+ * Maps a key to its hash slot, by the rule of Redis Cluster, and a hash slot to its shard in a new cluster.
+ * After a split or a merge, {@link SlotOwners} has the shard.
  *
  * <p>Threads: any; no state.
  */

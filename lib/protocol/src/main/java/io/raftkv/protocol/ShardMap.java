@@ -3,6 +3,7 @@ package io.raftkv.protocol;
 import io.raftkv.config.HostPort;
 import io.raftkv.resp.Fields;
 import io.raftkv.resp.RespValue;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
@@ -15,8 +16,9 @@ import java.util.stream.Collectors;
  * @param version grows by one with each change, from 0, and far more after a manual recovery of the coordinator
  * @param gids the group of each shard, by shard; 0 if the shard has none
  * @param groups each group's addresses, as the operator wrote them and in that order
+ * @param layout the hash slots of the shards
  */
-public record ShardMap(long version, List<Integer> gids, SortedMap<Integer, List<String>> groups) {
+public record ShardMap(long version, List<Integer> gids, SortedMap<Integer, List<String>> groups, SlotLayout layout) {
     /**
      * Copies the lists.
      *
@@ -32,7 +34,22 @@ public record ShardMap(long version, List<Integer> gids, SortedMap<Integer, List
         groups = Collections.unmodifiableSortedMap(copy);
     }
 
-    /** Returns the number of shards. */
+    /** Creates the map of a cluster whose shards were never split or merged. */
+    public ShardMap(long version, List<Integer> gids, SortedMap<Integer, List<String>> groups) {
+        this(version, gids, groups, SlotLayout.founding(gids.size()));
+    }
+
+    /** Returns the shard of each hash slot. During a migration, the shards themselves know more. */
+    public SlotOwners owners() {
+        return layout.owners();
+    }
+
+    /** Returns the number of shards with which the cluster was created; 0 for a map without shards. */
+    public int founders() {
+        return Math.min(shards(), owners().founders());
+    }
+
+    /** Returns the number of shards, which never falls. */
     public int shards() {
         return gids.size();
     }
@@ -58,26 +75,40 @@ public record ShardMap(long version, List<Integer> gids, SortedMap<Integer, List
         return "{" + version + " " + shards + " " + map + "}";
     }
 
-    /** Reads {@code {version, shards: [gid, ...], groups: {gid: [address, ...], ...}}}. */
+    /** Reads {@code {version, shards: [gid, ...], groups: {gid: [address, ...], ...}}}, and the fields {@code layout} and {@code added}. */
     public static ShardMap of(RespValue reply) {
         Fields fields = Fields.of(reply);
         SortedMap<Integer, List<String>> groups = new TreeMap<>();
         fields.get("groups")
                 .asMap()
                 .forEach((gid, servers) -> groups.put(Integer.valueOf(gid), servers.asList(RespValue::asText)));
-        return new ShardMap(fields.number("version"), fields.list("shards", RespValue::asInt), groups);
+        List<Integer> gids = new ArrayList<>(fields.list("shards", RespValue::asInt));
+        if (!fields.get("added").isNull()) {
+            gids.addAll(fields.list("added", RespValue::asInt));
+        }
+        RespValue layout = fields.get("layout");
+        return new ShardMap(
+                fields.number("version"),
+                gids,
+                groups,
+                layout.isNull() ? SlotLayout.founding(gids.size()) : SlotLayout.of(layout));
     }
 
     /** Returns the form that {@link #of} reads. */
     public RespValue toReply() {
-        return addTo(new Fields()).toReply();
+        return addTo(new Fields(), shards()).toReply();
     }
 
-    Fields addTo(Fields fields) {
+    /** @param shown the number of shards in the field {@code shards}. The others are in {@code added} */
+    Fields addTo(Fields fields, int shown) {
         Fields byGid = new Fields();
         groups.forEach((gid, servers) -> byGid.add(Integer.toString(gid), servers, RespValue::bulk));
-        return fields.add("version", version)
-                .add("shards", gids, gid -> RespValue.integer(gid))
+        fields.add("version", version)
+                .add("shards", gids.subList(0, shown), gid -> RespValue.integer(gid))
                 .add("groups", byGid.toReply());
+        if (shown < shards()) {
+            fields.add("added", gids.subList(shown, shards()), gid -> RespValue.integer(gid));
+        }
+        return layout.isFounding() ? fields : fields.add("layout", layout.toReply());
     }
 }
