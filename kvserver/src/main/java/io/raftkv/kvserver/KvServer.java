@@ -22,6 +22,7 @@ import io.raftkv.kvserver.cluster.ServerReporter;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.firstformat.OldKvServer;
+import io.raftkv.kvserver.migration.Migrator;
 import io.raftkv.kvserver.service.KvHandler;
 import io.raftkv.kvserver.shard.ServerMemory;
 import io.raftkv.net.SocketIo;
@@ -99,6 +100,7 @@ public final class KvServer implements AutoCloseable {
         this.settings = new ClusterSettings(table, file, changes, this::fail);
         this.access = security.control(users);
         ServerReporter reporter = new ServerReporter(table, config.placement(), changes);
+        Migrator.start(table, Migrator.Sizes.DEFAULT);
         this.link =
                 new CoordinatorLink(coordinator, table, file, users, settings, reporter, replicas, control, this::fail);
     }

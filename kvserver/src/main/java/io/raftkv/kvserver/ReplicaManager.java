@@ -8,6 +8,7 @@ import io.raftkv.config.ServerConfig;
 import io.raftkv.config.StorageEngine;
 import io.raftkv.kvserver.apply.Allowance;
 import io.raftkv.kvserver.apply.AnswerCodec;
+import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.cluster.ShardOpener;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Limits;
@@ -292,16 +293,17 @@ final class ReplicaManager implements ShardOpener {
     private ShardStateMachine createState(long groupId) throws IOException {
         int shard = ShardIds.shardOf(groupId);
         ShardLoop loop = new ShardLoop(dataLoops == null ? node().loopOf(groupId) : dataLoops.of(shard), longWrites);
+        Ownership first = Ownership.first(shard, table.state().map().owners().founders());
         ShardStores disk = stores;
         if (disk == null || config.engine() == StorageEngine.MEMORY && !disk.contains(groupId)) {
-            return new ShardStateMachine(loop);
+            return new ShardStateMachine(loop, first);
         }
         if (config.engine() == StorageEngine.MEMORY) {
             LOG.warn(
                     "shard {}: the data stays on disk, although the engine is 'memory'; move the shard away and back to change that",
                     shard);
         }
-        return new ShardStateMachine(loop, rest -> disk.open(groupId, rest));
+        return new ShardStateMachine(loop, first, rest -> disk.open(groupId, rest));
     }
 
     /** Notes that a leader has added a replica on this server, and opens it on the control thread. */
@@ -389,6 +391,11 @@ final class ReplicaManager implements ShardOpener {
         @Override
         public void removed(ShardGroup shard) {
             drop(shard);
+        }
+
+        @Override
+        public void slotsChanged(ShardGroup shard) {
+            table.slotsChanged(shard);
         }
     }
 

@@ -61,6 +61,11 @@ public final class CommandEncoder {
         return internal(LoggedCommand.TIME);
     }
 
+    /** Like {@link #time}, without the header of a session. */
+    public static Bytes nothing() {
+        return Bytes.wrap(LoggedCommand.encode(FeatureLevel.FIRST, LoggedCommand.TIME, 0, NO_ARGS, 0));
+    }
+
     /** Returns a command that removes up to {@link CommandLog#MAX_EXPIRED} expired keys. Its result is their number. */
     public static Bytes expire() {
         return internal(LoggedCommand.EXPIRE);

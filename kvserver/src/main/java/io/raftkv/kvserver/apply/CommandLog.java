@@ -26,6 +26,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +48,8 @@ public final class CommandLog {
 
     /** Stands before {@link #lastMicros} and {@link #addedBytes} in the state. The first version has the number of scripts there. */
     private static final int SECOND_VERSION = -2;
+    /** Stands before the {@link Ownership}, if that has changed, and before the second version. */
+    private static final int WITH_SLOTS = -3;
 
     /** Users whose rights are kept, because the next script often has the same user. */
     private static final int MAX_USERS = 100;
@@ -87,6 +90,9 @@ public final class CommandLog {
             expired(database, keys);
         }
 
+        /** Keys of database 0 leave with their slots. They still exist, so there are no events. */
+        default void departed(Set<Key> keys) {}
+
         /** All keys were removed, or exchanged with those of another database. */
         void replaced(int database);
     }
@@ -121,9 +127,13 @@ public final class CommandLog {
     private @Nullable Observer observer;
     private final LongWork longWork;
 
+    private final Ownership first;
+    private Runnable onOwnership = () -> {};
+
     // The state outside the engine.
     private Scripts scripts = new Scripts();
     private ReplicaChecksum checksum = new ReplicaChecksum();
+    private volatile Ownership ownership;
 
     /** The last result of TIME, or 0. */
     private long lastMicros;
@@ -161,6 +171,13 @@ public final class CommandLog {
     }
 
     public CommandLog(LongWork longWork) {
+        this(longWork, Ownership.ALL);
+    }
+
+    /** @param first the slots of the shard before its first entry */
+    public CommandLog(LongWork longWork, Ownership first) {
+        this.first = first;
+        this.ownership = first;
         this.longWork = longWork;
         this.writes = new WholeWrites(longWork, this::save);
     }
@@ -197,6 +214,23 @@ public final class CommandLog {
     /** Sets the receiver of messages and refusals of scripts. */
     public void listenToScripts(@Nullable ScriptListener listener) {
         scriptListener = listener;
+    }
+
+    /** Returns the hash slots of the shard. Threads: any. */
+    public Ownership ownership() {
+        return ownership;
+    }
+
+    /** Sets a task that runs after each change of {@link #ownership}, before the next command. It must not use the engine. */
+    public void onOwnership(Runnable task) {
+        onOwnership = task;
+    }
+
+    private void own(Ownership next) {
+        if (!next.equals(ownership)) {
+            ownership = next;
+            onOwnership.run();
+        }
     }
 
     /** Returns the steps of the last write. */
@@ -297,6 +331,7 @@ public final class CommandLog {
             case LoggedCommand.TRANSACTION -> execution.transaction(database == 1, in.args(), bytes.length());
             case LoggedCommand.PIPELINE -> execution.pipeline(database == 1, in.args());
             case LoggedCommand.PARTS -> parts(entry, in.args(), allowance, engine);
+            case LoggedCommand.SLOTS -> slots(entry, in.args(), engine, active);
             default -> throw unknown(level, number);
         };
     }
@@ -318,6 +353,19 @@ public final class CommandLog {
         return fields[0] == 0
                 ? RespValue.integer(removed)
                 : RespValue.array(RespValue.integer(removed - fields[0]), RespValue.integer(fields[0]));
+    }
+
+    private RespValue slots(EntryInfo entry, byte[][] args, Engine engine, @Nullable Observer active) {
+        if (args[1][0] == SlotEntries.REPORT) {
+            RespValue result = apply(entry, Bytes.wrap(args[2]), Allowance.DEFAULT, engine);
+            return new SlotEntries.Report(result, ownership.owners(), ownership.served()).toReply();
+        }
+        Consumer<Set<Key>> departed = active == null ? keys -> {} : active::departed;
+        Ownership next = new SlotChanges(entry, engine, longWork, ownership, departed, received -> scripts = received)
+                .apply(args);
+        checksum.add(RespValue.ok(), engine.size(), engine.bytes());
+        own(next);
+        return RespValue.ok();
     }
 
     private RespValue parts(EntryInfo entry, byte[][] args, Allowance allowance, Engine engine) {
@@ -406,9 +454,14 @@ public final class CommandLog {
         Scripts.Output stored = scripts.freeze();
         long micros = lastMicros;
         long added = addedBytes;
+        Ownership slots = ownership;
         return target -> {
             DataOutputStream out = new DataOutputStream(target);
             sum.writeTo(out);
+            if (slots.hasChanged()) {
+                out.writeInt(WITH_SLOTS);
+                SlotCodec.write(out, slots);
+            }
             if (micros != 0 || added != 0) {
                 out.writeInt(SECOND_VERSION);
                 out.writeLong(micros);
@@ -425,6 +478,7 @@ public final class CommandLog {
         checksum = new ReplicaChecksum();
         lastMicros = 0;
         addedBytes = 0;
+        ownership = first;
         difference = null;
     }
 
@@ -436,16 +490,19 @@ public final class CommandLog {
     public Runnable read(InputStream source) throws IOException {
         DataInputStream in = new DataInputStream(source);
         ReplicaChecksum sum = ReplicaChecksum.read(in);
-        int first = in.readInt();
-        long micros = first == SECOND_VERSION ? in.readLong() : 0;
-        long added = first == SECOND_VERSION ? in.readLong() : 0;
-        Scripts stored = Scripts.read(first == SECOND_VERSION ? in.readInt() : first, in);
+        int head = in.readInt();
+        Ownership slots = head == WITH_SLOTS ? SlotCodec.ownership(in) : first;
+        int next = head == WITH_SLOTS ? in.readInt() : head;
+        long micros = next == SECOND_VERSION ? in.readLong() : 0;
+        long added = next == SECOND_VERSION ? in.readLong() : 0;
+        Scripts stored = Scripts.read(next == SECOND_VERSION ? in.readInt() : next, in);
         return () -> {
             checksum = sum;
             scripts = stored;
             lastMicros = micros;
             addedBytes = added;
             difference = null;
+            own(slots);
         };
     }
 }

@@ -22,6 +22,9 @@ import io.raftkv.kvserver.engine.LimitException;
 import io.raftkv.kvserver.engine.Meter;
 import io.raftkv.kvserver.engine.TooManyStepsException;
 import io.raftkv.kvserver.engine.Tx;
+import io.raftkv.protocol.KeySlot;
+import io.raftkv.protocol.SlotRange;
+import io.raftkv.protocol.WrongShard;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.MemoryState;
@@ -47,6 +50,8 @@ final class Execution {
 
     /** A reply exists as objects, and encoded. */
     private static final int REPLY_COPIES = 2;
+
+    private static final int[] NO_KEYS = {};
 
     private final CommandLog log;
     private final EntryInfo entry;
@@ -102,7 +107,29 @@ final class Execution {
 
     /** @param length the bytes of the command in the log */
     RespValue command(int number, int database, byte[][] args, int length) {
-        return Objects.requireNonNull(alone(call(number, database, args), length, true));
+        Call call = call(number, database, args);
+        RespValue refusal = gate(slotOf(call));
+        return refusal != null ? refusal : unmistakable(Objects.requireNonNull(alone(call, length, true)));
+    }
+
+    /** Returns the hash slot of a command of a cluster client, or -1. */
+    private static int slotOf(Call call) {
+        int[] keys = call.database == 0 ? call.command.spec().keys(call.args) : NO_KEYS;
+        return keys.length == 0 ? -1 : KeySlot.of(call.args[keys[0]]);
+    }
+
+    /** Returns the refusal of a hash slot that the shard does not serve, or null. */
+    private @Nullable RespValue gate(int slot) {
+        Ownership ownership = log.ownership();
+        SlotRange owner = slot >= 0 && ownership.hasGate(level) ? ownership.elsewhere(slot) : null;
+        return owner == null ? null : WrongShard.of(owner);
+    }
+
+    /** A script can return any error. If that looked like a refusal, the script would be executed again. */
+    private RespValue unmistakable(RespValue reply) {
+        return WrongShard.parse(reply) != null && log.ownership().hasGate(level)
+                ? RespValue.error("ERR " + reply.errorMessage())
+                : reply;
     }
 
     /** Executes a command that is no part of a unit. Returns null if it takes long and may not. */
@@ -208,6 +235,10 @@ final class Execution {
     /** @param length the bytes of the transaction in the log */
     RespValue transaction(boolean inOneDatabase, byte[][] args, int length) {
         isInOneDatabase = inOneDatabase;
+        RespValue refusal = gate(slotOfTransaction(args));
+        if (refusal != null) {
+            return refusal;
+        }
         // The length of the entry limits the number of watched keys.
         Tx tx = engine.begin(0, entry.index(), entry.clusterTimeMs(), Long.MAX_VALUE);
         int at = 2;
@@ -221,6 +252,25 @@ final class Execution {
         return isWhole()
                 ? Objects.requireNonNull(whole("exec", true, length, true, () -> executeAll(commands)))
                 : executeEarly(commands);
+    }
+
+    /** All keys of a cluster client's transaction have one hash slot. Returns -1 without any. */
+    private int slotOfTransaction(byte[][] args) {
+        if (Decimal.valueOf(args[1]) > 0) {
+            return Decimal.valueOf(args[2]) == 0 ? KeySlot.of(args[3]) : -1;
+        }
+        for (int at = 2; at < args.length; at++) {
+            LoggedCommand.Reader head = new LoggedCommand.Reader(Bytes.wrap(args[at]), 1);
+            head.varint();
+            if (head.varint() != 0) {
+                break; // A database of a client without cluster support.
+            }
+            int slot = slotOf(decode(args[at]));
+            if (slot >= 0) {
+                return slot;
+            }
+        }
+        return -1;
     }
 
     private RespValue executeAll(List<byte[]> commands) {
@@ -254,7 +304,7 @@ final class Execution {
         return RespValue.array(replies);
     }
 
-    /** Only the first command of a pipeline may take long. The pipeline ends before any other, and the client's server sends it again. */
+    /** Only the first command of a pipeline may take long. The pipeline ends before any other, and before a slot of another shard, and the client's server sends it again. */
     RespValue pipeline(boolean inOneDatabase, byte[][] args) {
         isInOneDatabase = inOneDatabase;
         List<RespValue> replies = new ArrayList<>(args.length - 1);
@@ -262,6 +312,10 @@ final class Execution {
         long replyBytes = 0;
         for (int at = 1; at < args.length; at++) {
             Call call = decode(args[at]);
+            RespValue refusal = gate(slotOf(call));
+            if (refusal != null) {
+                return at == 1 ? refusal : RespValue.array(replies);
+            }
             boolean isFull = at > 1
                     && (log.steps - before >= Engine.MAX_STEPS
                             || replyBytes + knownReplyBytes(call) > PIPELINE_REPLY_BYTES);

@@ -34,6 +34,7 @@ final class LoggedCommand {
     static final int ALLOWANCE = 248;
     static final int PARTS = 249;
     static final int EVICT = 250;
+    static final int SLOTS = 251;
 
     private static final byte[] NO_NAME = {};
 

@@ -79,6 +79,11 @@ public final class Observers implements CommandLog.Observer {
     }
 
     @Override
+    public void departed(Set<Key> keys) {
+        receivers.forEach(receiver -> receiver.departed(keys));
+    }
+
+    @Override
     public void replaced(int database) {
         receivers.forEach(receiver -> receiver.replaced(database));
     }

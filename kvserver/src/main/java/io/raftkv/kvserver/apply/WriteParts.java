@@ -29,7 +29,7 @@ public final class WriteParts {
     public static final int LEVEL = 4;
 
     /** The database of the parts in the engine. */
-    public static final int DATABASE = 17;
+    public static final int DATABASE = Engine.FIRST_SYSTEM_DATABASE;
 
     /** The result of a last entry whose parts another leader has removed. Sessions do not keep it, so the write can be repeated. */
     public static final RespValue INCOMPLETE =

@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>opens the session, if there is none;
  *   <li>reads the shard map, the slots and the servers;
- *   <li>opens the shards of this server;
+ *   <li>opens the shards of this server, and reports the splits and merges that have ended;
  *   <li>moves the shards that this server leads to the servers that the map names;
  *   <li>registers this server as the leader of its shards.
  * </ol>
@@ -110,6 +110,11 @@ public final class CoordinatorLink implements AutoCloseable {
         this.reconciler = new Reconciler(table, this::roundSoon, () -> submit(() -> again(RETRY_MS)));
         this.balancer = new LeaderBalancer(table);
         table.onLeaderChange(this::leaderChanged);
+        table.onSlotsChange(group -> {
+            if (MigrationReports.due(table, group) != null) {
+                roundSoon();
+            }
+        });
     }
 
     /** Reads the last state of the cluster from the data folder. Threads: before {@link #start}. */
@@ -185,6 +190,7 @@ public final class CoordinatorLink implements AutoCloseable {
             learn(session);
             openShards(session.coordinator());
             reconciler.askWhetherRemoved();
+            MigrationReports.send(table, session.coordinator());
             // All three run, even if one of them could not finish.
             boolean inPlace = reconciler.round();
             boolean reported = reconciler.reportPlacements(session.coordinator());

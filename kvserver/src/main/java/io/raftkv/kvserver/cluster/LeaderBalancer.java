@@ -2,6 +2,7 @@ package io.raftkv.kvserver.cluster;
 
 import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.protocol.Migration;
 import io.raftkv.protocol.ShardMap;
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.ReplicaId;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The number of a shard selects its leader in the list of servers. Only where a server would lead more than its share, the shard
  * gets another leader. So few leaders change when shards come and go; each change interrupts a shard for a moment. With the
- * setting {@code leaders together}, the first server of a group that is up leads all its shards.
+ * setting {@code leaders together}, the first server of a group that is up leads all its shards. Both shards of a split or merge prefer the same leader.
  *
  * <p>Threads: the control thread.
  */
@@ -97,6 +98,9 @@ public final class LeaderBalancer {
             places(shards, servers.size())
                     .forEach((shard, place) -> preferred.put(shard, HostPort.parse(servers.get(place))));
         });
+        for (Migration migration : map.layout().migrations()) {
+            preferred.computeIfPresent(migration.target(), (target, own) -> preferred.get(migration.source()));
+        }
         return preferred;
     }
 

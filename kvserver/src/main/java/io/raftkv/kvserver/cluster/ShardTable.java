@@ -8,6 +8,7 @@ import io.raftkv.kvserver.shard.ShardFinder;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.Genesis;
 import io.raftkv.protocol.KeySlot;
+import io.raftkv.protocol.SlotOwners;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
@@ -56,6 +57,8 @@ public final class ShardTable implements ShardFinder {
     private volatile HostPort self;
     private volatile ClusterState state = ClusterState.UNKNOWN;
     private volatile Map<Long, HostPort> addresses = Map.of();
+    /** What the shard map and the replicas of this server have said. */
+    private volatile SlotOwners owners = ClusterState.UNKNOWN.map().owners();
     /** Null until the coordinator has replied. Until then all servers count as alive. */
     private volatile @Nullable Set<String> alive;
 
@@ -72,6 +75,8 @@ public final class ShardTable implements ShardFinder {
 
     private final List<Consumer<ShardGroup>> leaderListeners = new CopyOnWriteArrayList<>();
     private final List<Consumer<ShardGroup>> removalListeners = new CopyOnWriteArrayList<>();
+    private final List<Consumer<ShardGroup>> slotListeners = new CopyOnWriteArrayList<>();
+    private final List<Runnable> mapListeners = new CopyOnWriteArrayList<>();
     private final AtomicLong changes = new AtomicLong();
     private volatile @Nullable Topology topology;
 
@@ -160,11 +165,55 @@ public final class ShardTable implements ShardFinder {
             if (groups.length() != next.shards()) {
                 resize(next.shards());
             }
+            boolean isNewMap = !next.map().equals(state.map());
+            if (owners.founders() != next.map().owners().founders()) {
+                owners = next.map().owners();
+            }
             addresses = addressesOf(next);
             state = next;
             changed();
+            if (isNewMap) {
+                learn(next.map().owners());
+                mapListeners.forEach(Runnable::run);
+            }
         }
         return next;
+    }
+
+    @Override
+    public SlotOwners owners() {
+        return owners;
+    }
+
+    /** Notes where slots are, as a log or the coordinator has committed it. */
+    public synchronized void learn(SlotOwners known) {
+        SlotOwners merged = owners.merge(known);
+        if (!merged.equals(owners)) {
+            owners = merged;
+            changed();
+        }
+    }
+
+    /** Notes that the slots of a replica have changed. */
+    public void slotsChanged(ShardGroup shard) {
+        learn(shard.ownership().owners());
+        slotListeners.forEach(listener -> listener.accept(shard));
+    }
+
+    /** Adds a listener for {@link #slotsChanged}. It is called on the loop of the shard, and must not use its data. */
+    public void onSlotsChange(Consumer<ShardGroup> listener) {
+        slotListeners.add(listener);
+    }
+
+    /** Adds a listener for new shard maps, which must not block. Threads: any. */
+    public void onMapChange(Runnable listener) {
+        mapListeners.add(listener);
+    }
+
+    /** Returns how many shards have databases of clients without cluster support. They are the first ones. */
+    public int shardsWithDatabases() {
+        ClusterState known = state;
+        return known.databases().shardsUsed(known.map().founders());
     }
 
     private void resize(int shards) {
@@ -285,7 +334,7 @@ public final class ShardTable implements ShardFinder {
         return self.toString().equals(registered) ? null : registered;
     }
 
-    /** Returns this server's replica of a shard, or null. A client may have sent the number, so it can have any value. */
+    @Override
     public @Nullable ShardGroup group(long shard) {
         AtomicReferenceArray<@Nullable ShardGroup> all = groups;
         return shard >= 0 && shard < all.length() ? all.get((int) shard) : null;
@@ -320,20 +369,14 @@ public final class ShardTable implements ShardFinder {
 
     /** Returns a hash slot that this server serves, for commands without keys; 0 if it leads no shard. */
     public int ledSlot() {
-        int shards = shards();
-        for (int shard = 0; shard < shards; shard++) {
-            ShardGroup group = group(shard);
+        SlotOwners known = owners;
+        for (int slot = 0; slot < KeySlot.SLOTS; slot = known.rangeAt(slot).last() + 1) {
+            ShardGroup group = group(known.shardOf(slot));
             if (group != null && group.view().ready()) {
-                return KeySlot.firstSlot(shard, shards);
+                return slot;
             }
         }
         return 0;
-    }
-
-    @Override
-    public @Nullable ShardGroup groupOf(int hashSlot) {
-        AtomicReferenceArray<@Nullable ShardGroup> all = groups;
-        return all.length() == 0 ? null : all.get(KeySlot.shardOf(hashSlot, all.length()));
     }
 
     @Override
@@ -377,26 +420,32 @@ public final class ShardTable implements ShardFinder {
         return address == null ? replica.toString() : address.toString();
     }
 
-    @Override
+    /** Returns the reply to a request for a hash slot that this server does not serve. */
     public RespValue redirect(int hashSlot) {
+        return redirect(owners.shardOf(hashSlot), hashSlot);
+    }
+
+    @Override
+    public RespValue redirect(int shard, int hashSlot) {
         Topology now = topology();
-        int shards = now.shards().size(); // shards() can already count the shards of a map that the topology lacks.
-        HostPort owner = shards == 0 ? null : now.ownerOf(KeySlot.shardOf(hashSlot, shards));
+        // shards() can already count the shards of a map that the topology lacks.
+        HostPort owner = shard < now.shards().size() ? now.ownerOf(shard) : null;
         return owner == null || owner.equals(self)
-                ? leaderless(hashSlot, false)
+                ? leaderless(shard, hashSlot, false)
                 : ShardDirectory.moved(hashSlot, owner);
     }
 
     @Override
-    public RespValue leaderless(int hashSlot, boolean ledLast) {
+    public RespValue leaderless(int number, int hashSlot, boolean ledLast) {
         List<Topology.Shard> shards = topology().shards();
         if (shards.isEmpty()) {
             return NO_MAP;
+        } else if (number >= shards.size()) {
+            return RespValue.error("CLUSTERDOWN this server does not know shard " + number + " yet");
         }
-        int number = KeySlot.shardOf(hashSlot, shards.size());
         Topology.Shard shard = shards.get(number);
         if (ledLast && shard.service() != Topology.Service.DOWN) {
-            return redirect(hashSlot);
+            return redirect(number, hashSlot);
         }
         return RespValue.error("CLUSTERDOWN shard " + number + " has no leader, " + shard.alive() + " of its "
                 + shard.members() + " servers are up; for more: raftkv ctl explain " + number);

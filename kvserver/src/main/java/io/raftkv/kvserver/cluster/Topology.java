@@ -5,6 +5,8 @@ import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.Genesis;
 import io.raftkv.protocol.Placement;
 import io.raftkv.protocol.ShardMap;
+import io.raftkv.protocol.SlotOwners;
+import io.raftkv.protocol.SlotRange;
 import io.raftkv.raft.ReplicaId;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,9 +30,16 @@ import org.jspecify.annotations.Nullable;
  * @param mapVersion the version of the shard map
  * @param nodes all servers, by address
  * @param shards by shard
+ * @param owners the shard of each hash slot
  * @param masters the server for which clients see another one as a replica, by that replica
  */
-public record Topology(long change, long mapVersion, List<Node> nodes, List<Shard> shards, Map<Node, Node> masters) {
+public record Topology(
+        long change,
+        long mapVersion,
+        List<Node> nodes,
+        List<Shard> shards,
+        SlotOwners owners,
+        Map<Node, Node> masters) {
     public Topology {
         nodes = List.copyOf(nodes);
         shards = List.copyOf(shards);
@@ -74,6 +83,11 @@ public record Topology(long change, long mapVersion, List<Node> nodes, List<Shar
     public @Nullable HostPort ownerOf(int shard) {
         Node leader = shards.get(shard).leader();
         return leader == null ? null : leader.address();
+    }
+
+    /** Returns the shard of some slots; null if the map of this server does not have it yet. */
+    public @Nullable Shard shardOf(SlotRange slots) {
+        return slots.shard() < shards.size() ? shards.get(slots.shard()) : null;
     }
 
     /** Returns this server. */
@@ -123,6 +137,7 @@ public record Topology(long change, long mapVersion, List<Node> nodes, List<Shar
                 state.map().version(),
                 shown,
                 shards,
+                table.owners(),
                 table.leadersTogether() ? masters(state.map(), shards, nodes) : Map.of());
     }
 

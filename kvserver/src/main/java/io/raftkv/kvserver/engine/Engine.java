@@ -13,6 +13,9 @@ public interface Engine {
     /** The most steps of a read on the loop, and of a write before feature level 4. */
     long MAX_STEPS = 100_000;
 
+    /** No client sees the databases from this number on, and their keys are never removed for a deadline. */
+    int FIRST_SYSTEM_DATABASE = 17;
+
     /**
      * Begins a command of the log. The command ends when the next one begins, or with {@link #end}.
      *
@@ -26,6 +29,9 @@ public interface Engine {
     default Tx begin(int database, long index, long timeMs) {
         return begin(database, index, timeMs, MAX_STEPS);
     }
+
+    /** Begins a command for which deadlines are only data: no key and no field has expired. Its steps have no limit. */
+    Tx beginTimeless(int database, long index, long timeMs);
 
     /** Completes the changes of the last command. */
     void end();

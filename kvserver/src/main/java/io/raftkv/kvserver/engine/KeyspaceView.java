@@ -109,7 +109,7 @@ class KeyspaceView implements View {
 
     @Override
     public final void use(Key key) {
-        if (usage != null && !key.equals(used)) {
+        if (usage != null && timeMs != Long.MIN_VALUE && !key.equals(used)) {
             usage.use(database.number, key, timeMs);
             used = key;
         }

@@ -147,6 +147,12 @@ public final class PageEngine implements Engine {
     }
 
     @Override
+    public Tx beginTimeless(int database, long index, long timeMs) {
+        begin(database, index, timeMs);
+        return beginLoading(database, index);
+    }
+
+    @Override
     public void measure(@Nullable Meter meter) {
         tx.steps.meter = meter;
     }
@@ -229,7 +235,7 @@ public final class PageEngine implements Engine {
     @Override
     public long nextDeadlineMs() {
         long next = View.NO_DEADLINE;
-        for (Database database : databases.values()) {
+        for (Database database : databases.headMap(FIRST_SYSTEM_DATABASE).values()) {
             next = Math.min(next, deadlines.nextMs(database));
         }
         return next;
@@ -241,7 +247,7 @@ public final class PageEngine implements Engine {
         pages.relieve();
         logTimeMs = Math.max(logTimeMs, timeMs);
         int removed = 0;
-        for (Database database : databases.values()) {
+        for (Database database : databases.headMap(FIRST_SYSTEM_DATABASE).values()) {
             tx.beginCommand(database, index, timeMs, KeyspaceView.NO_LIMIT);
             for (Key key = nextExpired(database, timeMs, removed < most);
                     key != null;

@@ -57,7 +57,7 @@ public final class DatabaseShards {
     /** Connects to each new leader, because the client gets invalidations for keys that only others have read. */
     private void keepConnected(PlainCache cache) {
         if (cache.isCurrent()) {
-            for (int shard = 0; shard < shardsUsed(); shard++) {
+            for (int shard = 0; shard < table.shardsWithDatabases(); shard++) {
                 client(shard).connect();
             }
             loop.schedule(() -> keepConnected(cache), CHECK_MS, TimeUnit.MILLISECONDS);
@@ -66,11 +66,7 @@ public final class DatabaseShards {
 
     /** Returns whether a shard has databases. Threads: any. */
     public boolean contains(int shard) {
-        return shard < shardsUsed();
-    }
-
-    private int shardsUsed() {
-        return table.state().databases().shardsUsed(table.shards());
+        return shard < table.shardsWithDatabases();
     }
 
     /**
@@ -87,7 +83,7 @@ public final class DatabaseShards {
     }
 
     private int shardOf(int database) {
-        return table.state().databases().shardOf(database, table.shards());
+        return table.state().databases().shardOf(database, table.state().map().founders());
     }
 
     /** Returns the access to any shard. */
@@ -102,7 +98,7 @@ public final class DatabaseShards {
      */
     public void countElsewhere(Reply reply, Consumer<long[]> result) {
         long[] sums = new long[2 * PlainDatabases.COUNT];
-        List<CompletableFuture<Void>> counts = IntStream.range(0, shardsUsed())
+        List<CompletableFuture<Void>> counts = IntStream.range(0, table.shardsWithDatabases())
                 .filter(shard -> table.group(shard) == null)
                 .mapToObj(shard -> count(shard, reply, sums))
                 .toList();
@@ -116,7 +112,7 @@ public final class DatabaseShards {
 
     private CompletableFuture<Void> count(int shard, Reply reply, long[] sums) {
         CompletableFuture<Void> done = new CompletableFuture<>();
-        client(shard).count(reply, value -> {
+        client(shard).repeat(new ShardWork.Count(), reply, value -> {
             List<RespValue> counts = value instanceof RespValue.Array array ? array.items() : List.of();
             for (int i = 0; i < counts.size(); i++) {
                 sums[i] += counts.get(i).asLong();

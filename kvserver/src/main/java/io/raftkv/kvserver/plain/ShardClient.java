@@ -83,9 +83,9 @@ public final class ShardClient {
         });
     }
 
-    /** Counts the keys, see {@link ShardWork.Count}. */
-    void count(Reply reply, Consumer<RespValue> result) {
-        LeaderCall.repeat(link, loop, new ShardWork.Count(), reply, result);
+    /** Executes work that may be executed twice, until the leader replies. */
+    public void repeat(ShardWork work, Reply reply, Consumer<RespValue> result) {
+        LeaderCall.repeat(link, loop, work, reply, result);
     }
 
     /** Executes commands in their order. The parameters are those of {@link #read}. */
@@ -142,8 +142,7 @@ public final class ShardClient {
     }
 
     /** Executes the part of this shard of a command for all shards, see {@link ShardWork.ForAllShards}. Must be the last call. */
-    public void executeForAll(byte[][] command, int timeoutMs, Reply reply, PartResult result) {
-        ShardWork work = new ShardWork.ForAllShards(command);
+    public void executeForAll(ShardWork.ForAllShards work, int timeoutMs, Reply reply, PartResult result) {
         new LeaderCall(link, loop, timeoutMs, () -> work, reply) {
             @Override
             void done(RespValue value) {

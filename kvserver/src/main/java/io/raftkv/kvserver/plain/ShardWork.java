@@ -21,10 +21,13 @@ import java.util.concurrent.TimeUnit;
  * READ bytes command*                        reads one database, if the reply has at most so many bytes
  * WRITE session sequence command*            executes commands in their order
  * EXEC session sequence count watched* command*   executes a transaction
+ * ONCE session sequence acked command        executes a write of a cluster client, see ForeignWrites
+ * ADMIT session                              creates a session with this number, unless it exists
  * FIX command                                replaces arguments that mean the present state, before a command waits
  * WAIT id session sequence repeated waited ms command   executes a command as soon as its keys have something for it
  * END id                                     ends the waiting
  * ALL argument*                              executes the part of one shard of a command for all shards
+ * EVERY argument*                            the same, and names the slots that the shard has served meanwhile
  * COUNT                                      counts the keys of all databases
  * TRACK noloop prefix*                       turns on CLIENT TRACKING for the client of this connection; BCAST if there are prefixes
  *
@@ -71,6 +74,12 @@ public sealed interface ShardWork {
     /** Executes commands once, see {@link io.raftkv.kvserver.apply.CommandEncoder#pipelineOnce}. */
     record Write(SessionToken session, long sequence, List<Queued> commands) implements ShardWork {}
 
+    /** Executes a write in database 0 once. The result is its reply, not an array. */
+    record Once(SessionToken session, long sequence, long ackedBelow, Queued command) implements ShardWork {}
+
+    /** Creates a session whose number the sender has chosen. This uses its first sequence number. */
+    record Admit(SessionToken session) implements ShardWork {}
+
     /** Executes a transaction once. The result is null if a watched key has changed. */
     record Exec(SessionToken session, long sequence, List<Watched> watched, List<Queued> commands)
             implements ShardWork {
@@ -112,9 +121,10 @@ public sealed interface ShardWork {
      * Executes a command that all shards must execute, such as FLUSHALL or SCRIPT LOAD. It must not matter how often.
      *
      * @param command with its name
+     * @param namesSlots whether the result is a {@link io.raftkv.kvserver.apply.SlotEntries.Report}
      */
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
-    record ForAllShards(byte[][] command) implements ShardWork {}
+    record ForAllShards(byte[][] command, boolean namesSlots) implements ShardWork {}
 
     /** Returns for each database the number of keys, and of those with a deadline. */
     record Count() implements ShardWork {}
@@ -125,6 +135,7 @@ public sealed interface ShardWork {
     /** Returns whether the work changes data, so that its outcome matters if there is no reply. */
     default boolean isWrite() {
         return this instanceof Write
+                || this instanceof Once
                 || this instanceof Exec
                 || this instanceof ForAllShards
                 || this instanceof Wait wait && wait.command().command().isWrite();
@@ -141,6 +152,13 @@ public sealed interface ShardWork {
             out.text("READ").number(read.mostBytes()).commands(read.commands());
         } else if (this instanceof Write write) {
             out.text("WRITE").session(write.session(), write.sequence()).commands(write.commands());
+        } else if (this instanceof Once once) {
+            out.text("ONCE")
+                    .session(once.session(), once.sequence())
+                    .number(once.ackedBelow())
+                    .commands(List.of(once.command()));
+        } else if (this instanceof Admit admit) {
+            out.text("ADMIT").args.add(admit.session().text());
         } else if (this instanceof Exec exec) {
             out.text("EXEC").session(exec.session(), exec.sequence()).watched(exec.watched());
             out.commands(exec.commands());
@@ -155,7 +173,7 @@ public sealed interface ShardWork {
         } else if (this instanceof End end) {
             out.text("END").number(end.id());
         } else if (this instanceof ForAllShards part) {
-            out.text("ALL").args.addAll(Arrays.asList(part.command()));
+            out.text(part.namesSlots() ? "EVERY" : "ALL").args.addAll(Arrays.asList(part.command()));
         } else if (this instanceof Count) {
             out.text("COUNT");
         } else if (this instanceof Track track) {
@@ -177,8 +195,17 @@ public sealed interface ShardWork {
                 in.end();
                 return new Open();
             }
-            case "ALL" -> {
-                return new ForAllShards(in.rest());
+            case "ALL", "EVERY" -> {
+                return new ForAllShards(in.rest(), kind.equals("EVERY"));
+            }
+            case "ONCE" -> {
+                return new Once(
+                        in.session(), in.number(Long.MAX_VALUE), in.number(Long.MAX_VALUE), in.writeOfCluster());
+            }
+            case "ADMIT" -> {
+                SessionToken session = in.session();
+                in.end();
+                return new Admit(session);
             }
             case "COUNT" -> {
                 in.end();

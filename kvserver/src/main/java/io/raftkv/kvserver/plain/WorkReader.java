@@ -101,7 +101,22 @@ final class WorkReader {
         return commands.get(0);
     }
 
+    /** Reads the last command, a write of keys in one hash slot. */
+    Queued writeOfCluster() throws CommandException {
+        List<Queued> commands = commands(true);
+        if (commands.size() != 1
+                || commands.get(0).database() != 0
+                || !commands.get(0).command().isWrite()) {
+            throw malformed();
+        }
+        return commands.get(0);
+    }
+
     List<Queued> commands() throws CommandException {
+        return commands(false);
+    }
+
+    private List<Queued> commands(boolean mayWriteInCluster) throws CommandException {
         List<Queued> commands = new ArrayList<>();
         while (at < args.length) {
             int database = database();
@@ -116,10 +131,13 @@ final class WorkReader {
             Command command = isPlain ? DataCommands.findOnDatabase(name) : DataCommands.find(name);
             if (command == null || !command.spec().accepts(count)) {
                 throw malformed();
-            } else if (!isPlain && !ScriptRights.onlyReads(command, ofCommand)) {
-                throw malformed(); // A write could store a key of a cluster client in the wrong shard.
+            } else if (isPlain) {
+                command.anyKeys(ofCommand, limits);
+            } else if (mayWriteInCluster || ScriptRights.onlyReads(command, ofCommand)) {
+                command.keys(ofCommand, limits);
+            } else {
+                throw malformed();
             }
-            command.anyKeys(ofCommand, limits);
             commands.add(new Queued(database, command, ofCommand));
         }
         return commands;

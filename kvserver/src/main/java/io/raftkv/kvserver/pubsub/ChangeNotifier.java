@@ -34,6 +34,7 @@ public final class ChangeNotifier {
         this.scripts = scripts;
         this.events = new KeyspaceEvents(pubsub, peers);
         table.onLeaderChange(this::leaderChanged);
+        table.onSlotsChange(group -> leaveSlots(table, pubsub));
         table.onRemoval(group -> group.execute(() -> left(group)));
         // Shards may have elected this server before.
         table.groups().forEach(group -> group.execute(() -> of(group).leaderChanged()));
@@ -45,14 +46,22 @@ public final class ChangeNotifier {
 
     private void leaderChanged(ShardGroup group) {
         if (!group.leads()) {
-            pubsub.leaveShard(group.shard());
+            leaveSlots(table, pubsub);
         }
         of(group).leaderChanged();
     }
 
+    /** Ends the subscriptions to the channels of shards that this server does not lead. A subscription follows its slot to another led shard. */
+    public static void leaveSlots(ShardTable table, PubSub pubsub) {
+        pubsub.leaveSlots(slot -> {
+            ShardGroup group = table.groupOf(slot);
+            return group == null || !group.leads();
+        });
+    }
+
     /** The shard has left this server. Threads: the loop of the shard. */
     private void left(ShardGroup group) {
-        pubsub.leaveShard(group.shard());
+        leaveSlots(table, pubsub);
         ShardChanges changes = shards.remove(group);
         if (changes != null) {
             changes.forgetAll();

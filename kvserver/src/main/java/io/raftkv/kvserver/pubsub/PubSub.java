@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.IntSupplier;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,13 +35,12 @@ public final class PubSub {
     private static final long MAX_NAME_BYTES =
             Math.max(64 << 20, Runtime.getRuntime().maxMemory() / 16);
 
-    /** In place of a shard, for clients without cluster support. */
-    private static final int NO_SHARD = -1;
-
     private final Channels channels = new Channels();
     private final Channels patterns = new Channels();
-    /** The channels of SSUBSCRIBE: those of the shards that this server leads, by shard, and those of clients without cluster support. */
-    private final Map<Integer, Channels> shardChannels = new ConcurrentHashMap<>();
+    /** The channels of SSUBSCRIBE in the shards that this server leads. */
+    private final Channels shardChannels = new Channels();
+    /** Those of clients without cluster support. */
+    private final Channels plainShardChannels = new Channels();
 
     /** Memory of all subscriptions. */
     private final AtomicLong nameBytes = new AtomicLong();
@@ -53,15 +52,10 @@ public final class PubSub {
     private final AtomicLong subscriptions = new AtomicLong();
 
     private final Broadcaster broadcaster = new Broadcaster();
-    private final IntSupplier shards;
+
     private final DropLog tooManySteps = new DropLog(
             "clients with patterns may miss messages, because it takes too many steps to compare the channel with the patterns");
     private final DropLog behind = new DropLog("clients miss messages, because an event loop is too far behind");
-
-    /** @param shards returns the number of shards, or 0 if it is not known */
-    public PubSub(IntSupplier shards) {
-        this.shards = shards;
-    }
 
     private static byte[] ascii(String text) {
         return text.getBytes(StandardCharsets.US_ASCII);
@@ -96,17 +90,12 @@ public final class PubSub {
         return NAME_BYTES + name.length();
     }
 
-    private Channels registry(boolean isPlain, Kind kind, Bytes name) {
+    private Channels registry(boolean isPlain, Kind kind) {
         return switch (kind) {
             case CHANNEL -> channels;
             case PATTERN -> patterns;
-            case SHARD_CHANNEL ->
-                shardChannels.computeIfAbsent(isPlain ? NO_SHARD : shardOf(name), shard -> new Channels());
+            case SHARD_CHANNEL -> isPlain ? plainShardChannels : shardChannels;
         };
-    }
-
-    private int shardOf(Bytes channel) {
-        return KeySlot.shardOf(KeySlot.of(channel.toArray()), Math.max(1, shards.getAsInt()));
     }
 
     /**
@@ -118,20 +107,23 @@ public final class PubSub {
         synchronized (client) { // Both places must agree, also if the shard moves or the connection ends now.
             if (client.add(kind, name)) {
                 nameBytes.addAndGet(bytesOf(name));
-                registry(client.isPlain(), kind, name).add(name, client);
+                registry(client.isPlain(), kind).add(name, client);
                 subscriptions.addAndGet(kind == Kind.SHARD_CHANNEL ? 0 : 1);
             }
             return client.count(kind);
         }
     }
 
-    public void unsubscribe(Subscriptions client, Kind kind, Bytes name) {
+    /** Returns whether the client had the subscription. */
+    public boolean unsubscribe(Subscriptions client, Kind kind, Bytes name) {
         synchronized (client) {
-            if (client.remove(kind, name)) {
+            boolean isRemoved = client.remove(kind, name);
+            if (isRemoved) {
                 nameBytes.addAndGet(-bytesOf(name));
-                registry(client.isPlain(), kind, name).remove(name, client);
+                registry(client.isPlain(), kind).remove(name, client);
                 subscriptions.addAndGet(kind == Kind.SHARD_CHANNEL ? 0 : -1);
             }
+            return isRemoved;
         }
     }
 
@@ -152,21 +144,19 @@ public final class PubSub {
     }
 
     /**
-     * Ends all subscriptions to channels of a shard that this server does not lead any more. The clients get {@code sunsubscribe}, as from
-     * Redis when a slot moves, and subscribe at the new leader. Threads: the loop of the shard.
+     * Ends all subscriptions to channels of hash slots that this server does not serve any more. The clients get {@code sunsubscribe}, as from
+     * Redis when a slot moves, and subscribe at the new leader.
      */
-    public void leaveShard(int shard) {
-        Channels left = shardChannels.remove(shard);
-        if (left != null) {
-            left.forEach((name, clients) -> {
+    public void leaveSlots(IntPredicate isLeft) {
+        shardChannels.forEach((name, clients) -> {
+            if (isLeft.test(KeySlot.of(name.toArray()))) {
                 for (Subscriptions client : clients) {
-                    if (client.remove(Kind.SHARD_CHANNEL, name)) {
-                        nameBytes.addAndGet(-bytesOf(name));
+                    if (unsubscribe(client, Kind.SHARD_CHANNEL, name)) {
                         client.confirmEnd(Kind.SHARD_CHANNEL, name);
                     }
                 }
-            });
-        }
+            }
+        });
     }
 
     /**
@@ -200,17 +190,12 @@ public final class PubSub {
 
     /** Sends a message to the subscribers of a channel in a shard that this server leads. Returns their number. */
     public int publishInShard(@Nullable RespConnection publisher, byte[] channel, byte[] message) {
-        return publishTo(shardOf(Bytes.wrap(channel)), publisher, channel, message);
+        return send(shardChannels.of(Bytes.wrap(channel)), publisher, SHARD_MESSAGE, channel, message);
     }
 
     /** Sends a message to the subscribers of SSUBSCRIBE without cluster support. Returns their number. */
     public int publishWithoutShard(@Nullable RespConnection publisher, byte[] channel, byte[] message) {
-        return publishTo(NO_SHARD, publisher, channel, message);
-    }
-
-    private int publishTo(int shard, @Nullable RespConnection publisher, byte[] channel, byte[] message) {
-        Channels ofShard = shardChannels.get(shard);
-        return ofShard == null ? 0 : send(ofShard.of(Bytes.wrap(channel)), publisher, SHARD_MESSAGE, channel, message);
+        return send(plainShardChannels.of(Bytes.wrap(channel)), publisher, SHARD_MESSAGE, channel, message);
     }
 
     private int send(Subscriptions[] receivers, @Nullable RespConnection publisher, byte[]... items) {
@@ -232,13 +217,7 @@ public final class PubSub {
 
     /** Returns the channels of SSUBSCRIBE with subscribers of one kind. */
     public Collection<Bytes> shardChannels(boolean isPlain) {
-        List<Bytes> names = new ArrayList<>();
-        shardChannels.forEach((shard, channelsOf) -> {
-            if (isPlain == (shard == NO_SHARD)) {
-                names.addAll(channelsOf.names());
-            }
-        });
-        return names;
+        return registry(isPlain, Kind.SHARD_CHANNEL).names();
     }
 
     /** Returns the patterns with subscribers. */
@@ -253,6 +232,6 @@ public final class PubSub {
 
     /** Returns the number of subscribers of a channel. */
     public int subscriberCount(boolean isPlain, Kind kind, Bytes channel) {
-        return registry(isPlain, kind, channel).of(channel).length;
+        return registry(isPlain, kind).of(channel).length;
     }
 }

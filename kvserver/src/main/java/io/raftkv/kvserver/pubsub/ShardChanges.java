@@ -228,6 +228,12 @@ final class ShardChanges implements CommandLog.Observer {
         removed(database, keys, key -> events.publish(database, 'e', "evicted", key));
     }
 
+    /** The other shard does not know who has read the keys. */
+    @Override
+    public void departed(Set<Key> keys) {
+        removed(0, keys, key -> {});
+    }
+
     /** Reports what no client has removed. */
     private void removed(int database, Set<Key> keys, Consumer<Key> publisher) {
         if (isNew()) {

@@ -1,17 +1,23 @@
 package io.raftkv.kvserver.route;
 
 import io.netty.channel.EventLoop;
+import io.raftkv.kvserver.apply.SlotEntries;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.plain.ShardClient;
 import io.raftkv.kvserver.plain.ShardWork;
+import io.raftkv.protocol.KeySlot;
+import io.raftkv.protocol.Migration;
+import io.raftkv.protocol.SlotOwners;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
+import java.util.BitSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,7 +26,8 @@ import org.slf4j.LoggerFactory;
  * Executes a command on all shards of the cluster, by one log entry for each: FLUSHALL, SCRIPT LOAD and others. The reply comes when all shards
  * have their entry.
  *
- * <p>A command may be executed twice on a shard, so it must not matter how often.
+ * <p>A command may be executed twice on a shard, so it must not matter how often. That also covers slots that move meanwhile: each shard
+ * names the slots that it has served, and the command is repeated where the others are.
  *
  * <p>Threads: the loop of the connection.
  */
@@ -31,6 +38,8 @@ public final class AllShards {
     private static final int TIMEOUT_MS = 10_000;
     /** The same for shards without databases, if the client has no cluster support. */
     private static final int UNUSED_TIMEOUT_MS = 1_000;
+    /** The pause before a repetition for slots that were on their way. */
+    private static final int PAUSE_MS = 5;
 
     /** The first words of errors after which the shard may have executed the command, or not. */
     private static final Set<String> FAILURES = Set.of("TRYAGAIN", "UNKNOWN");
@@ -60,11 +69,11 @@ public final class AllShards {
             reply.send(e.reply());
             return;
         }
-        ClientState.orderOf(connection).barrier(reply::nil, done -> new Execution(reply, done).start(command));
+        ClientState.orderOf(connection).barrier(reply::nil, done -> new Execution(command, reply, done).start());
     }
 
     private boolean mayFail(int shard) {
-        return isForPlainClients && shard >= table.state().databases().shardsUsed(table.shards());
+        return isForPlainClients && shard >= table.shardsWithDatabases();
     }
 
     private int timeoutMs(int shard) {
@@ -75,10 +84,14 @@ public final class AllShards {
     }
 
     private final class Execution {
+        private final ShardWork.ForAllShards work;
         private final Reply reply;
         private final Runnable done;
+        private final long beginNanos = System.nanoTime();
+        /** The slots that no shard has covered yet. */
+        private final BitSet missing = new BitSet();
         /** The number of shards without a result. */
-        private int open = table.shards();
+        private int open;
         /** By shard. */
         private final Map<Integer, String> failures = new TreeMap<>();
         /** The result of a shard that has executed the command. An error counts only if there is no other. */
@@ -86,27 +99,58 @@ public final class AllShards {
 
         private boolean hasReplied;
 
-        Execution(Reply reply, Runnable done) {
+        Execution(byte[][] command, Reply reply, Runnable done) {
+            this.work = new ShardWork.ForAllShards(command, gate.level() >= Migration.LEVEL);
             this.reply = reply;
             this.done = done;
         }
 
-        void start(byte[][] command) {
-            EventLoop loop = reply.connection().eventLoop();
-            for (int i = 0, shards = open; i < shards; i++) {
-                int shard = i;
-                new ShardClient(table, shard, loop, leader)
-                        .executeForAll(
-                                command,
-                                timeoutMs(shard),
-                                reply,
-                                (value, wasRepeated) -> ended(shard, value, wasRepeated));
+        void start() {
+            missing.set(0, KeySlot.SLOTS);
+            BitSet shards = ownersOfMissing();
+            shards.set(0, table.shardsWithDatabases());
+            send(shards, false);
+        }
+
+        /** A shard without slots is left out. It takes the scripts of another one with its first slots. */
+        private BitSet ownersOfMissing() {
+            BitSet shards = new BitSet();
+            SlotOwners owners = table.owners();
+            for (int slot = missing.nextSetBit(0);
+                    slot >= 0;
+                    slot = missing.nextSetBit(owners.rangeAt(slot).last() + 1)) {
+                shards.set(owners.shardOf(slot));
             }
+            return shards;
+        }
+
+        private void send(BitSet shards, boolean isRepetition) {
+            EventLoop loop = reply.connection().eventLoop();
+            open = shards.cardinality();
+            shards.stream().forEach(shard -> new ShardClient(table, shard, loop, leader)
+                    .executeForAll(
+                            work,
+                            timeoutMs(shard),
+                            reply,
+                            (value, wasRepeated) -> ended(shard, covered(shard, value), wasRepeated || isRepetition)));
+        }
+
+        /** Notes the slots that need no repetition. Returns the result of the command. */
+        private RespValue covered(int shard, RespValue value) {
+            if (value.isError() || !work.namesSlots()) {
+                missing.andNot(table.owners().slotsOf(shard));
+                return value;
+            }
+            SlotEntries.Report report = SlotEntries.Report.of(value);
+            table.learn(report.owners());
+            missing.andNot(report.served());
+            return report.result();
         }
 
         private void ended(int shard, RespValue value, boolean wasRepeated) {
             open--;
-            if (value.isError() && mayFail(shard)) { // The client never uses this shard.
+            if (value.isError() && mayFail(shard)) {
+                // The client never uses this shard.
                 LOG.debug("shard {} has not executed a command for all shards: {}", shard, value.errorMessage());
             } else if (value instanceof RespValue.Error error && FAILURES.contains(error.code())) {
                 failures.put(shard, error.message());
@@ -116,11 +160,25 @@ public final class AllShards {
                 // An error after a repetition can be the effect of the first attempt: the library exists already.
                 result = value;
             }
-            if (open == 0 && !failures.isEmpty()) {
+            if (open == 0 && !hasReplied) {
+                endRound();
+            }
+        }
+
+        private void endRound() {
+            if (!missing.isEmpty() && System.nanoTime() - beginNanos > TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MS)) {
+                ownersOfMissing().stream()
+                        .forEach(shard -> failures.putIfAbsent(shard, "some of its slots are on their way"));
+            }
+            if (!failures.isEmpty()) {
                 finish(RespValue.error(
                         "TRYAGAIN these shards have not executed the command, or may still do so; the others have: "
                                 + failures));
-            } else if (open == 0 && result != null) {
+            } else if (!missing.isEmpty()) {
+                reply.connection()
+                        .eventLoop()
+                        .schedule(() -> send(ownersOfMissing(), true), PAUSE_MS, TimeUnit.MILLISECONDS);
+            } else if (result != null) {
                 finish(result);
             }
         }

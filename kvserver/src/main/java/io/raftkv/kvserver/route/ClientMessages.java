@@ -33,7 +33,7 @@ public final class ClientMessages {
 
     public ClientMessages(
             ShardTable table, Limits limits, AccessLog accessLog, CommandStatistics statistics, Monitors monitors) {
-        pubsub = new PubSub(table::shards);
+        pubsub = new PubSub();
         peers = new PeerMessages(table);
         notifier = new ChangeNotifier(
                 table, pubsub, peers, new ScriptEffects(pubsub, peers, accessLog, statistics, monitors));

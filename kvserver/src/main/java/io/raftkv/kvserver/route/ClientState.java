@@ -26,6 +26,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
@@ -71,6 +72,12 @@ public final class ClientState implements MeasuredClient {
     public final List<CommandEncoder.Watched> watched = new ArrayList<>();
     /** Approximate memory of {@link #watched}. */
     public long watchedBytes;
+    /** The shard whose versions {@link #watched} has. Negative if they are of several shards. */
+    int watchedShard;
+    /** Whether the client has a session, and knows only the founding shards. See {@link ForeignWrites}. */
+    public boolean knowsNoSplits;
+    /** The writes that go to another shard than that of their session, by hash slot. The first of each is on its way. */
+    final Map<Integer, Queue<Runnable>> foreignWrites = new HashMap<>();
     /** The commands since MULTI; null outside of a transaction. */
     @Nullable
     public Transaction transaction;

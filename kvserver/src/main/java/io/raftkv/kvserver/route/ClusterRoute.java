@@ -5,6 +5,7 @@ import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.apply.CommandEncoder.Queued;
 import io.raftkv.kvserver.apply.CommandEncoder.Watched;
 import io.raftkv.kvserver.apply.DataCommands;
+import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.Command;
@@ -23,6 +24,7 @@ import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.ShardRead;
 import io.raftkv.kvserver.shard.ShardTask;
 import io.raftkv.kvserver.shard.ShardWrite;
+import io.raftkv.protocol.WrongShard;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.resp.ForwardedReply;
@@ -41,9 +43,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loops of the connections.
  */
 public final class ClusterRoute implements Route {
-    private static final String CROSSSLOT = "CROSSSLOT Keys in request don't hash to the same slot";
+    static final String CROSSSLOT = "CROSSSLOT Keys in request don't hash to the same slot";
 
     private static final int FEATURE_LEVEL = 2;
+    private static final int SEVERAL_SHARDS = -2;
 
     private final LocalShards shards;
     private final ShardTable table;
@@ -91,20 +94,24 @@ public final class ClusterRoute implements Route {
         } else if (command.isWrite()) {
             LocalShards.expectValue(command, args, reply);
             if (replica != null && !replica.leads()) {
-                replicas.script(client, replica, new Queued(0, command, args), reply);
+                replicas.script(client, replica.shard(), new Queued(0, command, args), reply);
                 return;
             }
             int slot = keys.length == 0 ? table.ledSlot() : keys[0].hashSlot();
             boolean needsMemory = keys.length > 0 && command.needsMemory();
             ShardWrite.Encoder encoder = () -> CommandEncoder.encode(command, level, args, limits);
-            shards.writeInOrder(new ShardWrite(slot, keys, RequestSize.of(args), needsMemory, encoder), reply);
+            shards.writeInOrder(
+                    new ShardWrite(ShardTask.BY_SLOT, slot, keys, RequestSize.of(args), needsMemory, encoder), reply);
         } else {
             ShardRead read = new DataRead(command, new Args(args, level), statistics);
             ShardTask task = ShardTask.read(keys, notifier.observed(client.tracked, keys, read));
-            if (replica == null) {
-                shards.inOrder(task, reply).submit();
+            if (replica != null) {
+                replicas.read(
+                        new Queued(0, command, args), command.readsOnlyData() ? task.atAnyReplica() : task, reply);
+            } else if (ForeignWrites.forwardsReads(client, table.owners(), task.hashSlot())) {
+                replicas.read(new Queued(0, command, args), task, reply);
             } else {
-                replicas.read(replica, new Queued(0, command, args), task, reply);
+                shards.inOrder(task, reply).submit();
             }
         }
     }
@@ -153,16 +160,27 @@ public final class ClusterRoute implements Route {
     @Override
     public void watch(ClientState client, byte[][] args, List<Key> keys, Reply reply) {
         int before = client.watched.size();
-        ShardRead versions = view -> {
-            // The list belongs to the loop of the connection, which runs no command until the reply is sent.
-            client.watched.subList(before, client.watched.size()).clear(); // The read may be repeated.
-            ShardGroup shard = table.groupOf(keys.get(0).hashSlot());
-            for (Key key : keys) {
-                long version = view.version(key);
-                client.watched.add(new Watched(
-                        0, key, shard == null ? version : shard.absentKeys().ticket(0, key, version)));
+        int earlierShard = client.watchedShard;
+        // The state belongs to the loop of the connection, which runs no command until the reply is sent.
+        ShardRead versions = new ShardRead() {
+            private @Nullable ShardGroup shard;
+
+            @Override
+            public void servedBy(Ownership server) {
+                shard = table.group(server.shard());
+                client.watchedShard = before == 0 || earlierShard == server.shard() ? server.shard() : SEVERAL_SHARDS;
             }
-            return RespValue.ok();
+
+            @Override
+            public RespValue read(View view) {
+                client.watched.subList(before, client.watched.size()).clear(); // The read may be repeated.
+                for (Key key : keys) {
+                    long version = view.version(key);
+                    client.watched.add(new Watched(
+                            0, key, shard == null ? version : shard.absentKeys().ticket(0, key, version)));
+                }
+                return RespValue.ok();
+            }
         };
         shards.inOrder(ShardTask.read(keys.toArray(Key[]::new), versions), reply)
                 .submitAlone();
@@ -190,18 +208,29 @@ public final class ClusterRoute implements Route {
         reply.expect(LocalShards.UNKNOWN_REPLY_BYTES);
         Reply result = results(client, transaction, reply);
         int slot = hasKeys ? transaction.hashSlot : table.ledSlot();
+        // Versions are indexes of one log. In another shard, a changed key could have the same one.
+        int shard = watched.isEmpty() ? ShardTask.BY_SLOT : client.watchedShard;
+        if (!watched.isEmpty() && shard != table.owners().shardOf(slot)) {
+            result.send(RespValue.nullArray());
+            return;
+        }
         boolean needsMemory =
                 hasKeys && commands.stream().anyMatch(queued -> queued.command().needsMemory());
         RequestSize size = RequestSize.of(watched, commands);
         Key[] keys = hasKeys && !size.isLarge() ? keysOf(watched, commands) : ShardWrite.NO_KEYS;
         shards.writeInOrder(
                 new ShardWrite(
+                        shard,
                         slot,
                         keys,
                         size,
                         needsMemory,
                         () -> CommandEncoder.transaction(
                                 level, LocalShards.versions(table.groupOf(slot), watched), commands, limits)),
+                watched.isEmpty()
+                        ? null
+                        : (redirection, then) -> then.accept(
+                                WrongShard.parse(redirection) == null ? redirection : RespValue.nullArray()),
                 result);
     }
 

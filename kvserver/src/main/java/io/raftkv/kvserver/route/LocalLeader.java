@@ -4,6 +4,7 @@ import io.raftkv.config.DatabaseLayout;
 import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.apply.CommandEncoder.Queued;
 import io.raftkv.kvserver.apply.DataCommands;
+import io.raftkv.kvserver.apply.SlotEntries;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.Command;
@@ -25,7 +26,7 @@ import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.ShardRead;
 import io.raftkv.kvserver.shard.ShardTask;
 import io.raftkv.kvserver.shard.ShardWrite;
-import io.raftkv.protocol.KeySlot;
+import io.raftkv.protocol.Migration;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.session.SessionCommand;
 import io.raftkv.raft.session.SessionLimits;
@@ -84,20 +85,26 @@ public final class LocalLeader implements LeaderLink.Leader {
         BlockingCall call = new BlockingCall(
                 command, blocking, queued.database(), keys, queued.args(), level, Math.max(1, work.timeoutMs()));
         call.hasWaited(work.waitedMs(), work.isRepeated());
-        int slot = KeySlot.firstSlot(shard, table.shards());
-        return new Delivery(table, ShardTask.blocking(slot, write, command.needsMemory(), call), reply);
+        ShardTask task = ShardTask.blocking(slotOf(List.of(queued)), write, command.needsMemory(), call);
+        return new Delivery(table, task.inShard(shard), reply);
     }
 
     @Override
     public void execute(int shard, ShardWork work, @Nullable PlainCache cache, Reply reply) {
         try {
-            int slot = KeySlot.firstSlot(shard, table.shards());
             if (work instanceof ShardWork.Read read) {
                 shards.submit(task(shard, read, cache, reply), withTickets(shard, read.commands(), reply));
             } else if (work instanceof ShardWork.Write write) {
-                write(shard, slot, write, withTickets(shard, write.commands(), reply));
+                write(shard, write, withTickets(shard, write.commands(), reply));
             } else if (work instanceof ShardWork.Exec exec) {
-                write(shard, slot, exec, reply);
+                write(shard, exec, reply);
+            } else if (work instanceof ShardWork.Once once) {
+                write(shard, once, reply);
+            } else if (work instanceof ShardWork.Admit admit) {
+                propose(
+                        shard,
+                        SessionCommand.openingCommand(admit.session().session(), 1, 1, CommandEncoder.nothing()),
+                        reply);
             } else if (work instanceof ShardWork.Fix fix) {
                 Queued queued = fix.command();
                 Args given = new Args(queued.args(), check(List.of(queued)));
@@ -105,19 +112,41 @@ public final class LocalLeader implements LeaderLink.Leader {
                         view -> RespValue.array(Arrays.stream(queued.command().withoutPresentState(view, given))
                                 .map(RespValue::bulk)
                                 .toList());
-                shards.submit(ShardTask.readShard(slot, queued.database(), fixed), reply);
+                shards.submit(
+                        ShardTask.readShard(slotOf(List.of(queued)), queued.database(), fixed)
+                                .inShard(shard),
+                        reply);
             } else if (work instanceof ShardWork.ForAllShards part) {
-                shards.submit(ShardTask.writeShard(slot, entry(part.command()), false), reply);
+                propose(shard, entry(shard, part), reply);
             } else if (work instanceof ShardWork.Count) {
-                shards.submit(ShardTask.readShard(slot, 0, view -> count(shard)), reply);
+                shards.submit(
+                        ShardTask.readShard(ShardTask.NO_SLOT, 0, view -> count(shard))
+                                .inShard(shard),
+                        reply);
             } else {
                 String label = String.valueOf(reply.connection().remoteAddress());
-                Bytes entry = SessionCommand.register(label, SessionLimits.DEFAULT);
-                shards.submit(ShardTask.writeShard(slot, entry, false), reply);
+                propose(shard, SessionCommand.register(label, SessionLimits.DEFAULT), reply);
             }
         } catch (CommandException e) {
             reply.send(e.reply());
         }
+    }
+
+    private void propose(int shard, Bytes entry, Reply reply) {
+        shards.submit(ShardTask.writeShard(ShardTask.NO_SLOT, entry, false).inShard(shard), reply);
+    }
+
+    /** Returns the hash slot that the shard must serve for the commands of a cluster client. */
+    private int slotOf(List<Queued> commands) throws CommandException {
+        int slot = ShardTask.NO_SLOT;
+        for (Queued queued : commands) {
+            Key[] keys = queued.database() == 0 ? queued.command().keys(queued.args(), limits) : ShardWrite.NO_KEYS;
+            if (keys.length > 0 && slot != ShardTask.NO_SLOT && slot != keys[0].hashSlot()) {
+                throw new CommandException(ClusterRoute.CROSSSLOT);
+            }
+            slot = keys.length > 0 ? keys[0].hashSlot() : slot;
+        }
+        return slot;
     }
 
     @Override
@@ -135,9 +164,10 @@ public final class LocalLeader implements LeaderLink.Leader {
         ShardRead batch =
                 new Batch(read, check(read.commands()), reply.connection().maxReplyBytes());
         return ShardTask.readShard(
-                KeySlot.firstSlot(shard, table.shards()),
-                database,
-                cache == null ? batch : cache.observed(shard, keysRead(read.commands()), batch));
+                        slotOf(read.commands()),
+                        database,
+                        cache == null ? batch : cache.observed(shard, keysRead(read.commands()), batch))
+                .inShard(shard);
     }
 
     /** Returns a reply with the tickets of {@link AbsentKeys}. A client waits for its WATCH, so that is the last of its commands. */
@@ -168,7 +198,7 @@ public final class LocalLeader implements LeaderLink.Leader {
         };
     }
 
-    private void write(int shard, int slot, ShardWork.Write write, Reply reply) throws CommandException {
+    private void write(int shard, ShardWork.Write write, Reply reply) throws CommandException {
         List<Queued> commands = write.commands();
         int level = check(commands);
         long session = sessionOf(shard, write.session());
@@ -177,10 +207,16 @@ public final class LocalLeader implements LeaderLink.Leader {
                 () -> CommandEncoder.pipelineOnce(level, isInOneDatabase(), commands, limits, session, sequence);
         RequestSize size =
                 commands.size() == 1 ? RequestSize.of(commands.get(0).args()) : RequestSize.of(List.of(), commands);
-        submit(slot, size, session, sequence, needsMemory(commands), encoder, reply);
+        submit(
+                shard,
+                commands,
+                size,
+                () -> SessionCommand.command(session, sequence, sequence, Bytes.EMPTY),
+                encoder,
+                reply);
     }
 
-    private void write(int shard, int slot, ShardWork.Exec exec, Reply reply) throws CommandException {
+    private void write(int shard, ShardWork.Exec exec, Reply reply) throws CommandException {
         List<Queued> commands = exec.commands();
         int level = check(commands);
         long session = sessionOf(shard, exec.session());
@@ -194,20 +230,45 @@ public final class LocalLeader implements LeaderLink.Leader {
                 session,
                 sequence);
         RequestSize size = RequestSize.of(exec.watched(), commands);
-        submit(slot, size, session, sequence, needsMemory(commands), encoder, reply);
+        submit(
+                shard,
+                commands,
+                size,
+                () -> SessionCommand.command(session, sequence, sequence, Bytes.EMPTY),
+                encoder,
+                reply);
+    }
+
+    private void write(int shard, ShardWork.Once once, Reply reply) throws CommandException {
+        Queued write = once.command();
+        shards.levels.check("rkv.forward", Migration.LEVEL); // Entries of earlier levels may have the keys of any slot.
+        int level = check(List.of(write));
+        long session = sessionOf(shard, once.session());
+        if (!SessionCommand.areNumbers(once.sequence(), once.ackedBelow())) {
+            throw new CommandException("ERR the number of the command is not valid");
+        }
+        submit(
+                shard,
+                List.of(write),
+                RequestSize.of(write.args()),
+                () -> SessionCommand.command(session, once.sequence(), once.ackedBelow(), Bytes.EMPTY),
+                () -> CommandEncoder.encodeOnce(
+                        write.command(), level, write.args(), limits, session, once.sequence(), once.ackedBelow()),
+                reply);
     }
 
     private void submit(
-            int slot,
+            int shard,
+            List<Queued> commands,
             RequestSize size,
-            long session,
-            long sequence,
-            boolean takesMemory,
+            Supplier<Bytes> header,
             ShardWrite.Encoder encoder,
             Reply reply)
             throws CommandException {
-        Supplier<Bytes> header = () -> SessionCommand.command(session, sequence, sequence, Bytes.EMPTY);
-        shards.write(new ShardWrite(slot, ShardWrite.NO_KEYS, size, takesMemory, encoder, header), reply);
+        shards.write(
+                new ShardWrite(
+                        shard, slotOf(commands), ShardWrite.NO_KEYS, size, needsMemory(commands), encoder, header),
+                reply);
     }
 
     /** Returns the keys whose values the client gets. WATCH reads others. */
@@ -219,6 +280,18 @@ public final class LocalLeader implements LeaderLink.Leader {
             }
         }
         return keys;
+    }
+
+    private Bytes entry(int shard, ShardWork.ForAllShards work) throws CommandException {
+        ShardGroup group = table.group(shard);
+        if (work.namesSlots()) {
+            shards.levels.check("rkv.forward", Migration.LEVEL);
+            return SlotEntries.reporting(entry(work.command()));
+        } else if (group != null && group.ownership().hasChanged()) {
+            throw new CommandException(
+                    "TRYAGAIN slots have moved, and the server of the client does not know that yet");
+        }
+        return entry(work.command());
     }
 
     private Bytes entry(byte[][] command) throws CommandException {

@@ -49,10 +49,18 @@ public final class LocalShards {
 
     /** Submits a write in the order of its connection. */
     public void writeInOrder(ShardWrite write, Reply reply) throws CommandException {
+        writeInOrder(write, null, reply);
+    }
+
+    /** @param forwarding see {@link Delivery#insteadOfRedirection}; or null */
+    public void writeInOrder(ShardWrite write, Delivery.@Nullable Forwarding forwarding, Reply reply)
+            throws CommandException {
         if (write.size().isLarge()) {
-            large.submit(ClientState.orderOf(reply.connection()), write, reply);
+            large.submit(ClientState.orderOf(reply.connection()), write, forwarding, reply);
         } else {
-            inOrder(write.toTask(), reply).submit();
+            Delivery request = inOrder(write.toTask(), reply);
+            request.insteadOfRedirection(forwarding);
+            request.submit();
         }
     }
 

@@ -4,6 +4,7 @@ import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.pubsub.ChangeNotifier;
 import io.raftkv.kvserver.pubsub.PeerMessages;
 import io.raftkv.kvserver.pubsub.PubSub;
 import io.raftkv.kvserver.pubsub.Subscriptions;
@@ -195,7 +196,7 @@ public final class PubSubCommands {
                 }
                 if (!group.leads()) {
                     // The read was in time, but the subscriptions came too late for the change of leader.
-                    group.group().loop().execute(() -> pubsub.leaveShard(group.shard()));
+                    group.group().loop().execute(() -> ChangeNotifier.leaveSlots(table, pubsub));
                 }
                 return RespValue.ok();
             });

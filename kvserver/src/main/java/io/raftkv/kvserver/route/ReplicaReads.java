@@ -10,9 +10,14 @@ import io.raftkv.kvserver.plain.ShardClient;
 import io.raftkv.kvserver.shard.Delivery;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.ShardTask;
+import io.raftkv.protocol.KeySlot;
+import io.raftkv.protocol.SlotRange;
+import io.raftkv.protocol.WrongShard;
+import io.raftkv.resp.ForwardedReply;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -49,32 +54,70 @@ final class ReplicaReads {
     }
 
     /** Executes a read at this server if that is possible, and otherwise at the leader. */
-    void read(ShardGroup replica, Queued command, ShardTask task, Reply reply) {
-        Delivery request = shards.inOrder(command.command().readsOnlyData() ? task.atAnyReplica() : task, reply);
-        request.insteadOfRedirection(result -> leader(replica, reply).read(List.of(command), reply, only(result)));
+    void read(Queued command, ShardTask task, Reply reply) {
+        Delivery request = shards.inOrder(task, reply);
+        request.insteadOfRedirection((moved, result) -> ask(
+                shards.table.owners().shardOf(task.hashSlot()),
+                reply,
+                (leader, then) -> leader.read(List.of(command), reply, then),
+                result,
+                0));
         request.submit();
     }
 
     /** Executes a script that only reads. It needs a log entry like any other one. */
-    void script(ClientState client, ShardGroup follower, Queued command, Reply reply) {
-        client.order.barrier(reply::nil, done -> leader(follower, reply).write(List.of(command), reply, only(value -> {
-            reply.send(value);
-            done.run();
-        })));
+    void script(ClientState client, int shard, Queued command, Reply reply) {
+        client.order.barrier(
+                reply::nil,
+                done -> ask(
+                        shard,
+                        reply,
+                        (leader, then) -> leader.write(List.of(command), reply, then),
+                        value -> {
+                            reply.send(value);
+                            done.run();
+                        },
+                        0));
     }
 
     /** Executes a read that waits for its keys. */
     void await(ClientState client, ShardGroup follower, Queued command, long timeoutMs, Reply reply) {
-        leader(follower, reply).await(client.order, command, timeoutMs, reply);
+        leader(follower.shard(), reply).await(client.order, command, timeoutMs, new ForwardedReply(reply) {
+            @Override
+            public void send(RespValue value) {
+                SlotRange next = WrongShard.parse(value);
+                reply.send(next == null ? value : shards.table.redirect(next.shard(), KeySlot.of(keyOf(command))));
+            }
+        });
     }
 
-    private ShardClient leader(ShardGroup replica, Reply reply) {
-        return leaders.apply(reply.connection().eventLoop()).client(replica.shard());
+    private static byte[] keyOf(Queued command) {
+        return command.args()[command.command().spec().keys(command.args())[0]];
     }
 
-    /** The leader returns a list of replies, or an error for all. */
-    private static Consumer<RespValue> only(Consumer<RespValue> result) {
-        return value -> result.accept(
-                value instanceof RespValue.Array replies ? replies.items().get(0) : value);
+    private ShardClient leader(int shard, Reply reply) {
+        return leaders.apply(reply.connection().eventLoop()).client(shard);
+    }
+
+    /** Follows a slot that has moved. The leader returns a list of replies, or an error for all. */
+    private void ask(
+            int shard,
+            Reply reply,
+            BiConsumer<ShardClient, Consumer<RespValue>> request,
+            Consumer<RespValue> result,
+            int turns) {
+        request.accept(leader(shard, reply), value -> {
+            SlotRange next = WrongShard.parse(value);
+            if (next == null) {
+                result.accept(
+                        value instanceof RespValue.Array replies
+                                ? replies.items().get(0)
+                                : value);
+            } else if (turns < Delivery.MAX_TURNS) {
+                ask(next.shard(), reply, request, result, turns + 1);
+            } else {
+                result.accept(Delivery.NO_OWNER);
+            }
+        });
     }
 }

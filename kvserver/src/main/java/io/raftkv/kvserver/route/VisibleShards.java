@@ -33,6 +33,11 @@ public final class VisibleShards {
         return master != null;
     }
 
+    /** Returns whether keys may be on their way between two shards, so that neither has them. */
+    public boolean areMigrating() {
+        return !table.state().map().layout().migrations().isEmpty();
+    }
+
     public boolean contains(ShardGroup group) {
         return group.view().ready()
                 || master != null

@@ -9,7 +9,6 @@ import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.pubsub.PubSub;
 import io.raftkv.kvserver.pubsub.Subscriptions;
 import io.raftkv.kvserver.shard.ShardGroup;
-import io.raftkv.protocol.KeySlot;
 import io.raftkv.raft.Bytes;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
@@ -129,7 +128,7 @@ public final class Sentinel {
     /** Returns the shards with databases. */
     private Stream<Topology.Shard> shards() {
         List<Topology.Shard> all = table.topology().shards();
-        return all.stream().limit(table.state().databases().shardsUsed(all.size()));
+        return all.stream().limit(table.shardsWithDatabases());
     }
 
     /** The first leader of databases that replies chooses the master. Without the coordinator, the table may name leaders that are gone. */
@@ -195,7 +194,7 @@ public final class Sentinel {
             if (address == null) {
                 throw new CommandException("ERR the second argument must be an address");
             } else if (keeper == null) {
-                reply.send(table.redirect(table.shards() == 0 ? 0 : KeySlot.firstSlot(shard, table.shards())));
+                reply.send(table.redirect(shard, 0));
             } else {
                 long digest = Decimal.parse(args[5]);
                 keeper.report(Decimal.parse(args[1]), address, Decimal.parse(args[3]), Decimal.parse(args[4]) != 0);

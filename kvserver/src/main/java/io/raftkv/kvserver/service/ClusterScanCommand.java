@@ -7,11 +7,7 @@ import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.ScanRequest;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Position;
-import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.Handlers;
-import io.raftkv.kvserver.shard.Delivery;
-import io.raftkv.kvserver.shard.ShardRead;
-import io.raftkv.kvserver.shard.ShardTask;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
@@ -81,18 +77,18 @@ final class ClusterScanCommand implements Handlers.Checked {
             throw new CommandException("ERR Cursor slot mismatch with SLOT argument");
         }
         long end = slot < 0 ? Position.END : Position.firstOf(slot + 1);
-        ShardRead page = view -> {
-            int nextShard = KeySlot.shardOf(hashSlot, table.shards()) + 1;
-            long next = request.walk(
-                    view,
-                    request.cursor(),
-                    Math.min(end, Position.firstOf(KeySlot.firstSlot(nextShard, table.shards()))));
-            return request.isStuck()
-                    ? request.answer(next)
-                    : RespValue.array(
-                            next >= end ? RespValue.bulk("0") : cursorOf(next), RespValue.array(request.found()));
-        };
-        new Delivery(ClientState.orderOf(connection), table, ShardTask.readShard(hashSlot, 0, page), reply).submit();
+        ScanCommands.page(
+                table,
+                request.cursor(),
+                (view, endOfShard) -> {
+                    long next = request.walk(view, request.cursor(), Math.min(end, endOfShard));
+                    return request.isStuck()
+                            ? request.answer(next)
+                            : RespValue.array(
+                                    next >= end ? RespValue.bulk("0") : cursorOf(next),
+                                    RespValue.array(request.found()));
+                },
+                reply);
     }
 
     private static int slot(byte[] text) throws CommandException {

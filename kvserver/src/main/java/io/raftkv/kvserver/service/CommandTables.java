@@ -10,6 +10,7 @@ import io.raftkv.kvserver.route.AllShards;
 import io.raftkv.kvserver.route.ClientMessages;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.ClusterRoute;
+import io.raftkv.kvserver.route.ForeignWrites;
 import io.raftkv.kvserver.route.Handlers;
 import io.raftkv.kvserver.route.LocalLeader;
 import io.raftkv.kvserver.route.LocalShards;
@@ -126,6 +127,7 @@ final class CommandTables {
         ScanCommands scans = new ScanCommands(shards.table, shards.levels);
         Handlers.add(rows, "scan", scans::scan);
         Handlers.add(rows, "keys", scans::keys);
+        Handlers.add(rows, "dbsize", scans::count);
         Handlers.add(rows, "rkv.scan", scans::clusterScan);
         Handlers.add(rows, "clusterscan", Handlers.checked(new ClusterScanCommand(shards.table)));
         Handlers.add(rows, "randomkey", new RandomKeyCommand(shards.table));
@@ -134,7 +136,7 @@ final class CommandTables {
         Handlers.add(rows, "flushdb", flush);
         Handlers.add(rows, "rkv.forward", new ForwardCommand(shards, leader, messages.notifier()));
         Handlers.add(rows, "rkv.plain", Handlers.checked(databases::once));
-        SessionCommands.register(rows, shards);
+        SessionCommands.register(rows, shards, new ForeignWrites(shards.table, plainRoute));
         new ServerCommands(shards.table).registerForCluster(rows);
         messages.plain().registerForPeers(rows);
     }

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.service;
 
+import io.raftkv.kvserver.apply.SlotEntries;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.View;
@@ -38,7 +39,9 @@ final class RandomKeyCommand implements CommandHandler {
             VisibleShards visible = new VisibleShards(table);
             List<ShardGroup> shards = new ArrayList<>(visible.all());
             // A follower may not have applied the first key yet.
-            shards.removeIf(shard -> !visible.areFollowed() && shard.engine().size(0) == 0);
+            shards.removeIf(shard -> !visible.areFollowed()
+                    && !visible.areMigrating()
+                    && shard.engine().size(0) == 0);
             choose(visible, shards, reply, done);
         });
     }
@@ -59,7 +62,7 @@ final class RandomKeyCommand implements CommandHandler {
             number -= shards.get(chosen).engine().size(0);
         }
         ShardGroup shard = shards.remove(chosen);
-        visible.read(shard, RandomKeyCommand::randomKey, new Completion() {
+        visible.read(shard, view -> randomKey(shard, view), new Completion() {
             @Override
             public void succeeded(@Nullable Object result) {
                 if (result instanceof Key key) {
@@ -81,6 +84,14 @@ final class RandomKeyCommand implements CommandHandler {
                 }
             }
         });
+    }
+
+    /** A key that is on its way to another shard exists too. */
+    private static @Nullable Key randomKey(ShardGroup shard, View view) {
+        Key key = randomKey(view);
+        return key != null || shard.ownership().outgoing() == null
+                ? key
+                : randomKey(SlotEntries.outgoing(shard.engine(), view.timeMs()));
     }
 
     private static @Nullable Key randomKey(View view) {

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.service;
 
+import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.CommandException;
@@ -8,6 +9,7 @@ import io.raftkv.kvserver.command.ScanRequest;
 import io.raftkv.kvserver.command.key.KeysRequest;
 import io.raftkv.kvserver.engine.Position;
 import io.raftkv.kvserver.engine.TooManyStepsException;
+import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.UpgradeGate;
 import io.raftkv.kvserver.route.VisibleShards;
@@ -15,22 +17,31 @@ import io.raftkv.kvserver.shard.Delivery;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.ShardRead;
 import io.raftkv.kvserver.shard.ShardTask;
-import io.raftkv.protocol.KeySlot;
+import io.raftkv.protocol.SlotOwners;
+import io.raftkv.protocol.SlotRange;
 import io.raftkv.raft.Completion;
+import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes SCAN and KEYS over the {@link VisibleShards}, and RKV.SCAN over the shard of the cursor (docs/adr/0001).
+ * Executes SCAN, KEYS and DBSIZE over the {@link VisibleShards}, and RKV.SCAN over the shard of the cursor (docs/adr/0001). A walk waits at
+ * a slot that is on its way to another shard.
  *
  * <p>Threads: the loops of the connections and of the shards.
  */
 final class ScanCommands {
     private static final RespValue TOO_MANY_KEYS = RespValue.error(
             "ERR the scan has reached too many keys with the same hash, which must be returned together");
+
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final ShardTable table;
     private final UpgradeGate levels;
@@ -67,24 +78,71 @@ final class ScanCommands {
     void clusterScan(RespConnection connection, byte[][] args, Reply reply) {
         try {
             ScanRequest request = ScanRequest.parse(args, true);
-            int hashSlot = Position.hashSlotOf(request.cursor());
-            ShardRead page = view -> {
-                int shard = KeySlot.shardOf(hashSlot, table.shards());
-                return request.answer(request.walk(view, request.cursor(), endOf(shard)));
-            };
-            new Delivery(ClientState.orderOf(connection), table, ShardTask.readShard(hashSlot, 0, page), reply)
-                    .submit();
+            page(
+                    table,
+                    request.cursor(),
+                    (view, end) -> request.answer(request.walk(view, request.cursor(), end)),
+                    reply);
         } catch (CommandException e) {
             reply.send(e.reply());
         }
     }
 
-    private long startOf(int shard) {
-        return Position.firstOf(KeySlot.firstSlot(shard, table.shards()));
+    /** Reads at a position, in the shard that has it. The read also gets the position at which the slots of this shard end. */
+    static void page(ShardTable table, long position, BiFunction<View, Long, RespValue> read, Reply reply) {
+        int hashSlot = Position.hashSlotOf(position);
+        ShardRead page = new ShardRead() {
+            private long end;
+
+            @Override
+            public void servedBy(Ownership shard) {
+                end = Position.firstOf(shard.endOfRun(hashSlot));
+            }
+
+            @Override
+            public RespValue read(View view) {
+                return read.apply(view, end);
+            }
+        };
+        new Delivery(ClientState.orderOf(reply.connection()), table, ShardTask.readShard(hashSlot, 0, page), reply)
+                .submit();
     }
 
-    private long endOf(int shard) {
-        return startOf(shard + 1);
+    void count(RespConnection connection, byte[][] args, Reply reply) {
+        ClientState.orderOf(connection).barrier(reply::nil, done -> {
+            VisibleShards shards = new VisibleShards(table);
+            if (shards.areFollowed() || shards.areMigrating()) {
+                new Scan(new KeyCount(), reply, done).from(0);
+            } else {
+                send(
+                        reply,
+                        RespValue.integer(shards.all().stream()
+                                .mapToLong(group -> group.engine().size(0))
+                                .sum()),
+                        done);
+            }
+        });
+    }
+
+    /** Counts each slot once, after its shard has applied the acknowledged writes. */
+    private static final class KeyCount implements KeyWalk {
+        private long keys;
+
+        @Override
+        public boolean wantsMore() {
+            return true;
+        }
+
+        @Override
+        public long walk(View view, long from, long to) {
+            keys += view.count(from, to);
+            return to;
+        }
+
+        @Override
+        public RespValue answer(long next) {
+            return RespValue.integer(keys);
+        }
     }
 
     /** Scans shard after shard, each on its own loop. */
@@ -95,8 +153,8 @@ final class ScanCommands {
         private final VisibleShards shards;
         private long at;
         private @Nullable ShardGroup current;
-        /** The end of the current shard. */
-        private long end;
+        /** How long the walk has waited at its position. */
+        private long waitedNanos;
 
         Scan(KeyWalk request, Reply reply, Runnable done) {
             this.request = request;
@@ -107,62 +165,63 @@ final class ScanCommands {
 
         void from(long position) {
             at = position;
-            ShardGroup next = nextShard();
-            if (next == null) {
-                finish(request.answer(Position.END));
-            } else if (!request.wantsMore()) {
-                finish(request.answer(Math.max(at, startOf(next.shard()))));
+            ShardGroup next = skipToVisible();
+            if (next == null || !request.wantsMore()) {
+                finish(request.answer(at));
             } else {
-                at = Math.max(at, startOf(next.shard()));
                 current = next;
-                end = endOf(next.shard());
-                walk(next);
+                shards.read(next, view -> walk(next.ownership(), view), this);
             }
         }
 
-        private @Nullable ShardGroup nextShard() {
-            int count = table.shards();
-            if (at == Position.END) {
-                return null;
-            }
-            for (int shard = count == 0 ? 0 : KeySlot.shardOf(Position.hashSlotOf(at), count); shard < count; shard++) {
-                ShardGroup group = table.group(shard);
+        private @Nullable ShardGroup skipToVisible() {
+            SlotOwners owners = table.owners();
+            while (at != Position.END) {
+                SlotRange range = owners.rangeAt(Position.hashSlotOf(at));
+                ShardGroup group = table.group(range.shard());
                 if (group != null && shards.contains(group)) {
                     return group;
                 }
+                at = Position.firstOf(range.last() + 1);
             }
             return null;
         }
 
-        private void walk(ShardGroup shard) {
-            shards.read(shard, view -> request.walk(view, at, end), this);
+        /** Returns the next position, or null if the shard does not serve the present one. */
+        private @Nullable Long walk(Ownership shard, View view) {
+            int slot = Position.hashSlotOf(at);
+            return shard.elsewhere(slot) != null
+                    ? null
+                    : request.walk(view, at, Position.firstOf(shard.endOfRun(slot)));
         }
 
         @Override
         public void succeeded(@Nullable Object position) {
-            ShardGroup shard = current;
-            if (shard == null || position == null) {
-                throw new IllegalStateException("a scan of no shard succeeded");
-            }
-            at = (long) position;
-            if (at == end) {
-                from(end);
-            } else if (request.wantsMore()) {
-                shard.group().loop().execute(() -> walk(shard)); // Other clients have their turn first.
+            EventLoop loop = Objects.requireNonNull(current).group().loop();
+            if (position != null) {
+                waitedNanos = 0;
+                loop.execute(() -> from((long) position)); // Other clients have their turn first.
+            } else if (waitedNanos < PATIENCE_NANOS) {
+                waitedNanos += PAUSE_NANOS;
+                loop.schedule(PAUSE_NANOS, () -> from(at));
             } else {
-                finish(request.answer(at));
+                finish(Delivery.NO_OWNER);
             }
         }
 
         @Override
         public void failed(RaftException failure) {
-            if (failure instanceof RaftException.NotLeader && current != null && !shards.areFollowed()) {
-                from(end); // This server no longer leads the shard.
+            if (failure instanceof RaftException.NotLeader && !shards.areFollowed()) {
+                // This server no longer leads the shard.
+                from(Position.firstOf(
+                        table.owners().runFrom(Position.hashSlotOf(at)).last() + 1));
             } else if (failure instanceof RaftException.QueryFailed) {
                 finish(
                         failure.getCause() instanceof TooManyStepsException
                                 ? TOO_MANY_KEYS
                                 : RespValue.error("ERR the scan failed on the server: " + failure.getCause()));
+            } else if (shards.areFollowed()) {
+                finish(VisibleShards.interrupted(Objects.requireNonNull(current)));
             } else {
                 finish(RespValue.error(
                         "BUSY the scan was interrupted; repeat it with the same cursor: " + failure.getMessage()));

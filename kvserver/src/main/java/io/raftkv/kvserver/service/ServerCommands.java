@@ -5,13 +5,9 @@ import io.raftkv.kvserver.cluster.Topology;
 import io.raftkv.kvserver.metrics.ProcessFacts;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.Handlers;
-import io.raftkv.kvserver.route.VisibleShards;
-import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.RedisNames;
 import io.raftkv.protocol.ShardMap;
 import io.raftkv.protocol.ShardRouting;
-import io.raftkv.raft.Completion;
-import io.raftkv.raft.RaftException;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandTable;
 import io.raftkv.resp.Reply;
@@ -19,11 +15,8 @@ import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.time.Clock;
 import java.time.Instant;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /** The small commands on the server itself. Threads: the loop of the connection. */
 final class ServerCommands {
@@ -37,7 +30,7 @@ final class ServerCommands {
     /** Adds the commands that only cluster clients have in this form. */
     void registerForCluster(CommandTable rows) {
         Handlers.add(rows, "routing", this::routing);
-        Handlers.add(rows, "dbsize", this::dbsize);
+
         for (String name : List.of("move", "swapdb")) {
             String refusal = "ERR " + name.toUpperCase(Locale.ROOT) + " is not allowed in cluster mode";
             Handlers.add(rows, name, (connection, args, reply) -> reply.error(refusal));
@@ -85,40 +78,6 @@ final class ServerCommands {
         Handlers.add(rows, "time", (connection, args, reply) -> reply.send(time()));
     }
 
-    private void dbsize(RespConnection connection, byte[][] args, Reply reply) {
-        ClientState.orderOf(connection).barrier(reply::nil, done -> {
-            VisibleShards shards = new VisibleShards(table);
-            Consumer<RespValue> result = value -> ScanCommands.send(reply, value, done);
-            if (shards.areFollowed()) {
-                count(shards, shards.all().iterator(), 0, result);
-            } else {
-                result.accept(RespValue.integer(shards.all().stream()
-                        .mapToLong(group -> group.engine().size(0))
-                        .sum()));
-            }
-        });
-    }
-
-    /** Counts the keys of followers, after each has applied the acknowledged writes. */
-    private static void count(VisibleShards shards, Iterator<ShardGroup> rest, long keys, Consumer<RespValue> result) {
-        if (!rest.hasNext()) {
-            result.accept(RespValue.integer(keys));
-            return;
-        }
-        ShardGroup group = rest.next();
-        shards.read(group, view -> null, new Completion() {
-            @Override
-            public void succeeded(@Nullable Object nothing) {
-                count(shards, rest, keys + group.engine().size(0), result);
-            }
-
-            @Override
-            public void failed(RaftException failure) {
-                result.accept(VisibleShards.interrupted(group));
-            }
-        });
-    }
-
     private static RespValue time() {
         Instant now = Clock.systemUTC().instant();
         return RespValue.array(
@@ -142,6 +101,7 @@ final class ServerCommands {
                         ? RespValue.nil()
                         : RespValue.bulk(shard.leader().address().toString()))
                 .toList();
-        reply.send(ShardRouting.reply(true, map, RespValue.array(leaders)));
+        reply.send(ShardRouting.reply(
+                true, map, RespValue.array(leaders), table.state().level()));
     }
 }

@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.service;
 
 import io.raftkv.kvserver.apply.CommandEncoder;
+import io.raftkv.kvserver.apply.CommandEncoder.Queued;
 import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Command;
@@ -9,14 +10,18 @@ import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.command.script.ScriptRights;
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.plain.ShardWork;
 import io.raftkv.kvserver.route.ClientState;
+import io.raftkv.kvserver.route.ForeignWrites;
 import io.raftkv.kvserver.route.LocalShards;
+import io.raftkv.kvserver.shard.Delivery;
 import io.raftkv.kvserver.shard.SessionToken;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.ShardTask;
 import io.raftkv.kvserver.shard.ShardWrite;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.KvCommands;
+import io.raftkv.protocol.WrongShard;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.session.SessionCommand;
 import io.raftkv.raft.session.SessionLimits;
@@ -33,8 +38,8 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Executes RKV.SESSION and RKV.ONCE, by which a client repeats a write that is executed once (Raft §6.3). A session belongs to one
- * shard, so both commands name a key.
+ * Executes RKV.SESSION and RKV.ONCE, by which a client repeats a write that is executed once (Raft §6.3). A session belongs to the shard that had its key
+ * when it was opened. It stays there when slots move, and all its commands go there.
  *
  * <p>Threads: the loop of the connection.
  */
@@ -52,9 +57,11 @@ final class SessionCommands {
     private final ShardTable table;
     private final Limits limits;
     private final SessionNames names;
+    private final ForeignWrites foreign;
     private final Map<String, Command> commands = new HashMap<>();
 
-    private SessionCommands(CommandTable rows, LocalShards shards) {
+    private SessionCommands(CommandTable rows, LocalShards shards, ForeignWrites foreign) {
+        this.foreign = foreign;
         this.rows = rows;
         this.shards = shards;
         this.table = shards.table;
@@ -64,8 +71,8 @@ final class SessionCommands {
         DataCommands.all().forEach(command -> commands.put(command.spec().name(), command));
     }
 
-    static void register(CommandTable rows, LocalShards shards) {
-        SessionCommands sessions = new SessionCommands(rows, shards);
+    static void register(CommandTable rows, LocalShards shards, ForeignWrites foreign) {
+        SessionCommands sessions = new SessionCommands(rows, shards, foreign);
         rows.register(KvCommands.get("rkv.session"), sessions::session);
         rows.register(KvCommands.get("rkv.once"), sessions::once);
     }
@@ -75,7 +82,9 @@ final class SessionCommands {
             Key key = Key.of(args[2]);
             // Not refused above maxmemory, because a client needs a session to delete keys.
             ShardTask task = ShardTask.write(new Key[] {key}, sessionCommand(connection, args, key), false);
-            shards.inOrder(task, named(connection, reply)).submit();
+            SessionToken token = args.length > 3 ? tokenOf(connection, args[3], key) : null;
+            shards.inOrder(token == null ? task : task.inShard(token.shard()), named(connection, reply))
+                    .submit();
         } catch (CommandException e) {
             reply.send(e.reply());
         }
@@ -100,13 +109,13 @@ final class SessionCommands {
             // The label helps to find the client in a dump of the log.
             return SessionCommand.register(String.valueOf(connection.remoteAddress()), SessionLimits.DEFAULT);
         } else if (subcommand.equals("CLOSE") && args.length == 4) {
-            return SessionCommand.close(sessionOf(connection, args[3], key));
+            return SessionCommand.close(numberOf(tokenOf(connection, args[3], key)));
         } else if (subcommand.equals("ACK") && args.length == 5) {
             long ackedBelow = numberOf(args[4]);
             if (!SessionCommand.areNumbers(ackedBelow, ackedBelow)) {
                 throw new CommandException("ERR ackedBelow '" + text(args[4]) + "': need 1 to 2^62");
             }
-            return SessionCommand.acknowledge(sessionOf(connection, args[3], key), ackedBelow);
+            return SessionCommand.acknowledge(numberOf(tokenOf(connection, args[3], key)), ackedBelow);
         }
         throw new CommandException(
                 "ERR use RKV.SESSION OPEN key, RKV.SESSION ACK key session ackedBelow, or RKV.SESSION CLOSE key session");
@@ -131,16 +140,25 @@ final class SessionCommands {
                 throw new CommandException("ERR sequence '" + text(args[3]) + "', ackedBelow '" + text(args[4])
                         + "': need 1 <= ackedBelow <= sequence <= 2^62");
             }
-            long session = sessionOf(connection, args[2], keys[0]);
+            SessionToken token = tokenOf(connection, args[2], keys[0]);
+            long session = numberOf(token);
             int level = shards.levels.check(command);
             ClientState.of(connection).statistics().used(0, keys, args);
             ShardWrite.Encoder encoder =
                     () -> CommandEncoder.encodeOnce(command, level, inner, limits, session, sequence, ackedBelow);
             LocalShards.expectValue(command, inner, reply);
             Supplier<Bytes> header = () -> SessionCommand.command(session, sequence, ackedBelow, Bytes.EMPTY);
+            int slot = keys[0].hashSlot();
+            Delivery.Forwarding forwarding = null;
+            ClientState.of(connection).knowsNoSplits = args[2][0] != WrongShard.HANDLED;
+            if (args[2][0] != WrongShard.HANDLED) {
+                forwarding = foreign.of(
+                        new ShardWork.Once(token, sequence, ackedBelow, new Queued(0, command, inner)), slot, reply);
+            }
             shards.writeInOrder(
                     new ShardWrite(
-                            keys[0].hashSlot(), keys, RequestSize.of(inner), command.needsMemory(), encoder, header),
+                            token.shard(), slot, keys, RequestSize.of(inner), command.needsMemory(), encoder, header),
+                    forwarding,
                     reply);
         } catch (CommandException e) {
             reply.send(e.reply());
@@ -195,26 +213,33 @@ final class SessionCommands {
         return text.length == 0 ? -1 : number;
     }
 
-    /**
-     * Returns the number of a session in the group of the key. Returns 0, which is never a session, if the session
-     * belongs to an earlier group of the shard.
-     */
-    private long sessionOf(RespConnection connection, byte[] name, Key key) throws CommandException {
+    /** Returns the session with a name, which must be of use for a key. */
+    private SessionToken tokenOf(RespConnection connection, byte[] given, Key key) throws CommandException {
+        boolean isMarked = given.length > 0 && given[0] == WrongShard.HANDLED;
+        byte[] name = isMarked ? Arrays.copyOfRange(given, 1, given.length) : given;
         SessionToken token = SessionNames.parse(name);
-        if (token == null) {
+        if (token == null || token.shard() < 0) {
             throw new CommandException("ERR '" + text(name) + "' is not a session; open one with RKV.SESSION OPEN key");
         } else if (!names.mayUse(name, ClientState.userOf(connection))) {
             throw new CommandException(OF_ANOTHER_USER);
         }
         ShardGroup group = table.groupOf(key.hashSlot());
-        if (group == null || group.group().id() == token.group()) {
-            return token.session(); // Another server has the shard, and checks the group.
-        }
-        if (token.shard() != group.shard()) {
+        if (group != null
+                && group.shard() != token.shard()
+                && table.state().map().layout().isFounding()
+                && !table.owners().hasChanged()) {
             throw new CommandException("ERR session " + text(name) + " belongs to shard " + token.shard()
                     + ", but the key is in shard " + group.shard() + "; open a session for each shard");
         }
-        return 0;
+        return token;
+    }
+
+    /** Returns the number of a session in its group. Returns 0, which is never a session, if that is an earlier group of the shard. */
+    private long numberOf(SessionToken token) {
+        ShardGroup group = table.group(token.shard());
+        return group == null || group.group().id() == token.group()
+                ? token.session()
+                : 0; // Another server checks the group.
     }
 
     private static String text(byte[] arg) {

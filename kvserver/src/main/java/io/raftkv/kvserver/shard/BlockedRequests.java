@@ -17,6 +17,7 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * The requests that wait until a key has something for them, such as BLPOP on an empty list. They wait in the memory of the leader and
@@ -160,12 +161,17 @@ final class BlockedRequests implements CommandLog.Observer {
 
     /** Removes and returns all waiting requests. The client that has waited longest is first. */
     List<Request> removeAll() {
+        return removeIf(request -> true);
+    }
+
+    /** Like {@link #removeAll}, for some of them. */
+    List<Request> removeIf(Predicate<Request> condition) {
         Set<Request> all = new TreeSet<>(KeyLine.ORDER);
         for (KeyLine line : lines.values()) {
             all.addAll(line.takers);
             all.addAll(line.readers);
         }
-        List<Request> ordered = List.copyOf(all);
+        List<Request> ordered = all.stream().filter(condition).toList();
         ordered.forEach(request -> remove(request, request.call()));
         return ordered;
     }

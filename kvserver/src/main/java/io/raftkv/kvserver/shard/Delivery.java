@@ -1,5 +1,7 @@
 package io.raftkv.kvserver.shard;
 
+import io.raftkv.protocol.SlotOwners;
+import io.raftkv.protocol.WrongShard;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.util.function.Consumer;
@@ -11,6 +13,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loop of the connection or the loop of the shard, one at a time.
  */
 public final class Delivery extends Request implements PipelineOrder.Item, Runnable {
+    /** A slot moves once while a request waits. More turns mean that no shard has it. */
+    public static final int MAX_TURNS = 8;
+
+    /** The reply after so many turns. */
+    public static final RespValue NO_OWNER =
+            RespValue.error("TRYAGAIN the command was not executed, because no shard serves its slot now");
+
     private final PipelineOrder order;
     private final ShardFinder shards;
     private final Reply reply;
@@ -19,13 +28,25 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
 
     /** Null on the loop of the connection before the request has a shard. */
     private @Nullable ShardService shard;
+    /** The replica that has received the request last. Belongs to the loop of the connection. */
+    private @Nullable ShardGroup target;
+
+    private boolean isTurnedAway;
+    private int turns;
     /** Null until the shard has replied. */
     private @Nullable RespValue value;
 
     private boolean holdsClient;
 
     /** Null if the client gets a redirection. */
-    private @Nullable Consumer<Consumer<RespValue>> forwarding;
+    private @Nullable Forwarding forwarding;
+
+    /** Gets the reply elsewhere. */
+    @FunctionalInterface
+    public interface Forwarding {
+        /** @param redirection the error of this server */
+        void forward(RespValue redirection, Consumer<RespValue> result);
+    }
 
     /** Creates a request that takes its place among the others of its connection. */
     public Delivery(PipelineOrder order, ShardFinder shards, ShardTask task, Reply reply) {
@@ -45,8 +66,8 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
         this.isShared = isShared;
     }
 
-    /** Sets a task that gets the reply elsewhere if the shard replies MOVED. The request keeps its place in the order meanwhile. */
-    public void insteadOfRedirection(Consumer<Consumer<RespValue>> forward) {
+    /** Sets a task that gets the reply elsewhere if the shard replies MOVED or WRONGSHARD. The request keeps its place in the order meanwhile. */
+    public void insteadOfRedirection(@Nullable Forwarding forward) {
         forwarding = forward;
     }
 
@@ -55,6 +76,9 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
         if (mayWait() && !isShared) {
             holdClient();
             reply.connection().watchEnd();
+        }
+        if (task.shard() == ShardTask.BY_SLOT) {
+            order.routeBy(shards.owners());
         }
         order.submit(this);
     }
@@ -73,13 +97,19 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
     /** Hands the request to its shard. */
     @Override
     public void start() {
-        ShardGroup target = shards.groupOf(task.hashSlot());
-        if (target == null) {
-            replyWith(shards.redirect(task.hashSlot()));
+        start(order.routes());
+    }
+
+    private void start(SlotOwners routes) {
+        int number = task.shard() == ShardTask.BY_SLOT ? routes.shardOf(task.hashSlot()) : task.shard();
+        ShardGroup group = shards.group(number);
+        target = group;
+        if (group == null) {
+            replyWith(shards.redirect(number, task.hashSlot()));
         } else {
-            shard = target.service();
+            shard = group.service();
             // Netty wakes the other loop once for all requests of one loop iteration.
-            target.execute(this);
+            group.execute(this);
         }
     }
 
@@ -105,9 +135,9 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
             return false;
         }
         call.end(end);
-        ShardGroup target = shards.groupOf(task.hashSlot());
-        if (target != null) { // Otherwise the shard moves away, which ends the waiting too.
-            target.execute(() -> target.service().endWaiting(this, call));
+        ShardGroup group = target;
+        if (group != null) { // Otherwise the next shard finds that the waiting has ended.
+            group.execute(() -> group.service().endWaiting(this, call));
         }
         return true;
     }
@@ -158,13 +188,35 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
         }
     }
 
+    @Override
+    void turnAway(RespValue wrongShard) {
+        isTurnedAway = task.shard() == ShardTask.BY_SLOT;
+        replyWith(wrongShard);
+    }
+
+    private void startAgain() {
+        isTurnedAway = false;
+        value = null;
+        repeatAt(0);
+        if (task.blocking() != null) {
+            call().triedAtChange = -1;
+        }
+        if (++turns > MAX_TURNS) {
+            replyWith(NO_OWNER);
+        } else {
+            start(shards.owners());
+        }
+    }
+
     private void deliver(RespValue result) {
-        Consumer<Consumer<RespValue>> forward = forwarding;
-        if (forward != null
-                && result instanceof RespValue.Error error
-                && error.code().equals("MOVED")) {
+        if (isTurnedAway) {
+            startAgain();
+            return;
+        }
+        Forwarding forward = forwarding;
+        if (forward != null && isRedirection(result)) {
             forwarding = null;
-            forward.accept(this::deliver);
+            forward.forward(result, this::deliver);
             return;
         }
         reply.send(result);
@@ -172,5 +224,10 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
         if (holdsClient) {
             reply.connection().resumeInput();
         }
+    }
+
+    static boolean isRedirection(RespValue reply) {
+        return reply instanceof RespValue.Error error
+                && (error.code().equals("MOVED") || error.code().equals(WrongShard.CODE));
     }
 }

@@ -77,7 +77,7 @@ final class KnownLeader {
 
     /** Returns the reply to a request for which no leader was elected in time. */
     RespValue missing(Request request) {
-        return directory.leaderless(request.task.hashSlot(), ledLast);
+        return directory.leaderless(ShardIds.shardOf(group.id()), request.task.hashSlot(), ledLast);
     }
 
     /** Returns whether a request has waited long enough for a leader. */

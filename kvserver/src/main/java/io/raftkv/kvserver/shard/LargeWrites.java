@@ -9,6 +9,7 @@ import io.raftkv.resp.ForwardedReply;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,8 +36,25 @@ public final class LargeWrites {
     }
 
     /** Executes a write after the earlier requests of its connection, and before the later ones. */
-    public void submit(PipelineOrder order, ShardWrite write, Reply reply) {
-        order.barrier(reply::nil, done -> submit(write, andThen(reply, done)));
+    public void submit(PipelineOrder order, ShardWrite write, Delivery.@Nullable Forwarding forwarding, Reply reply) {
+        order.barrier(reply::nil, done -> {
+            Reply ending = andThen(reply, done);
+            // Only after this write has left the queue, because the forwarded one may have to enter it.
+            submit(
+                    write,
+                    forwarding == null
+                            ? ending
+                            : new ForwardedReply(ending) {
+                                @Override
+                                public void send(RespValue value) {
+                                    if (Delivery.isRedirection(value)) {
+                                        forwarding.forward(value, ending::send);
+                                    } else {
+                                        ending.send(value);
+                                    }
+                                }
+                            });
+        });
     }
 
     /** Executes a write. The caller keeps the order of the client's commands. */
@@ -63,8 +81,8 @@ public final class LargeWrites {
             if (command == null) {
                 return () -> reply.send(CommandLog.NO_MEMORY_REPLY);
             }
-            return new Delivery(directory, ShardTask.writeShard(write.hashSlot(), command, write.takesMemory()), reply)
-                    ::submit;
+            ShardTask task = ShardTask.writeShard(write.hashSlot(), command, write.takesMemory());
+            return new Delivery(directory, task.inShard(write.shard()), reply)::submit;
         } catch (CommandException e) {
             return () -> reply.send(e.reply());
         } catch (RuntimeException e) {

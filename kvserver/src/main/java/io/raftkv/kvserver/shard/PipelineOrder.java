@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.shard;
 
+import io.raftkv.protocol.SlotOwners;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayDeque;
 import java.util.function.Consumer;
@@ -13,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A request without keys reads whole shards. It is a barrier: it waits for all earlier requests, and all later requests wait for
  * it.
+ *
+ * <p>When slots have moved, later requests wait for the earlier ones too. Otherwise {@code SET k 2} could take the new route, and overtake a
+ * {@code SET k 1} that is still on the old one.
  *
  * <p>Threads: the loop of the connection.
  */
@@ -33,6 +37,10 @@ public final class PipelineOrder {
     private boolean draining;
     /** What commands get in place of waiting for their keys; null to let them wait. */
     private @Nullable RespValue endOfWaiting;
+    /** The routes of the items that run, and of those that are submitted now. */
+    private SlotOwners routes = SlotOwners.founding(1);
+
+    private SlotOwners nextRoutes = routes;
 
     /**
      * A request in the order. Either {@link #start} is called once, and the item must call {@link #finished}, or {@link #abandon} is
@@ -70,6 +78,23 @@ public final class PipelineOrder {
         private boolean isBarrier() {
             return positions().length == 0;
         }
+    }
+
+    /** Lets the following items take these routes. */
+    @SuppressWarnings("ReferenceEquality") // Another object means other routes.
+    void routeBy(SlotOwners owners) {
+        if (owners != nextRoutes) {
+            nextRoutes = owners;
+            barrier(() -> {}, done -> {
+                routes = owners;
+                done.run();
+            });
+        }
+    }
+
+    /** Returns the routes for an item that starts now. */
+    SlotOwners routes() {
+        return routes;
     }
 
     /** Starts {@code item} as soon as the order allows. */

@@ -23,15 +23,22 @@ final class ReadsAtFollower {
     private final RaftGroup group;
     private final ShardStateMachine state;
     private final ShardReads reads;
+    private final Departures departures;
     private final CacheBudget cache;
     private final Consumer<Request> toLeader;
     private long failedNanos;
 
     ReadsAtFollower(
-            RaftGroup group, ShardStateMachine state, ShardReads reads, CacheBudget cache, Consumer<Request> toLeader) {
+            RaftGroup group,
+            ShardStateMachine state,
+            ShardReads reads,
+            Departures departures,
+            CacheBudget cache,
+            Consumer<Request> toLeader) {
         this.group = group;
         this.state = state;
         this.reads = reads;
+        this.departures = departures;
         this.cache = cache;
         this.toLeader = toLeader;
         this.failedNanos = group.loop().nowNanos() - PAUSE_NANOS;
@@ -58,6 +65,9 @@ final class ReadsAtFollower {
     }
 
     private void read(Request request) {
+        if (departures.takes(request)) {
+            return;
+        }
         RespValue reply = reads.read(request, Objects.requireNonNull(request.task.read()), reads.view(request));
         if (reply != null && state.engine().readAheadOfLog()) {
             // A key has expired only by the clock of this server, so the leader could still return it.

@@ -28,6 +28,9 @@ abstract class Request {
     /** Sends the reply and ends the request. Threads: any. */
     abstract void replyWith(RespValue result);
 
+    /** Ends the request at this shard, which has not executed it because another one has its hash slot. Threads: any. */
+    abstract void turnAway(RespValue wrongShard);
+
     /**
      * Reserves memory for the reply to a read. Without enough memory the request starts again later, perhaps at another shard group, and the
      * caller must not touch it any more.

@@ -165,7 +165,7 @@ public final class ServerMemory {
     }
 
     /** Returns whether a large write may take so many bytes besides the data. */
-    boolean hasRoomFor(long bytes) {
+    public boolean hasRoomFor(long bytes) {
         return usedBytes() + bytes <= maxWithLargeWrite();
     }
 

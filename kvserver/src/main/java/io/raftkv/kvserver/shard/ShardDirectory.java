@@ -18,8 +18,8 @@ public interface ShardDirectory {
     /** Returns the memory of this server. */
     ServerMemory memory();
 
-    /** Returns the reply to a request for a hash slot that this server does not serve. */
-    RespValue redirect(int hashSlot);
+    /** Returns the reply to a request for a shard that this server does not lead. */
+    RespValue redirect(int shard, int hashSlot);
 
     /**
      * Returns the reply to a request for a shard that has elected no leader in time. It names the shard and the reason.
@@ -27,10 +27,10 @@ public interface ShardDirectory {
      * @param ledLast whether the replica of this server was the last leader. It may be cut off, while the other servers have a new
      *     leader. So the client is redirected to one of them if a majority is up
      */
-    RespValue leaderless(int hashSlot, boolean ledLast);
+    RespValue leaderless(int shard, int hashSlot, boolean ledLast);
 
     /** Returns the reply that sends a client to another server. */
     static RespValue moved(int hashSlot, HostPort to) {
-        return RespValue.error("MOVED " + hashSlot + " " + to.host() + ":" + to.port());
+        return RespValue.error("MOVED " + Math.max(0, hashSlot) + " " + to.host() + ":" + to.port());
     }
 }

@@ -2,6 +2,7 @@ package io.raftkv.kvserver.shard;
 
 import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.apply.Observers;
+import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.dump.ShardDump;
 import io.raftkv.kvserver.command.script.Scripts;
@@ -42,6 +43,7 @@ public final class ShardGroup {
     private @Nullable SessionExpiry sessionExpiry;
 
     private volatile LeaderView view = LeaderView.NONE;
+    private volatile String migrationNote = "";
     /** Null until the first leader is known. */
     private @Nullable ReplicaId lastLeader;
     /** Whether this replica has left the group. Then it receives no more messages from the leader. */
@@ -55,6 +57,9 @@ public final class ShardGroup {
 
         /** The replica has left its group for good, so that its data can be deleted. Called at least once. */
         default void removed(ShardGroup shard) {}
+
+        /** {@link ShardGroup#ownership} has changed. Called before the next command is applied, so it must not use the data. */
+        default void slotsChanged(ShardGroup shard) {}
     }
 
     /**
@@ -94,8 +99,15 @@ public final class ShardGroup {
             if (longWrites != null) {
                 longWrites.onMuchWork(() -> group.takeSnapshot(Unobserved.INSTANCE));
             }
+            state.log().onOwnership(this::slotsChanged);
+            listener.slotsChanged(this);
             group.setListener(new Leadership());
         });
+    }
+
+    private void slotsChanged() {
+        listener.slotsChanged(this);
+        group.loop().execute(service::slotsChanged);
     }
 
     private final class Leadership implements RaftGroup.GroupListener {
@@ -144,6 +156,20 @@ public final class ShardGroup {
     /** Returns the Raft group, as it appears on the loop of the shard. Threads: any. */
     public RaftGroup group() {
         return group;
+    }
+
+    /** Returns the hash slots of the shard, as far as this replica has applied the log. Threads: any. */
+    public Ownership ownership() {
+        return state.log().ownership();
+    }
+
+    /** Returns why the next slot of a migration cannot leave; or an empty text. Threads: any. */
+    public String migrationNote() {
+        return migrationNote;
+    }
+
+    public void setMigrationNote(String note) {
+        migrationNote = note;
     }
 
     /** Returns the leader as this replica sees it. Threads: any. */
@@ -300,7 +326,7 @@ public final class ShardGroup {
 
     /** Proposes a command of the server itself. Threads: any; completes on the loop. */
     public void propose(Bytes command, Completion completion) {
-        execute(() -> group.propose(command, completion));
+        execute(() -> service.proposeOwn(command, completion));
     }
 
     /**

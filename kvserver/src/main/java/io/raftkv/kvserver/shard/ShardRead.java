@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.shard;
 
+import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.resp.RespValue;
 
@@ -7,6 +8,9 @@ import io.raftkv.resp.RespValue;
 public interface ShardRead {
     /** @throws io.raftkv.kvserver.engine.TooManyStepsException if the read must run in the background */
     RespValue read(View view);
+
+    /** Names the shard, and the slots that it has in the state that is read next. Threads: the loop of the shard. */
+    default void servedBy(Ownership shard) {}
 
     /** Returns the approximate size of the reply in bytes; 0 if it is always small. */
     default long replyBytes(View view) {

@@ -46,6 +46,7 @@ final class ShardReads {
     @Nullable
     RespValue read(Request request, ShardRead read, View view) {
         Engine engine = state.engine();
+        read.servedBy(state.log().ownership());
         long most = request.reply().connection().maxReplyBytes();
         long bytes = replyBytes(read, view, most, engine);
         if (bytes > most) {

@@ -49,6 +49,7 @@ final class ShardService {
 
     private final HeldRequests held;
     private final BlockedRequests blocked;
+    private final Departures departures;
     private final ShardReads reads;
     private final ReadsAtFollower followerReads;
     private final ShardWrites writes;
@@ -81,10 +82,11 @@ final class ShardService {
         this.directory = directory;
         this.held = new HeldRequests(directory.memory());
         this.blocked = new BlockedRequests(group, state, directory.memory(), this::execute);
+        this.departures = new Departures(group.loop(), state, directory.memory());
         this.leader = new KnownLeader(group, directory);
         this.reads = new ShardReads(group, state, eviction);
-        this.followerReads =
-                new ReadsAtFollower(group, state, reads, directory.memory().cache(), this::redirectOrHold);
+        this.followerReads = new ReadsAtFollower(
+                group, state, reads, departures, directory.memory().cache(), this::redirectOrHold);
         this.writes = new ShardWrites(group, state, sessions, directory.memory(), eviction);
     }
 
@@ -147,6 +149,9 @@ final class ShardService {
     }
 
     private void look(Request request, BlockingCall call) {
+        if (departures.takes(request)) {
+            return;
+        }
         View view = reads.view(request);
         if (call.isRepeated() && hasResult(request)) {
             execute(request);
@@ -180,6 +185,9 @@ final class ShardService {
 
     private void block(Request request, BlockingCall call) {
         request.repeatAt(0);
+        if (departures.takes(request)) {
+            return;
+        }
         if (!leader.isSelf() && call.end() == null) {
             redirectOrHold(request);
         } else if (!blocked.add(request, call)) {
@@ -245,9 +253,14 @@ final class ShardService {
             read(request, read);
             return;
         } else if (result instanceof RespValue value) {
-            reply(request, value);
+            if (!isTurnedAway(request, value)) {
+                reply(request, value);
+            }
         } else if (result instanceof SessionReply sessionReply) {
             RespValue value = SessionToken.toReply(sessionReply, group.id());
+            if (isTurnedAway(request, value)) {
+                return;
+            }
             if (request.task.blocking() != null) {
                 blocked.executed(request.task.blocking(), !value.isNull());
             }
@@ -259,6 +272,16 @@ final class ShardService {
         if (onWritten != null) {
             onWritten.accept(request.reply().connection());
         }
+    }
+
+    private boolean isTurnedAway(Request request, RespValue result) {
+        if (!departures.isRefusal(request, result)) {
+            return false;
+        } else if (request.task.blocking() != null) {
+            blocked.executed(request.call(), false);
+        }
+        departures.add(request, result);
+        return true;
     }
 
     /** Sends the reply, or lets a blocking command wait that was executed in vain. */
@@ -276,6 +299,9 @@ final class ShardService {
     }
 
     private void read(Request request, ShardRead read) {
+        if (departures.takes(request)) { // Only now, because the slot may have left while the read waited.
+            return;
+        }
         View view = reads.view(request);
         RespValue reply = reads.read(request, read, view);
         if (reply != null && state.engine().readAheadOfLog()) {
@@ -424,7 +450,7 @@ final class ShardService {
 
     private void giveUp(Request request) {
         if (failed) {
-            request.replyWith(directory.redirect(request.task.hashSlot()));
+            request.replyWith(directory.redirect(shard(), request.task.hashSlot()));
         } else if (!leader.redirect(request)) {
             request.replyWith(leader.isSelf() && !closed ? tryAgain(refusal) : leader.missing(request));
         }
@@ -435,11 +461,23 @@ final class ShardService {
                 "TRYAGAIN the command was not executed, because shard " + shard() + " is overloaded: " + why);
     }
 
+    /** Sends on the requests for slots that have left. */
+    void slotsChanged() {
+        departures.release();
+        blocked.removeIf(departures::isForeign).forEach(departures::takes);
+    }
+
+    /** Proposes a command of the server itself, of any size. It may use the reserves of memory and disk. */
+    void proposeOwn(Bytes command, Completion completion) {
+        writes.proposeOwn(command, completion);
+    }
+
     /** Retries or redirects the held requests under the new leader. */
     void leaderChanged(LeaderView next) {
         leader.changed(next.leader());
         writes.leaderChanged();
         if (!leader.isSelf()) {
+            departures.releaseAll();
             for (Request request : blocked.removeAll()) {
                 redirectOrHold(request);
             }
@@ -455,6 +493,7 @@ final class ShardService {
     /** Replies to all held requests, and holds no more. */
     void close() {
         closed = true;
+        departures.releaseAll();
         blocked.removeAll().forEach(this::giveUp);
         retryHeld();
     }

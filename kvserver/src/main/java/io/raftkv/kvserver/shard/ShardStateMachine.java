@@ -3,6 +3,7 @@ package io.raftkv.kvserver.shard;
 import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.apply.LongWork;
 import io.raftkv.kvserver.apply.Observers;
+import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.PageEngine;
@@ -40,9 +41,14 @@ public final class ShardStateMachine implements StateMachine {
 
     /** @param loop null if the shard never leaves the event loop of its Raft group */
     public ShardStateMachine(@Nullable ShardLoop loop) {
+        this(loop, Ownership.ALL);
+    }
+
+    /** @param first the hash slots of the shard before its first entry */
+    public ShardStateMachine(@Nullable ShardLoop loop, Ownership first) {
         this.loop = loop;
         this.longWrites = loop == null ? null : new LongWrites(loop, () -> engine().bytes());
-        this.log = new CommandLog(longWrites == null ? LongWork.IN_PLACE : longWrites);
+        this.log = new CommandLog(longWrites == null ? LongWork.IN_PLACE : longWrites, first);
         this.observers = new Observers(log);
         this.stored = null;
         this.engine = new PageEngine();
@@ -53,10 +59,10 @@ public final class ShardStateMachine implements StateMachine {
      *
      * @throws IOException if the disk has failed
      */
-    public ShardStateMachine(ShardLoop loop, StoredState.Opener opener) throws IOException {
+    public ShardStateMachine(ShardLoop loop, Ownership first, StoredState.Opener opener) throws IOException {
         this.loop = loop;
         this.longWrites = new LongWrites(loop, () -> 0); // A snapshot is only a checkpoint.
-        this.log = new CommandLog(longWrites);
+        this.log = new CommandLog(longWrites, first);
         this.observers = new Observers(log);
         this.stored = new StoredState(loop, log, opener);
         this.engine = stored.engine();

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threads: immutable, except {@code blocking}.
  *
- * @param hashSlot selects the shard
+ * @param shard {@link #BY_SLOT} for the one that has the hash slot
+ * @param hashSlot the shard must serve it; {@link #NO_SLOT} for work on the shard itself or on its plain databases
  * @param database of a read
  * @param positions of the keys. A task without any is a barrier in the {@link PipelineOrder}
  * @param write null for a read
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 public record ShardTask(
+        int shard,
         int hashSlot,
         int database,
         long[] positions,
@@ -28,26 +30,29 @@ public record ShardTask(
         @Nullable ShardRead read,
         @Nullable BlockingCall blocking,
         boolean isForAnyReplica) {
+    public static final int BY_SLOT = -1;
+    public static final int NO_SLOT = -1;
+
     private static final long[] NO_KEYS = {};
 
     /** Creates a write of keys in one hash slot. */
     public static ShardTask write(Key[] keys, Bytes write, boolean takesMemory) {
-        return new ShardTask(keys[0].hashSlot(), 0, positionsOf(keys), write, takesMemory, null, null, false);
+        return new ShardTask(BY_SLOT, keys[0].hashSlot(), 0, positionsOf(keys), write, takesMemory, null, null, false);
     }
 
     /** Creates a read of keys in one hash slot. */
     public static ShardTask read(Key[] keys, ShardRead read) {
-        return new ShardTask(keys[0].hashSlot(), 0, positionsOf(keys), null, false, read, null, false);
+        return new ShardTask(BY_SLOT, keys[0].hashSlot(), 0, positionsOf(keys), null, false, read, null, false);
     }
 
     /** Creates a write of any keys of the shard that holds a hash slot. */
     public static ShardTask writeShard(int hashSlot, Bytes write, boolean takesMemory) {
-        return new ShardTask(hashSlot, 0, NO_KEYS, write, takesMemory, null, null, false);
+        return new ShardTask(BY_SLOT, hashSlot, 0, NO_KEYS, write, takesMemory, null, null, false);
     }
 
     /** Creates a read of any keys of the shard that holds a hash slot. */
     public static ShardTask readShard(int hashSlot, int database, ShardRead read) {
-        return new ShardTask(hashSlot, database, NO_KEYS, null, false, read, null, false);
+        return new ShardTask(BY_SLOT, hashSlot, database, NO_KEYS, null, false, read, null, false);
     }
 
     /**
@@ -58,12 +63,28 @@ public record ShardTask(
      */
     public static ShardTask blocking(int hashSlot, @Nullable Bytes write, boolean takesMemory, BlockingCall call) {
         return new ShardTask(
-                hashSlot, call.database(), NO_KEYS, write, takesMemory, write == null ? call : null, call, false);
+                BY_SLOT,
+                hashSlot,
+                call.database(),
+                NO_KEYS,
+                write,
+                takesMemory,
+                write == null ? call : null,
+                call,
+                false);
     }
 
     /** Returns this read as one that a follower may serve. It stays linearizable. */
     public ShardTask atAnyReplica() {
-        return new ShardTask(hashSlot, database, positions, write, takesMemory, read, blocking, true);
+        return new ShardTask(shard, hashSlot, database, positions, write, takesMemory, read, blocking, true);
+    }
+
+    /** Returns this task for one shard. If that does not serve the hash slot, the reply is {@link io.raftkv.protocol.WrongShard}. */
+    public ShardTask inShard(int number) {
+        return number == shard
+                ? this
+                : new ShardTask(
+                        number, hashSlot, database, positions, write, takesMemory, read, blocking, isForAnyReplica);
     }
 
     private static long[] positionsOf(Key[] keys) {

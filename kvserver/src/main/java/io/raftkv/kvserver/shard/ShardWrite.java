@@ -10,13 +10,20 @@ import java.util.function.Supplier;
 /**
  * A write that is not encoded yet. A large one is encoded in the background.
  *
+ * @param shard see {@link ShardTask}
  * @param keys all in {@code hashSlot}; none if the write must wait for all earlier commands of its connection
  * @param takesMemory whether the write is refused above {@code maxmemory}
  * @param header returns the session header of the write, with any command
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 public record ShardWrite(
-        int hashSlot, Key[] keys, RequestSize size, boolean takesMemory, Encoder encoder, Supplier<Bytes> header) {
+        int shard,
+        int hashSlot,
+        Key[] keys,
+        RequestSize size,
+        boolean takesMemory,
+        Encoder encoder,
+        Supplier<Bytes> header) {
     public static final Key[] NO_KEYS = {};
 
     /** Encodes a write. Threads: any. */
@@ -25,15 +32,16 @@ public record ShardWrite(
     }
 
     /** Creates a write without a session. */
-    public ShardWrite(int hashSlot, Key[] keys, RequestSize size, boolean takesMemory, Encoder encoder) {
-        this(hashSlot, keys, size, takesMemory, encoder, () -> SessionCommand.plain(Bytes.EMPTY));
+    public ShardWrite(int shard, int hashSlot, Key[] keys, RequestSize size, boolean takesMemory, Encoder encoder) {
+        this(shard, hashSlot, keys, size, takesMemory, encoder, () -> SessionCommand.plain(Bytes.EMPTY));
     }
 
     /** Encodes the write now. */
     public ShardTask toTask() throws CommandException {
         Bytes write = encoder.encode();
-        return keys.length == 0
+        ShardTask task = keys.length == 0
                 ? ShardTask.writeShard(hashSlot, write, takesMemory)
                 : ShardTask.write(keys, write, takesMemory);
+        return task.inShard(shard);
     }
 }

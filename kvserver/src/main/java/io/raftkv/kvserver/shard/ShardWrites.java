@@ -80,6 +80,15 @@ final class ShardWrites {
         return null;
     }
 
+    /** Proposes a command of the server itself, whatever memory and disk allow for clients. */
+    void proposeOwn(Bytes command, Completion completion) {
+        if (WriteParts.isNeeded(command)) {
+            parts.propose(command, allowance(MemoryState.FREE, 0), completion);
+        } else {
+            group.proposeUsingReserve(command, completion);
+        }
+    }
+
     /** A leader whose shards are on disk also evicts for followers that keep them in memory. */
     private boolean canEvictionHelp() {
         return memory.cache().canFreeMemory()

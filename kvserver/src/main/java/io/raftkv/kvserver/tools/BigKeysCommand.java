@@ -49,9 +49,8 @@ final class BigKeysCommand implements CommandHandler {
             int database = ClientState.of(connection).database;
             Search search = new Search(BigKeysRequest.parse(args), database, reply);
             if (database == 0) {
-                int shards = table.shards();
                 for (ShardGroup group : table.led()) {
-                    search.add(KeySlot.firstSlot(group.shard(), shards), KeySlot.lastSlot(group.shard(), shards));
+                    table.owners().runsOf(group.shard()).forEach(run -> search.add(run.first(), run.last()));
                 }
             } else {
                 search.add(0, KeySlot.SLOTS - 1);

@@ -5,6 +5,7 @@ import io.raftkv.kvserver.cluster.Topology.Node;
 import io.raftkv.kvserver.cluster.Topology.Service;
 import io.raftkv.kvserver.cluster.Topology.Shard;
 import io.raftkv.protocol.KeySlot;
+import io.raftkv.protocol.SlotRange;
 import io.raftkv.resp.Fields;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
@@ -56,15 +57,12 @@ final class ClusterText {
 
     private static List<Range> ranges(Topology topology) {
         List<Range> ranges = new ArrayList<>();
-        List<Shard> shards = topology.shards();
-        for (int from = 0, next; from < shards.size(); from = next) {
-            Node leader = shards.get(from).leader();
-            next = from + 1;
-            while (next < shards.size() && Objects.equals(shards.get(next).leader(), leader)) {
-                next++;
-            }
-            ranges.add(new Range(
-                    KeySlot.firstSlot(from, shards.size()), KeySlot.lastSlot(next - 1, shards.size()), leader));
+        for (SlotRange run : topology.owners().runs()) {
+            Shard shard = topology.shardOf(run);
+            Node leader = shard == null ? null : shard.leader();
+            int last = ranges.size() - 1;
+            boolean continues = last >= 0 && Objects.equals(ranges.get(last).leader(), leader);
+            ranges.add(new Range(continues ? ranges.remove(last).first() : run.first(), run.last(), leader));
         }
         return ranges;
     }
@@ -175,16 +173,16 @@ final class ClusterText {
         List<Shard> shards = topology.shards();
         int assigned = 0;
         int[] slots = new int[Service.values().length];
-        for (Shard shard : shards) {
-            int size = KeySlot.lastSlot(shard.number(), shards.size())
-                    - KeySlot.firstSlot(shard.number(), shards.size())
-                    + 1;
-            assigned += shard.leader() == null ? 0 : size;
-            slots[shard.service().ordinal()] += size;
+        for (SlotRange run : topology.owners().runs()) {
+            Shard shard = topology.shardOf(run);
+            if (shard != null) {
+                assigned += shard.leader() == null ? 0 : run.size();
+                slots[shard.service().ordinal()] += run.size();
+            }
         }
         int ok = slots[Service.SERVED.ordinal()];
-        long masters = shards.stream()
-                .map(Shard::leader)
+        long masters = ranges.stream()
+                .map(Range::leader)
                 .filter(Objects::nonNull)
                 .distinct()
                 .count();

@@ -4,6 +4,7 @@ import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.cluster.LeaderBalancer;
 import io.raftkv.kvserver.cluster.Reconciler;
 import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.migration.MigrationStatus;
 import io.raftkv.kvserver.shard.LeaderView;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.raft.Configuration;
@@ -98,6 +99,9 @@ final class StatusCommand implements CommandHandler {
                 .add("state", state(group, status.failure()))
                 .add("map-version", status.configuration().mapVersion())
                 .add("move", view.ready() ? Reconciler.waitsFor(table, group) : "")
+                .add("slots", group.ownership().served().cardinality())
+                .add("slots-left", MigrationStatus.slotsLeft(table, group))
+                .add("migration", view.ready() ? MigrationStatus.waitsFor(table, group) : "")
                 .add("zone", zone)
                 .toReply();
     }

@@ -108,6 +108,11 @@ public final class ModelEngine implements Engine {
     }
 
     @Override
+    public Tx beginTimeless(int database, long index, long timeMs) {
+        throw new UnsupportedOperationException("only moves of slots need this");
+    }
+
+    @Override
     public void end() {
         for (TreeMap<Key, Value> keys : databases.values()) {
             keys.values().removeIf(value -> value.type != Type.STRING && value.rows.isEmpty());

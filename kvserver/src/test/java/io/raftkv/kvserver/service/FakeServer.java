@@ -6,6 +6,7 @@ import io.raftkv.access.AccessControl;
 import io.raftkv.access.AccessLog;
 import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.apply.AnswerCodec;
+import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.cluster.ClusterFiles;
 import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.cluster.ShardTable;
@@ -169,7 +170,8 @@ final class FakeServer implements AutoCloseable {
 
     private ShardStateMachine createState(int shard, EventLoop ofGroup) throws IOException {
         if (disk != null) {
-            return new ShardStateMachine(new ShardLoop(clock(dataLoops.of(shard)), this::runLong), disk::open);
+            return new ShardStateMachine(
+                    new ShardLoop(clock(dataLoops.of(shard)), this::runLong), Ownership.ALL, disk::open);
         }
         boolean hasDataLoop = shard % 2 == 1 || Boolean.getBoolean("raftkv.dataLoops");
         return new ShardStateMachine(new ShardLoop(hasDataLoop ? clock(dataLoops.of(shard)) : ofGroup, this::runLong));

@@ -5,6 +5,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.apply.DataCommands;
+import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
@@ -12,6 +13,7 @@ import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.protocol.FeatureLevel;
+import io.raftkv.protocol.SlotOwners;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;
@@ -265,7 +267,12 @@ final class SimulatedShard implements Service<SimulatedShard.Sent> {
         }
 
         @Override
-        public ShardGroup groupOf(int hashSlot) {
+        public SlotOwners owners() {
+            return Ownership.ALL.owners();
+        }
+
+        @Override
+        public ShardGroup group(long number) {
             return shard;
         }
 
@@ -280,12 +287,12 @@ final class SimulatedShard implements Service<SimulatedShard.Sent> {
         }
 
         @Override
-        public RespValue redirect(int hashSlot) {
+        public RespValue redirect(int number, int hashSlot) {
             return RespValue.error("CLUSTERDOWN this server has no replica");
         }
 
         @Override
-        public RespValue leaderless(int hashSlot, boolean ledLast) {
+        public RespValue leaderless(int number, int hashSlot, boolean ledLast) {
             return RespValue.error("CLUSTERDOWN no leader is known");
         }
     }

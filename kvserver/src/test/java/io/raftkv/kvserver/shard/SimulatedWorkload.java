@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.shard;
 
 import io.raftkv.kvserver.apply.AnswerCodec;
+import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.engine.CacheMemory;
 import io.raftkv.kvserver.engine.StoredEngine;
 import io.raftkv.raft.Bytes;
@@ -49,6 +50,7 @@ abstract class SimulatedWorkload<C extends SimulatedShard.Sent> implements Workl
         });
         ShardStateMachine state = new ShardStateMachine(
                 new ShardLoop(host.thread(), host.thread()),
+                Ownership.ALL,
                 rest -> new StoredEngine(new SimulatedStore(host.disk(), host.group()), memory, writer, rest));
         return add(state, new InlineSync(state, writer));
     }

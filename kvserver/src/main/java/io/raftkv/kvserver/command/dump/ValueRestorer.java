@@ -102,7 +102,7 @@ public final class ValueRestorer {
     }
 
     /** Leaves out the runs of zeros, so that a sparse bitmap takes no more memory than it had. */
-    private static void writeSparse(Tx tx, Key key, long position, byte[] bytes) {
+    public static void writeSparse(Tx tx, Key key, long position, byte[] bytes) {
         int from = 0;
         int end = 0; // Behind the last byte that is not zero.
         for (int at = 0; at < bytes.length; at++) {

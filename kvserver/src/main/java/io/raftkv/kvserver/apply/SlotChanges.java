@@ -1,0 +1,209 @@
+package io.raftkv.kvserver.apply;
+
+import io.raftkv.kvserver.command.script.Scripts;
+import io.raftkv.kvserver.engine.Engine;
+import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.engine.Position;
+import io.raftkv.kvserver.engine.Tx;
+import io.raftkv.protocol.SlotOwners;
+import io.raftkv.protocol.SlotRange;
+import io.raftkv.raft.EntryInfo;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * Applies one of the {@link SlotEntries}. An entry that does not fit the state changes nothing.
+ *
+ * <p>Threads: the loop of the shard.
+ */
+final class SlotChanges {
+    private static final int PAGE_KEYS = 256;
+    /** To move more keys takes too long for an event loop. */
+    private static final int QUICK_KEYS = 10_000;
+
+    private final EntryInfo entry;
+    private final Engine engine;
+    private final LongWork longWork;
+    private final Consumer<Set<Key>> departed;
+    private final Consumer<Scripts> scripts;
+    private final Ownership before;
+
+    /**
+     * @param departed receives keys that the shard serves no longer
+     * @param scripts receives those of the source, which replace the own ones
+     */
+    SlotChanges(
+            EntryInfo entry,
+            Engine engine,
+            LongWork longWork,
+            Ownership before,
+            Consumer<Set<Key>> departed,
+            Consumer<Scripts> scripts) {
+        this.entry = entry;
+        this.engine = engine;
+        this.longWork = longWork;
+        this.before = before;
+        this.departed = departed;
+        this.scripts = scripts;
+    }
+
+    /** Returns the new state. */
+    Ownership apply(byte[][] args) {
+        engine.listen(null);
+        DataInputStream in = new DataInputStream(new ByteArrayInputStream(args[1]));
+        try {
+            int subcommand = in.readByte();
+            return switch (subcommand) {
+                case SlotEntries.DETACH ->
+                    detach(new Ownership.BatchId(in.readLong(), entry.index()), SlotCodec.range(in));
+                case SlotEntries.PART, SlotEntries.ATTACH -> receive(in, subcommand == SlotEntries.ATTACH, args);
+                case SlotEntries.DROP -> drop(SlotCodec.id(in));
+                case SlotEntries.CLOSE -> before.outgoing() == null ? before.withClosed(in.readLong()) : before;
+                case SlotEntries.LEARN -> learn(SlotCodec.owners(in));
+                default -> throw new IOException("it has subcommand " + subcommand);
+            };
+        } catch (IOException e) {
+            throw new IllegalStateException(
+                    "command " + LoggedCommand.SLOTS + " in the log is damaged: " + e.getMessage(), e);
+        } finally {
+            engine.end();
+        }
+    }
+
+    private Ownership detach(Ownership.BatchId id, SlotRange slots) {
+        SlotRange own = before.owners().runFrom(slots.first());
+        boolean isOwn = own.shard() == before.shard() && own.last() >= slots.last();
+        if (!isOwn || before.outgoing() != null || slots.epoch() <= Math.max(before.closed(), own.epoch())) {
+            return before;
+        }
+        run(
+                count(0, slots),
+                () -> take(0, slots, keys -> {
+                    move(keys, 0, SlotEntries.OUTGOING);
+                    departed.accept(keys);
+                }));
+        return before.withOutgoing(new Ownership.Batch(id, slots, entry.clusterTimeMs()));
+    }
+
+    private Ownership receive(DataInputStream in, boolean isLast, byte[][] args) throws IOException {
+        Ownership.BatchId id = SlotCodec.id(in);
+        SlotRange slots = SlotCodec.range(in);
+        KeyParts.Cursor from = SlotCodec.cursor(in);
+        if (before.owners().hasReached(slots) || !from.equals(before.nextPartOf(id))) {
+            return before;
+        } else if (from.equals(KeyParts.Cursor.START)) {
+            begin(SlotEntries.INCOMING).clear();
+        }
+        if (!isLast) {
+            KeyParts.store(args[2], begin(SlotEntries.INCOMING));
+            return before.withIncoming(new Ownership.Arrival(id, SlotCodec.cursor(in)));
+        }
+        run(engine.size(SlotEntries.INCOMING), () -> attach(slots, args[2]));
+        if (args.length > 3 && before.served().isEmpty()) {
+            DataInputStream texts = new DataInputStream(new ByteArrayInputStream(args[3]));
+            scripts.accept(Scripts.read(texts.readInt(), texts));
+        }
+        return before.withIncoming(null).withOwners(before.owners().with(slots));
+    }
+
+    /** After a manual recovery, this shard may have old keys of the slots, or may have received some of the slots before. The later epoch wins. */
+    private void attach(SlotRange slots, byte[] lastPart) {
+        List<SlotRange> fresh = new ArrayList<>();
+        for (int slot = slots.first();
+                slot <= slots.last();
+                slot = before.owners().rangeAt(slot).last() + 1) {
+            SlotRange known = before.owners().rangeAt(slot);
+            if (known.epoch() < slots.epoch()) {
+                fresh.add(new SlotRange(slot, Math.min(known.last(), slots.last()), slots.shard(), slots.epoch()));
+            }
+        }
+        fresh.forEach(this::remove);
+        boolean isWhole = engine.size(SlotEntries.INCOMING) == 0
+                && fresh.stream().mapToInt(SlotRange::size).sum() == slots.size();
+        KeyParts.store(lastPart, begin(isWhole ? 0 : SlotEntries.INCOMING));
+        fresh.forEach(range -> take(SlotEntries.INCOMING, range, keys -> move(keys, SlotEntries.INCOMING, 0)));
+        begin(SlotEntries.INCOMING).clear();
+    }
+
+    private Ownership drop(Ownership.BatchId id) {
+        Ownership.Batch batch = before.outgoing();
+        if (batch == null || !batch.id().equals(id)) {
+            return before;
+        }
+        begin(SlotEntries.OUTGOING).clear();
+        return before.withOutgoing(null).withOwners(before.owners().with(batch.slots()));
+    }
+
+    private Ownership learn(SlotOwners known) {
+        SlotOwners merged = before.owners().merge(known);
+        List<SlotRange> changed = merged.moved().stream()
+                .filter(range -> !before.owners().hasReached(range))
+                .toList();
+        run(engine.size(0), () -> {
+            for (SlotRange range : changed) {
+                for (int slot = range.first(); slot <= range.last(); slot++) {
+                    if (before.owners().rangeAt(slot).epoch() < range.epoch()) {
+                        remove(new SlotRange(slot, slot, range.shard(), range.epoch()));
+                    }
+                }
+            }
+        });
+        return before.withOwners(merged);
+    }
+
+    /** Runs work on so many keys. Nothing may have changed before that a repetition on another thread would change again. */
+    private void run(long keys, Runnable work) {
+        if (keys <= QUICK_KEYS) {
+            work.run();
+            return;
+        }
+        longWork.begin("a move of slots");
+        try {
+            work.run();
+        } finally {
+            longWork.end(keys, 0);
+        }
+    }
+
+    private long count(int database, SlotRange slots) {
+        return engine.readAll(database, Long.MIN_VALUE)
+                .count(Position.firstOf(slots.first()), Position.firstOf(slots.last() + 1));
+    }
+
+    /** Passes the keys of slots on, a page at a time. The receiver must take them out of the database. */
+    private void take(int database, SlotRange slots, Consumer<Set<Key>> receiver) {
+        long end = Position.firstOf(slots.last() + 1);
+        for (long at = Position.firstOf(slots.first()); at != end; ) {
+            Set<Key> keys = new LinkedHashSet<>();
+            at = engine.readAll(database, Long.MIN_VALUE).scan(at, end, PAGE_KEYS, keys::add);
+            if (!keys.isEmpty()) {
+                receiver.accept(keys);
+            }
+        }
+    }
+
+    private void move(Set<Key> keys, int from, int to) {
+        Tx tx = begin(from);
+        for (Key key : keys) {
+            tx.select(from);
+            tx.move(key, to);
+        }
+    }
+
+    private void remove(SlotRange slots) {
+        take(0, slots, keys -> {
+            keys.forEach(begin(0)::remove);
+            departed.accept(keys);
+        });
+    }
+
+    private Tx begin(int database) {
+        return engine.beginTimeless(database, entry.index(), entry.clusterTimeMs());
+    }
+}

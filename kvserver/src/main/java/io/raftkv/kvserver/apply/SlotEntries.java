@@ -1,0 +1,167 @@
+package io.raftkv.kvserver.apply;
+
+import io.raftkv.kvserver.command.script.Scripts;
+import io.raftkv.kvserver.engine.Engine;
+import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Migration;
+import io.raftkv.protocol.SlotOwners;
+import io.raftkv.protocol.SlotRange;
+import io.raftkv.raft.Bytes;
+import io.raftkv.raft.session.SessionCommand;
+import io.raftkv.resp.RespValue;
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.BitSet;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Encodes the entries that move hash slots between shards (docs/adr/0031). Each may be repeated, or arrive late. {@link SlotChanges} applies
+ * them. The first argument has the subcommand and its fields, in the form of {@link SlotCodec}.
+ *
+ * <pre>
+ * DETACH term range                          source: stops to serve the slots, and moves their keys to a system database
+ * PART   id range from to, keys              target: stores keys in a system database, if {@code from} is the next place
+ * ATTACH id range from to, keys, [scripts]   target: stores the last keys, and serves the slots
+ * DROP   id                                  source: deletes the keys, which the target has attached
+ * CLOSE  migration                           source: refuses further batches of the migration
+ * LEARN  owners                              any shard: takes over later epochs, after a manual recovery has lost entries
+ * REPORT, command                            any shard: executes a command, and names the slots that it has served meanwhile
+ * </pre>
+ *
+ * <p>Threads: any; no state.
+ */
+public final class SlotEntries {
+    static final int DETACH = 0;
+    static final int PART = 1;
+    static final int ATTACH = 2;
+    static final int DROP = 3;
+    static final int CLOSE = 4;
+    static final int LEARN = 5;
+    static final int REPORT = 6;
+
+    /** The database of the engine with the keys of the outgoing batch. */
+    static final int OUTGOING = WriteParts.DATABASE + 1;
+    /** The same for the parts that have arrived. */
+    static final int INCOMING = OUTGOING + 1;
+
+    private SlotEntries() {}
+
+    /**
+     * The result of {@link #reporting}.
+     *
+     * @param owners as the shard knows them
+     * @param served the slots that the command has covered
+     */
+    public record Report(RespValue result, SlotOwners owners, BitSet served) {
+        /** Reads the result of the entry. */
+        public static Report of(RespValue reply) {
+            List<RespValue> row = reply.asRow(3);
+            return new Report(
+                    row.get(0), SlotOwners.of(row.get(1)), BitSet.valueOf(((RespValue.Bulk) row.get(2)).bytes()));
+        }
+
+        RespValue toReply() {
+            return RespValue.array(result, owners.toReply(), RespValue.bulk(served.toByteArray()));
+        }
+    }
+
+    /** @param slots with the target, and the id of the migration as their epoch */
+    public static Bytes detach(long term, SlotRange slots) {
+        return encode(DETACH, out -> {
+            out.writeLong(term);
+            SlotCodec.write(out, slots);
+        });
+    }
+
+    /** Returns the keys of the outgoing batch, as they are at a time. Threads: the loop of the source. */
+    public static View outgoing(Engine source, long timeMs) {
+        return source.readAll(OUTGOING, timeMs);
+    }
+
+    /** Reads a part of the outgoing batch. Threads: the loop of the source. */
+    public static KeyParts.Part readPart(Engine source, KeyParts.Cursor from, long bytes) {
+        return KeyParts.read(outgoing(source, Long.MIN_VALUE), from, bytes);
+    }
+
+    /**
+     * Returns the entry that stores a part. That of the last part attaches the batch.
+     *
+     * @param scripts for a target without slots; otherwise null
+     */
+    public static Bytes part(Ownership.Batch batch, KeyParts.Part part, Scripts.@Nullable Output scripts) {
+        Fields fields = out -> {
+            SlotCodec.write(out, batch.id());
+            SlotCodec.write(out, batch.slots());
+            SlotCodec.write(out, part.from());
+            SlotCodec.write(out, part.to());
+        };
+        if (!part.isLast()) {
+            return encode(PART, fields, part.bytes());
+        }
+        return scripts == null
+                ? encode(ATTACH, fields, part.bytes())
+                : encode(ATTACH, fields, part.bytes(), bytesOf(scripts::writeTo));
+    }
+
+    public static Bytes drop(Ownership.BatchId batch) {
+        return encode(DROP, out -> SlotCodec.write(out, batch));
+    }
+
+    public static Bytes close(long migration) {
+        return encode(CLOSE, out -> out.writeLong(migration));
+    }
+
+    public static Bytes learn(SlotOwners owners) {
+        return encode(LEARN, out -> SlotCodec.write(out, owners));
+    }
+
+    /** Returns a command without a session as one whose result is a {@link Report}. */
+    public static Bytes reporting(Bytes command) {
+        return encode(
+                REPORT,
+                out -> {},
+                command.slice(SessionCommand.payloadAt(command), command.length())
+                        .toArray());
+    }
+
+    /** Returns whether a command of the log moves slots. To skip it would lose keys, or give a slot to two shards. */
+    public static boolean movesSlots(Bytes command) {
+        int at = SessionCommand.payloadAt(command);
+        // The level, then the number as two bytes, the database, the count, and the length and the first byte of the
+        // first argument.
+        return at >= 0
+                && command.length() > at + 6
+                && command.byteAt(at + 1) == (byte) LoggedCommand.SLOTS
+                && command.byteAt(at + 2) == 1
+                && !(command.byteAt(at + 5) == 1 && command.byteAt(at + 6) == REPORT);
+    }
+
+    private interface Fields {
+        void writeTo(DataOutputStream out) throws IOException;
+    }
+
+    private static Bytes encode(int subcommand, Fields fields, byte[]... more) {
+        byte[][] args = new byte[2 + more.length][];
+        args[0] = new byte[0];
+        args[1] = bytesOf(out -> {
+            out.writeByte(subcommand);
+            fields.writeTo(out);
+        });
+        System.arraycopy(more, 0, args, 2, more.length);
+        return SessionCommand.plainAround(
+                LoggedCommand.encode(Migration.LEVEL, LoggedCommand.SLOTS, 0, args, SessionCommand.ROOM_BYTES));
+    }
+
+    private static byte[] bytesOf(Fields fields) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try {
+            fields.writeTo(new DataOutputStream(bytes));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return bytes.toByteArray();
+    }
+}
