@@ -1,8 +1,10 @@
 package io.raftkv.kvclient;
 
 import io.raftkv.config.HostPort;
-import io.raftkv.protocol.KeySlot;
+import io.raftkv.protocol.Migration;
 import io.raftkv.protocol.ShardRouting;
+import io.raftkv.protocol.SlotOwners;
+import io.raftkv.protocol.SlotRange;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -17,12 +19,14 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: immutable.
  *
- * @param shards by shard number. Their number never changes.
+ * @param shards by shard number
+ * @param owners the shard of each hash slot
  * @param isStale whether newer changes may be missing
+ * @param canSplit whether slots can move, and all servers know {@link io.raftkv.protocol.WrongShard}
  */
-record ClusterMap(List<Shard> shards, boolean isStale) {
+record ClusterMap(List<Shard> shards, SlotOwners owners, boolean isStale, boolean canSplit) {
     /** The map before the first report. */
-    static final ClusterMap EMPTY = new ClusterMap(List.of(), true);
+    static final ClusterMap EMPTY = new ClusterMap(List.of(), SlotOwners.founding(1), true, false);
 
     private static final Logger log = LoggerFactory.getLogger(ClusterMap.class);
 
@@ -56,7 +60,7 @@ record ClusterMap(List<Shard> shards, boolean isStale) {
             String slot = shard < routing.slots().size() ? routing.slots().get(shard) : null;
             shards.add(new Shard(slot == null ? null : address(shard, slot), members, slot != null));
         }
-        return new ClusterMap(shards, routing.isStale());
+        return new ClusterMap(shards, routing.map().owners(), routing.isStale(), routing.level() >= Migration.LEVEL);
     }
 
     // Anyone may write any text into a slot. A wrong text must not make the other shards unreachable.
@@ -69,8 +73,25 @@ record ClusterMap(List<Shard> shards, boolean isStale) {
         }
     }
 
-    int shardOf(byte[] key) {
-        return KeySlot.shardOf(key, shards.size());
+    /** Returns this map with the shards and the moved slots of another one that this one lacks. */
+    ClusterMap including(ClusterMap other) {
+        if (other.shards.isEmpty() || other.owners.founders() != owners.founders()) {
+            return this;
+        }
+        List<Shard> all = new ArrayList<>(shards);
+        all.addAll(other.shards.subList(Math.min(shards.size(), other.shards.size()), other.shards.size()));
+        return new ClusterMap(all, owners.merge(other.owners), isStale, canSplit || other.canSplit);
+    }
+
+    /** Returns a copy with slots that have moved. If their shard is new, its servers are at first those of the shard that had them. */
+    ClusterMap with(SlotRange moved) {
+        SlotOwners next = owners.with(moved);
+        List<Shard> all = new ArrayList<>(shards);
+        Shard source = shards.get(owners.shardOf(moved.first()));
+        while (all.size() <= moved.shard()) {
+            all.add(source);
+        }
+        return new ClusterMap(all, next, isStale, canSplit);
     }
 
     /** Returns all servers, without duplicates. */
@@ -93,7 +114,7 @@ record ClusterMap(List<Shard> shards, boolean isStale) {
             boolean keep = known != null && !gone.test(known);
             merged.add(keep ? new Shard(known, shards.get(i).members(), true) : shards.get(i));
         }
-        return new ClusterMap(merged, isStale);
+        return new ClusterMap(merged, owners, isStale, canSplit);
     }
 
     /** Returns a copy with another leader of one shard. */
@@ -103,6 +124,6 @@ record ClusterMap(List<Shard> shards, boolean isStale) {
         }
         List<Shard> changed = new ArrayList<>(shards);
         changed.set(shard, new Shard(leader, shards.get(shard).members(), true));
-        return new ClusterMap(changed, isStale);
+        return new ClusterMap(changed, owners, isStale, canSplit);
     }
 }

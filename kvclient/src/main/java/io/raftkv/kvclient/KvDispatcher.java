@@ -6,6 +6,7 @@ import io.raftkv.client.Backoff;
 import io.raftkv.client.RequestEngine;
 import io.raftkv.config.HostPort;
 import io.raftkv.net.SocketIo;
+import io.raftkv.protocol.KeySlot;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespLimits;
 import io.raftkv.resp.RespValue;
@@ -36,6 +37,7 @@ final class KvDispatcher implements AutoCloseable {
     private final EventLoopGroup loops;
     private final RequestEngine engine;
     private final Routing routing;
+    private final SlotOrder order;
     private final ServerConnections connections;
     /**
      * Connections for requests that a server answers at once. On a connection with commands, a reply may have to wait
@@ -56,6 +58,7 @@ final class KvDispatcher implements AutoCloseable {
         String tooManyOpen = maxOpen + " requests are open; wait for some of them, or raise maxInFlight";
         this.engine = new RequestEngine(loops.next(), maxOpen, tooManyOpen, new Backoff(10, 400));
         this.routing = new Routing(this, config.coordinator().coordinators());
+        this.order = new SlotOrder(routing);
         RespClient.Options options = config.coordinator()
                 .access()
                 .applyTo(RespClient.Options.DEFAULT
@@ -106,6 +109,10 @@ final class KvDispatcher implements AutoCloseable {
         return routing;
     }
 
+    SlotOrder order() {
+        return order;
+    }
+
     ServerConnections connections() {
         return connections;
     }
@@ -135,19 +142,13 @@ final class KvDispatcher implements AutoCloseable {
 
     private KvRequest routed(byte[][] args) {
         CommandInfo info = CommandInfo.of(args);
-        int shard =
-                info.keyIndex() == 0 ? Scan.shardOf(args, routing.shards()) : routing.shardOf(args[info.keyIndex()]);
-        return new KvRequest(this, args, info, shard);
-    }
-
-    /** Sends a command to the leader of a shard, whatever the arguments are. Blocks while too many requests are open. */
-    CompletableFuture<RespValue> callShard(int shard, byte[][] args) {
-        return engine.startWaiting(new KvRequest(this, args, CommandInfo.of(args), shard));
+        int slot = info.keyIndex() == 0 ? Scan.slotOf(args) : KeySlot.of(args[info.keyIndex()]);
+        return new KvRequest(this, args, info, slot, -1);
     }
 
     /** Sends a command to the leader of a shard, unless too many requests are open. */
     void tryCallShard(int shard, byte[][] args) {
-        engine.start(new KvRequest(this, args, CommandInfo.of(args), shard));
+        engine.start(new KvRequest(this, args, CommandInfo.of(args), -1, shard));
     }
 
     @Override

@@ -2,6 +2,8 @@ package io.raftkv.kvclient;
 
 import io.raftkv.client.ClientRequest;
 import io.raftkv.config.HostPort;
+import io.raftkv.protocol.SlotRange;
+import io.raftkv.protocol.WrongShard;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import java.util.Set;
@@ -34,7 +36,14 @@ final class KvRequest extends ClientRequest {
 
     private final KvDispatcher dispatcher;
     private final CommandInfo info;
-    private final int shard;
+    /** The hash slot of the key; -1 if the request has a shard of its own, or none. */
+    private final int slot;
+    /** The shard whose leader is asked; -1 for any server. */
+    private int shard;
+    /** The place in the {@link SlotOrder}; 0 before the first attempt. */
+    private long turn;
+    /** Whether the order has let this request pass. */
+    private boolean isRouted;
 
     private int moves;
     private int failedLeaders;
@@ -54,11 +63,12 @@ final class KvRequest extends ClientRequest {
     /** When a command without a time limit was last at a server. */
     private long servedNanos = System.nanoTime();
 
-    /** @param shard the shard whose leader is asked; -1 for any server */
-    KvRequest(KvDispatcher dispatcher, byte[][] args, CommandInfo info, int shard) {
+    /** Creates a request for the shard that has a hash slot, or else for a shard; -1 for both means any server. */
+    KvRequest(KvDispatcher dispatcher, byte[][] args, CommandInfo info, int slot, int shard) {
         super(dispatcher.engine(), args, !info.readOnly(), timeoutMs(dispatcher.config(), info));
         this.dispatcher = dispatcher;
         this.info = info;
+        this.slot = slot;
         this.shard = shard;
     }
 
@@ -77,6 +87,13 @@ final class KvRequest extends ClientRequest {
         return dispatcher.config().writes() == KvClientConfig.Writes.EXACTLY_ONCE && info.isWrite();
     }
 
+    /** Starts the attempts at a shard. */
+    void route(int number) {
+        shard = number;
+        isRouted = true;
+        run();
+    }
+
     /** Lets this request pass the queue of its shard. A write takes a number in the session. */
     void admit(@Nullable WriteSession current) {
         admitted = true;
@@ -88,6 +105,13 @@ final class KvRequest extends ClientRequest {
 
     @Override
     protected void attempt() {
+        if (slot >= 0 && info.waits()) {
+            shard = dispatcher.routing().owners().shardOf(slot); // No later request waits for this one.
+        } else if (slot >= 0 && !isRouted) {
+            turn = dispatcher.order().nextTurn();
+            dispatcher.order().enter(slot, turn, this);
+            return;
+        }
         HostPort server = nextServer();
         if (server == null) {
             retryLater(shard < 0 ? "no server is known yet" : "shard " + shard + " has no servers yet");
@@ -109,7 +133,16 @@ final class KvRequest extends ClientRequest {
                 notSent(server, failure == null ? "no connection" : String.valueOf(failure.getMessage()));
             } else if (!isEnded()
                     && (shard < 0 || admitted || dispatcher.queue(shard).admits(this, connection, server))) {
-                send(connection, server, session == null ? args : session.encode(number, key(), args));
+                send(
+                        connection,
+                        server,
+                        session == null
+                                ? args
+                                : session.encode(
+                                        number,
+                                        key(),
+                                        args,
+                                        dispatcher.routing().canSplit()));
             }
         });
     }
@@ -166,8 +199,11 @@ final class KvRequest extends ClientRequest {
     protected void refused(RespValue.Error error, HostPort from) {
         String code = error.code();
         String reason = from + ": " + error.message();
+        SlotRange owner = WrongShard.parse(error);
         if (code.equals("MOVED")) {
             moved(error, from);
+        } else if (session != null && owner != null && dispatcher.routing().canSplit()) {
+            wrongShard(session, owner, reason);
         } else if (TRY_LATER.contains(code)) {
             failed = code.equals(KvException.BUSY) ? null : from;
             retryLater(reason);
@@ -194,6 +230,9 @@ final class KvRequest extends ClientRequest {
             return;
         }
         dispatcher.routing().moved(shard, leader);
+        if (dispatcher.routing().canSplit()) {
+            dispatcher.routing().refresh(); // Perhaps the slot has moved, and not the leader.
+        }
         if (hasFailed(leader) && ++failedLeaders % ATTEMPTS_PER_FAILED_LEADER != 0) {
             // The server that replied has not noticed yet that the leader is gone.
             failed = leader;
@@ -230,6 +269,23 @@ final class KvRequest extends ClientRequest {
         }
     }
 
+    /** The session has stored this refusal, so no copy of the write was executed or will be. It gets a number in another session. */
+    private void wrongShard(WriteSession old, SlotRange owner, String reason) {
+        session = null;
+        admitted = false;
+        dispatcher.routing().moved(owner);
+        if (dispatcher.routing().owners().shardOf(slot) == shard) {
+            // The session was opened by a key that had moved, so it belongs to another shard.
+            dispatcher.queue(shard).expired(old);
+            retryLater(reason);
+        } else {
+            dispatcher.queue(shard).ended(old, number, false);
+            isRouted = false;
+            failed = null;
+            dispatcher.order().reenter(slot, turn, this);
+        }
+    }
+
     /** Retries after a pause, and refreshes the shard map meanwhile. */
     @Override
     protected void retryLater(String reason) {
@@ -245,6 +301,10 @@ final class KvRequest extends ClientRequest {
         if (session != null) {
             boolean mayBeLarge = reply == null ? mayHaveHappened() : WriteSession.isLarge(reply);
             dispatcher.queue(shard).ended(session, number, mayBeLarge);
+        }
+        if (isRouted) {
+            isRouted = false;
+            dispatcher.order().leave(slot);
         }
     }
 

@@ -1,6 +1,8 @@
 package io.raftkv.kvclient;
 
 import io.raftkv.config.HostPort;
+import io.raftkv.protocol.SlotOwners;
+import io.raftkv.protocol.SlotRange;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -16,9 +18,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Chooses the server for each request. Any node can report where the shards are. The client asks coordinators first, because their
- * map is the newest, and then KV servers, which also reply while the coordinators have no majority. MOVED replies correct the map.
+ * map is the newest, and then KV servers, which also reply while the coordinators have no majority. MOVED and WRONGSHARD replies correct the map.
  *
- * <p>Threads: the client's event loop. Any thread may call {@link #shards}, {@link #shardOf}, {@link #load} and {@link
+ * <p>Threads: the client's event loop. Any thread may call {@link #owners}, {@link #load} and {@link
  * #wasNeverLed}.
  */
 final class Routing {
@@ -123,7 +125,8 @@ final class Routing {
             remember(server);
         }
         // A leader named by MOVED is newer than a stale map, unless the leader has failed.
-        map = fresh.isStale() ? fresh.completing(map, dispatcher.connections()::isFailing) : fresh;
+        ClusterMap next = fresh.isStale() ? fresh.completing(map, dispatcher.connections()::isFailing) : fresh;
+        map = next.including(map);
     }
 
     private void remember(HostPort server) {
@@ -132,12 +135,18 @@ final class Routing {
         }
     }
 
-    int shards() {
-        return map.shards().size();
+    SlotOwners owners() {
+        return map.owners();
     }
 
-    int shardOf(byte[] key) {
-        return map.shardOf(key);
+    /** See {@link ClusterMap#canSplit}. */
+    boolean canSplit() {
+        return map.canSplit();
+    }
+
+    /** Stores the slots that a WRONGSHARD reply named. */
+    void moved(SlotRange slots) {
+        map = map.with(slots);
     }
 
     /** Returns the last known leader of a shard; null if no leader ever registered. */

@@ -1,6 +1,7 @@
 package io.raftkv.kvclient;
 
 import io.raftkv.protocol.KeySlot;
+import io.raftkv.protocol.SlotRange;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -36,14 +37,14 @@ final class Scan implements Iterator<byte[]> {
         this.await = await;
     }
 
-    /** Returns the shard that the cursor of an RKV.SCAN points into. Returns -1 for other commands and for invalid cursors. */
-    static int shardOf(byte[][] args, int shards) {
+    /** Returns the hash slot that the cursor of an RKV.SCAN points into. Returns -1 for other commands and for invalid cursors. */
+    static int slotOf(byte[][] args) {
         if (args.length < 2 || !new String(args[0], StandardCharsets.ISO_8859_1).equalsIgnoreCase("RKV.SCAN")) {
             return -1;
         }
         try {
             long slot = Long.parseLong(new String(args[1], StandardCharsets.ISO_8859_1)) >>> HASH_BITS;
-            return slot < KeySlot.SLOTS ? KeySlot.shardOf((int) slot, shards) : -1;
+            return slot < KeySlot.SLOTS ? (int) slot : -1;
         } catch (NumberFormatException e) {
             return -1; // Any server replies with the error.
         }
@@ -66,24 +67,20 @@ final class Scan implements Iterator<byte[]> {
     }
 
     private void readPage() {
-        int shards = dispatcher.routing().shards();
-        int shard = KeySlot.shardOf((int) (cursor >>> HASH_BITS), shards);
-        if (dispatcher.routing().wasNeverLed(shard).join()) {
-            skip(shard, shards);
+        SlotRange slots = dispatcher.routing().owners().rangeAt((int) (cursor >>> HASH_BITS));
+        if (slots.epoch() == 0
+                && dispatcher.routing().wasNeverLed(slots.shard()).join()) {
+            cursor = (slots.last() + 1L) << HASH_BITS;
+            ended = slots.last() + 1 == KeySlot.SLOTS;
             return;
         }
-        List<RespValue> reply = KvAsync.refuseErrors(await.apply(dispatcher.callShard(shard, request())))
+        List<RespValue> reply = KvAsync.refuseErrors(await.apply(dispatcher.callWaiting(request())))
                 .asList();
         for (RespValue key : reply.get(1).asList()) {
             page.add(key instanceof RespValue.Bulk bulk ? bulk.bytes() : KvAsync.bytes(key.asText()));
         }
         cursor = reply.get(0).asLong();
         ended = cursor == 0;
-    }
-
-    private void skip(int shard, int shards) {
-        cursor = (long) KeySlot.firstSlot(shard + 1, shards) << HASH_BITS;
-        ended = shard + 1 == shards;
     }
 
     private byte[][] request() {

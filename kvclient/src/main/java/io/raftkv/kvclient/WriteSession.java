@@ -1,7 +1,9 @@
 package io.raftkv.kvclient;
 
 import io.raftkv.client.WriteNumbers;
+import io.raftkv.protocol.WrongShard;
 import io.raftkv.resp.RespValue;
+import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +24,7 @@ final class WriteSession {
     private static final byte[] ACK = KvAsync.bytes("ACK");
 
     private final byte[] name;
+    private final byte[] markedName;
     private final byte[] key;
     private final WriteNumbers numbers;
     /** The highest number whose reply may be large and was not acknowledged yet; else 0. */
@@ -33,6 +36,10 @@ final class WriteSession {
      */
     WriteSession(byte[] name, byte[] key) {
         this.name = name;
+        this.markedName = ByteBuffer.allocate(1 + name.length)
+                .put((byte) WrongShard.HANDLED)
+                .put(name)
+                .array();
         this.key = key;
         this.numbers = new WriteNumbers(WINDOW);
     }
@@ -92,11 +99,12 @@ final class WriteSession {
      * Returns the request for a write. It also acknowledges the replies so far.
      *
      * @param writtenKey the first key of the write
+     * @param canSplit whether all servers know {@link WrongShard}
      */
-    byte[][] encode(long number, byte[] writtenKey, byte[][] write) {
+    byte[][] encode(long number, byte[] writtenKey, byte[][] write, boolean canSplit) {
         if (numbers.ackedBelow() > unacknowledged) {
             unacknowledged = 0;
         }
-        return numbers.encode(number, write, ONCE, writtenKey, name);
+        return numbers.encode(number, write, ONCE, writtenKey, canSplit ? markedName : name);
     }
 }
