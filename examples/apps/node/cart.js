@@ -1,6 +1,7 @@
 // A web shop with express-session and connect-redis, and users who fill their carts while a leader is killed.
 import assert from "node:assert/strict"
 import { setTimeout as sleep } from "node:timers/promises"
+import { promisify } from "node:util"
 import { RedisStore } from "connect-redis"
 import express from "express"
 import session from "express-session"
@@ -15,6 +16,17 @@ client.on("error", () => {}) // Without a listener, a lost connection ends the p
 await client.connect()
 const store = new RedisStore({ client })
 
+/** Repeats an action until it succeeds. */
+async function eventually(action) {
+  for (const end = Date.now() + 30_000; ; await sleep(20)) {
+    try {
+      return await action()
+    } catch (error) {
+      if (Date.now() > end) throw error
+    }
+  }
+}
+
 const app = express().set("env", "test") // Prints no errors, which the users see.
 app.use(session({ store, secret: "secret", resave: false, saveUninitialized: false }))
 app.post("/cart/:item", (request, response, next) => {
@@ -23,17 +35,17 @@ app.post("/cart/:item", (request, response, next) => {
   // Only this call reports an error: express-session replies 200 even if it cannot save.
   request.session.save((error) => (error ? next(error) : response.json(items)))
 })
-app.post("/login", (request, response, next) => {
+app.post("/login", async (request, response) => {
+  // The user cannot repeat this request: the old session may be gone, and its items with it.
   const items = request.session.items
-  request.session.regenerate((error) => {
-    if (error) return next(error)
-    request.session.items = items
-    request.session.save((error) => (error ? next(error) : response.json(items)))
-  })
+  await eventually(() => promisify(request.session.regenerate).call(request.session))
+  request.session.items = items
+  await eventually(() => promisify(request.session.save).call(request.session))
+  response.json(items)
 })
-app.post("/idle/:seconds", (request, response) => {
+app.post("/idle/:seconds", (request, response, next) => {
   request.session.cookie.maxAge = request.params.seconds * 1000
-  response.json(null)
+  request.session.save((error) => (error ? next(error) : response.json(null)))
 })
 app.get("/cart", (request, response) => response.json(request.session.items ?? []))
 const server = app.listen(0, "127.0.0.1")
@@ -43,19 +55,22 @@ await new Promise((resolve) => server.once("listening", resolve))
 class Browser {
   cookie = ""
 
-  async send(method, path) {
-    for (const end = Date.now() + 30_000; ; await sleep(20)) {
+  send(method, path) {
+    return eventually(async () => {
       const response = await fetch(`http://127.0.0.1:${server.address().port}${path}`, {
         method,
         headers: { cookie: this.cookie },
       })
       const text = await response.text()
-      if (response.ok) {
-        this.cookie = response.headers.getSetCookie()[0]?.split(";")[0] ?? this.cookie
-        return JSON.parse(text)
-      }
-      assert(Date.now() < end, text)
-    }
+      assert(response.ok, text)
+      this.cookie = response.headers.getSetCookie()[0]?.split(";")[0] ?? this.cookie
+      return JSON.parse(text)
+    })
+  }
+
+  /** The cookie is `connect.sid=s:ID.SIGNATURE`. */
+  get key() {
+    return store.prefix + /s:([^.]+)/.exec(decodeURIComponent(this.cookie))[1]
   }
 }
 
@@ -74,11 +89,11 @@ for (const browser of browsers) {
   assert.notEqual(browser.cookie, before)
   assert.deepEqual(await browser.send("GET", "/cart"), expected)
 }
-assert.equal(await store.length(), browsers.length)
+// The store scans each server. It misses a shard that changes its leader meanwhile, and fails at a server that is down.
+await eventually(async () => assert.equal(await store.length(), browsers.length))
 
 await browsers[0].send("POST", "/idle/1")
-for (const end = Date.now() + 30_000; (await store.length()) === browsers.length; ) assert(Date.now() < end, "expiry")
+await eventually(async () => assert.equal(await client.exists(browsers[0].key), 0))
 assert.deepEqual(await browsers[0].send("GET", "/cart"), [])
 
-server.close()
-await client.close()
+process.exit() // Closes all connections. With a server down, closing them one by one does not always end.

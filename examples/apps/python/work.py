@@ -63,6 +63,6 @@ with ThreadPoolExecutor(WRITERS) as threads:
     list(threads.map(write, range(WRITERS)))
     list(threads.map(check, range(WRITERS)))
 expected = {f"log:{writer}:{i}" for writer in range(WRITERS) for i in range(ROUNDS)}
-assert set(redis.scan_iter("log:*")) == expected
+eventually(lambda: set(redis.scan_iter("log:*")) == expected)  # A scan misses a shard that changes its leader meanwhile.
 assert sorted(redis.mget_nonatomic(expected), key=int) == sorted((key.split(":")[2] for key in expected), key=int)
 redis.close()

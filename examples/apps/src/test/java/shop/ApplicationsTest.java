@@ -18,6 +18,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -239,12 +240,15 @@ class ApplicationsTest {
                 .put(
                         "KILL_LEADER_OF",
                         "http://127.0.0.1:" + control.getAddress().getPort() + "/");
-        Process program = builder.inheritIO().start();
+        Path output = Path.of("target", command[command.length - 1] + ".log");
+        Process program =
+                builder.redirectErrorStream(true).redirectOutput(output.toFile()).start();
         try {
-            assertThat(program.waitFor(3, TimeUnit.MINUTES))
-                    .as("the program ends")
-                    .isTrue();
-            assertThat(program.exitValue()).as("its output is above").isZero();
+            boolean hasEnded = program.waitFor(3, TimeUnit.MINUTES);
+            String text = Files.readString(output);
+            assertThat(hasEnded).as("the program ends; its output:%n%s", text).isTrue();
+            assertThat(program.exitValue()).as("the exit code; the output:%n%s", text).isZero();
+            System.out.print(text);
         } finally {
             program.destroyForcibly();
             control.stop(0);
