@@ -6,11 +6,14 @@ import static org.awaitility.Awaitility.await;
 import io.raftkv.cli.it.Build;
 import io.raftkv.cli.it.Processes;
 import io.raftkv.cli.it.released.SmallCluster.Kind;
+import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.session.SessionReply;
+import io.raftkv.resp.RespValue;
 import io.raftkv.testkit.FreePorts;
 import io.raftkv.testkit.Releases;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -47,6 +50,39 @@ class ReleasedDataIT {
                 }
                 coordinator.call("SETSLOT early 3 next FENCE 2 6");
             }
+            cluster.assertHealthy();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"memory", "rocksdb"})
+    void anUpgradedClusterSplitsAndServesTheReleasedClient(String engine) throws Exception {
+        Kind kind = new Kind(engine, "spread");
+        Path released = unpack("303bbb09", kind.toString());
+        try (SmallCluster cluster = new SmallCluster(Build.PRESENT, released, kind)) {
+            cluster.start();
+            try (Connection coordinator = cluster.connect(cluster.coordinatorPort)) {
+                assertThat(coordinator.ask("SHARD.SPLIT 0 100").errorMessage()).contains("level");
+                await().untilAsserted(() -> assertThat(coordinator.ask("UPGRADE.FINISH"))
+                        .isEqualTo(RespValue.integer(FeatureLevel.NEWEST)));
+            }
+            String[] arguments = {cluster.coordinator(), "SHARD.SPLIT 0 100", "SHARD.SPLIT 2 4000", "SHARD.MERGE 1 3"};
+
+            assertThat(Jars.run("303bbb09", SplitProgram.class, arguments)
+                            .lines()
+                            .filter(line -> line.startsWith("> ")))
+                    .hasSize(3)
+                    .allMatch(line -> line.endsWith(": 100 keys"));
+
+            assertHasLines(
+                    released.resolve("data.txt"),
+                    Contents.data(cluster).stream()
+                            .filter(line -> !line.contains(" split:"))
+                            .toList());
+            assertThat(Contents.state(cluster).stream().filter(line -> line.contains("RKV.ONCE")))
+                    .as("the results that released sessions have kept")
+                    .isNotEmpty()
+                    .isSubsetOf(Files.readAllLines(released.resolve("state.txt")));
             cluster.assertHealthy();
         }
     }

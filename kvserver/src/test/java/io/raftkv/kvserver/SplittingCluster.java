@@ -1,0 +1,100 @@
+package io.raftkv.kvserver;
+
+import static org.awaitility.Awaitility.await;
+
+import io.raftkv.callback.ClientConfig;
+import io.raftkv.callback.CoordinatorClient;
+import io.raftkv.config.CoordinatorConfig;
+import io.raftkv.config.DatabaseLayout;
+import io.raftkv.config.HostPort;
+import io.raftkv.config.ServerConfig;
+import io.raftkv.coordinator.Coordinator;
+import io.raftkv.protocol.KeySlot;
+import io.raftkv.protocol.SlotRange;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** A real coordinator and three servers with mixed engines in this process. It is created with two shards and spread databases. */
+final class SplittingCluster implements AutoCloseable {
+    final Coordinator coordinator;
+    final CoordinatorClient control;
+    final List<HostPort> servers =
+            Stream.generate(FreePorts::nextAddress).limit(3).toList();
+    final HostPort plain = FreePorts.nextAddress();
+
+    private final List<KvServer> running = new ArrayList<>();
+
+    SplittingCluster(Path root) throws Exception {
+        HostPort address = FreePorts.nextAddress();
+        coordinator = Coordinator.start(CoordinatorConfig.builder()
+                .set("ip", address)
+                .set("clusterSize", 1)
+                .set("clusterName", "split-test-" + address.port())
+                .set("shards", 2)
+                .set("databases", DatabaseLayout.SPREAD)
+                .set("data", root.resolve("coordinator"))
+                .build());
+        control = CoordinatorClient.open(clientConfig());
+        for (int i = 0; i < servers.size(); i++) {
+            running.add(KvServer.start(ServerConfig.builder()
+                    .set("ip", servers.get(i))
+                    .set("plain", i == 2 ? plain.port() : 0)
+                    .set("data", root.resolve("server" + i))
+                    .set("engine", TestEngine.of(i))
+                    .set("coordinator", List.of(coordinator.address()))
+                    .set("ioThreads", 2)
+                    .set("electionMinMs", 1_500) // Clients would get errors if a slow machine caused an election.
+                    .set("electionMaxMs", 2_000)
+                    .build()));
+        }
+        await().until(() -> control.servers().size() == servers.size());
+        control.join(
+                new TreeMap<>(Map.of(1, servers.stream().map(HostPort::toString).toList())));
+        await().until(() ->
+                control.slots("kv").stream().filter(Objects::nonNull).count() == 2);
+    }
+
+    ClientConfig clientConfig() {
+        return ClientConfig.of(List.of(coordinator.address()));
+    }
+
+    int shardOf(String key) {
+        return control.query().owners().shardOf(KeySlot.of(key));
+    }
+
+    /** Begins to move the slot of a key, and the later ones of its shard. */
+    void splitAt(String key) {
+        control.split(shardOf(key), KeySlot.of(key));
+    }
+
+    boolean isMigrating() {
+        return !control.query().layout().migrations().isEmpty();
+    }
+
+    void awaitMigrations() {
+        await().until(() -> !isMigrating());
+    }
+
+    /** Gives each slot its founding shard again. */
+    void mergeBack() {
+        awaitMigrations();
+        for (SlotRange run : control.query().owners().runs()) {
+            if (run.shard() > 1 && control.query().owners().shardOf(run.first()) == run.shard()) {
+                control.merge(run.shard(), KeySlot.shardOf(run.first(), 2));
+                awaitMigrations();
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        control.close();
+        running.parallelStream().forEach(KvServer::close);
+        coordinator.close();
+    }
+}
