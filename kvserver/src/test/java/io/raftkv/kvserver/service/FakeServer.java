@@ -169,12 +169,13 @@ final class FakeServer implements AutoCloseable {
     }
 
     private ShardStateMachine createState(int shard, EventLoop ofGroup) throws IOException {
+        Ownership first = Ownership.first(shard, table.shards());
         if (disk != null) {
-            return new ShardStateMachine(
-                    new ShardLoop(clock(dataLoops.of(shard)), this::runLong), Ownership.ALL, disk::open);
+            return new ShardStateMachine(new ShardLoop(clock(dataLoops.of(shard)), this::runLong), first, disk::open);
         }
         boolean hasDataLoop = shard % 2 == 1 || Boolean.getBoolean("raftkv.dataLoops");
-        return new ShardStateMachine(new ShardLoop(hasDataLoop ? clock(dataLoops.of(shard)) : ofGroup, this::runLong));
+        return new ShardStateMachine(
+                new ShardLoop(hasDataLoop ? clock(dataLoops.of(shard)) : ofGroup, this::runLong), first);
     }
 
     private void runLong(Runnable write) {
