@@ -35,7 +35,7 @@ public final class BenchCommand implements Callable<Integer> {
         REDIS
     }
 
-    private static final int MAX_MOVE_SECONDS = 600;
+    private static final int MAX_CHANGE_SECONDS = 600;
 
     private final Console console;
 
@@ -74,6 +74,12 @@ public final class BenchCommand implements Callable<Integer> {
     private @Nullable String move;
 
     @Option(
+            names = "--split",
+            paramLabel = "SHARD",
+            description = "Measure again during the split of this shard, and compare.")
+    private @Nullable Integer split;
+
+    @Option(
             names = "--wait",
             paramLabel = "N",
             description = "The number of replicas for Redis's WAIT after writes. Default: 0.")
@@ -86,12 +92,13 @@ public final class BenchCommand implements Callable<Integer> {
     @Override
     public Integer call() throws InterruptedException {
         plan.check();
+        ShardChange change = change();
         ClientConfig config = cluster.resolve(console);
         Target target =
                 kind == Kind.REDIS ? Target.redis(new HostPort(host, port), waitReplicas) : Target.cluster(config);
         int loops = Math.max(1, Math.min(threads, plan.clients));
         try (Load load = new Load(plan, target, config.access(), loops, console.err())) {
-            if (plan.workload != Plan.Workload.SET || move != null) {
+            if (plan.workload != Plan.Workload.SET || change != null) {
                 console.err().println("writing " + plan.keys + " keys");
                 load.loadKeys();
             }
@@ -99,25 +106,35 @@ public final class BenchCommand implements Callable<Integer> {
                     .println("warming up for " + plan.warmupSeconds + " s, then measuring for " + plan.seconds + " s");
             Report report = measure(load, Window.after(plan.warmupSeconds, plan.seconds));
             print(report);
-            if (move != null) {
-                measureDuring(ShardMove.of(move, config), load, report);
+            if (change != null) {
+                measureDuring(change, config, load, report);
             }
             return report.tally().operations() > 0 ? ExitCode.OK : ExitCode.FAILED;
         }
     }
 
-    private void measureDuring(ShardMove shard, Load load, Report before) throws InterruptedException {
-        Window window = Window.after(0, MAX_MOVE_SECONDS);
-        console.err().println("moving shard " + shard.shard());
-        CompletableFuture<Void> end = CompletableFuture.runAsync(() -> shard.run(window));
+    private @Nullable ShardChange change() {
+        if (move != null && split != null) {
+            throw new IllegalArgumentException("use either --move or --split");
+        }
+        return move != null ? ShardMove.of(move) : split != null ? new ShardSplit(split) : null;
+    }
+
+    private void measureDuring(ShardChange change, ClientConfig config, Load load, Report before)
+            throws InterruptedException {
+        Window window = Window.after(0, MAX_CHANGE_SECONDS);
+        console.err().println("beginning the " + change.name() + " of shard " + change.shard());
+        CompletableFuture<Void> end = CompletableFuture.runAsync(() -> change.run(config, window));
         Report during = measure(load, window);
         end.join();
         print(during);
         String ratio = String.format(
                 Locale.ROOT,
-                "the move of shard %d took %.1f s; throughput during the move: %.0f %% of before",
-                shard.shard(),
+                "the %s of shard %d took %.1f s; throughput during the %s: %.0f %% of before",
+                change.name(),
+                change.shard(),
                 window.seconds(),
+                change.name(),
                 100 * during.rate() / before.rate());
         (json ? console.err() : console.out()).println(ratio);
     }
