@@ -137,6 +137,12 @@ class SplitTest {
         cluster.mergeBack();
         assertThat(contents(keys)).isEqualTo(before);
         assertThat(cluster.control.query().layout().unused()).contains(2);
+        String later = call("SCRIPT", "LOAD", "return 2").asText();
+        await().untilAsserted(() ->
+                assertThat(call("SCRIPT", "EXISTS", later).asList()).containsExactly(RespValue.integer(1)));
+        cluster.splitAt(MOVING);
+        cluster.awaitMigrations();
+        assertThat(call("EVALSHA", later, "1", MOVING).asLong()).isEqualTo(2);
     }
 
     private List<RespValue> contents(List<String> keys) throws Exception {

@@ -352,6 +352,14 @@ public final class ShardTable implements ShardFinder {
         return result;
     }
 
+    /** Returns the replicas that get all scripts and functions: those of the shards with slots or databases. */
+    public List<ShardGroup> withScripts() {
+        return groups().stream()
+                .filter(group -> group.shard() < shardsWithDatabases()
+                        || !group.ownership().served().isEmpty())
+                .toList();
+    }
+
     /** Returns the shards that this server leads. */
     public List<ShardGroup> led() {
         return groups().stream().filter(group -> group.view().ready()).toList();

@@ -16,9 +16,9 @@ import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,8 +93,8 @@ final class FunctionCommand implements CommandHandler {
 
     /** Prefers a shard that this server leads, because other replicas may be behind. */
     private @Nullable ShardGroup anyShard() {
-        return Stream.concat(table.led().stream(), table.groups().stream())
-                .findFirst()
+        return table.withScripts().stream()
+                .min(Comparator.comparing(group -> !group.view().ready()))
                 .orElse(null);
     }
 

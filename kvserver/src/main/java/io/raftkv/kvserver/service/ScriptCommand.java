@@ -48,7 +48,10 @@ final class ScriptCommand implements CommandHandler {
                         .barrier(
                                 reply::nil,
                                 done -> show(
-                                        new ArrayList<>(table.groups()), CommandSpec.lowerCase(args[2]), reply, done));
+                                        new ArrayList<>(table.withScripts()),
+                                        CommandSpec.lowerCase(args[2]),
+                                        reply,
+                                        done));
             case "kill" -> reply.send(NOT_BUSY); // A script ends at its limit of steps.
             default -> reply.error("ERR SCRIPT DEBUG is not supported; test scripts with a Redis server");
         }
@@ -65,7 +68,7 @@ final class ScriptCommand implements CommandHandler {
             digests.add(CommandSpec.lowerCase(args[i]));
         }
         ClientState.orderOf(connection).barrier(reply::nil, done -> {
-            List<ShardGroup> replicas = new ArrayList<>(table.groups());
+            List<ShardGroup> replicas = new ArrayList<>(table.withScripts());
             List<RespValue> found =
                     new ArrayList<>(Collections.nCopies(digests.size(), RespValue.integer(replicas.isEmpty() ? 0 : 1)));
             search(replicas, digests, found, loop, () -> {
