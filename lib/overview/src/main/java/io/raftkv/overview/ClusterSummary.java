@@ -17,8 +17,9 @@ public final class ClusterSummary {
     public static String of(ClusterView view) {
         List<ClusterView.Shard> shards = view.shards();
         Map<String, Long> counts = new LinkedHashMap<>();
-        List.of("without a leader", "without a group", "moving", "serving").forEach(kind -> counts.put(kind, 0L));
-        shards.forEach(shard -> counts.merge(kind(shard), 1L, Long::sum));
+        List.of("without a leader", "without a group", "moving", "splitting", "merging", "serving")
+                .forEach(kind -> counts.put(kind, 0L));
+        shards.forEach(shard -> counts.merge(kind(view, shard), 1L, Long::sum));
         String kinds = counts.entrySet().stream()
                 .filter(kind -> kind.getValue() > 0)
                 .map(kind -> (kind.getValue() == shards.size() ? "all" : kind.getValue()) + " " + kind.getKey())
@@ -37,10 +38,14 @@ public final class ClusterSummary {
         return number + " " + noun + (number == 1 ? "" : "s");
     }
 
-    private static String kind(ClusterView.Shard shard) {
+    private static String kind(ClusterView view, ClusterView.Shard shard) {
         if (shard.gid() == 0) {
             return "without a group";
         }
-        return !shard.serves() ? "without a leader" : shard.isInPlace() ? "serving" : "moving";
+        if (!shard.isInPlace()) {
+            return shard.serves() ? "moving" : "without a leader";
+        }
+        MigrationProgress progress = MigrationProgress.from(view, shard);
+        return progress == null ? "serving" : progress.migration().isMerge() ? "merging" : "splitting";
     }
 }

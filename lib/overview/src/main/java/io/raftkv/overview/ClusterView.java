@@ -3,10 +3,12 @@ package io.raftkv.overview;
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.config.HostPort;
 import io.raftkv.protocol.Genesis;
-import io.raftkv.protocol.KeySlot;
+import io.raftkv.protocol.Migration;
 import io.raftkv.protocol.ShardMap;
 import io.raftkv.protocol.ShardRouting;
+import io.raftkv.protocol.SlotRange;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -35,13 +37,26 @@ public record ClusterView(
         List<@Nullable String> slots,
         Map<String, List<ReplicaStatus>> replicas,
         Map<String, String> silent) {
-    /** One shard, with the servers that the map assigns and the status that its leader reports. */
+    /** One shard, with the servers and hash slots that the map assigns, and the status that its leader reports. */
     public record Shard(
             int number,
             int gid,
             List<String> servers,
+            List<SlotRange> ranges,
             @Nullable String leader,
             @Nullable ReplicaStatus status) {
+        /** Returns the number of hash slots. */
+        public int slots() {
+            return ranges.stream().mapToInt(SlotRange::size).sum();
+        }
+
+        /** Returns the hash slots in the form {@code 0-99,105}, or {@code none}. */
+        public String rangesText() {
+            return ranges.isEmpty()
+                    ? "none"
+                    : ranges.stream().map(SlotRange::text).collect(Collectors.joining(","));
+        }
+
         public boolean serves() {
             return status != null && status.serves();
         }
@@ -118,6 +133,8 @@ public record ClusterView(
                         row.shard(),
                         Map.entry(server, row),
                         (one, other) -> one.getValue().term() < row.term() ? other : one)));
+        Map<Integer, List<SlotRange>> ranges =
+                map.owners().runs().stream().collect(Collectors.groupingBy(SlotRange::shard));
         List<Shard> shards = new ArrayList<>();
         for (int i = 0; i < map.shards(); i++) {
             Map.Entry<String, ReplicaStatus> leader = leaders.get(i);
@@ -125,15 +142,57 @@ public record ClusterView(
                     i,
                     map.gids().get(i),
                     normalized(map.serversOf(i)),
+                    ranges.getOrDefault(i, List.of()),
                     leader == null ? null : leader.getKey(),
                     leader == null ? null : leader.getValue()));
         }
         return shards;
     }
 
-    /** Returns the shard of a hash slot. */
+    /** Returns the shard of a hash slot. While the slot migrates, this is the source. */
     public Shard shardOf(int slot) {
-        return shards().get(KeySlot.shardOf(slot, map.shards()));
+        return shards().get(map.owners().shardOf(slot));
+    }
+
+    /** Returns the hash slots that each leader may serve. A slot that migrates counts for the leaders of both shards. */
+    public Map<String, BitSet> slotsByLeader() {
+        Map<String, BitSet> slots = new TreeMap<>();
+        for (Shard shard : shards()) {
+            if (shard.leader() != null) {
+                BitSet led = slots.computeIfAbsent(shard.leader(), leader -> new BitSet());
+                shard.ranges().forEach(range -> led.set(range.first(), range.last() + 1));
+                Migration migration = map.layout().migrationOf(shard.number());
+                if (migration != null && migration.target() == shard.number()) {
+                    led.or(migration.slotsLeft(map.owners()));
+                }
+            }
+        }
+        return slots;
+    }
+
+    /** Returns the slot at which a split halves the data of a shard, or else its slots; -1 if it has fewer than two. */
+    public int middleOf(int shard) {
+        ReplicaStatus leader =
+                shard >= 0 && shard < map.shards() ? shards().get(shard).status() : null;
+        return leader != null
+                        && map.layout().obstacleToSplit(shard, leader.middle()).isEmpty()
+                ? leader.middle()
+                : map.owners().middleOf(shard);
+    }
+
+    /** Returns the hash slots of a shard, and its split or merge if there is one, for a JSON document. */
+    public Map<String, Object> slotFields(Shard shard) {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put(
+                "ranges",
+                shard.ranges().stream()
+                        .map(range -> List.of(range.first(), range.last()))
+                        .toList());
+        MigrationProgress migration = MigrationProgress.from(this, shard);
+        if (migration != null) {
+            fields.put("migration", migration.toFields());
+        }
+        return fields;
     }
 
     /** Returns the replicas of a shard, by server. */
@@ -209,6 +268,12 @@ public record ClusterView(
         }
         if (!leader.move().isEmpty()) {
             state.add(leader.move());
+        }
+        MigrationProgress migration = MigrationProgress.from(this, shard);
+        if (migration != null) {
+            state.add(migration.text());
+        } else if (shard.ranges().isEmpty()) {
+            state.add(map.layout().migrationOf(shard.number()) == null ? "no slots" : "receiving slots");
         }
         return String.join("; ", state);
     }

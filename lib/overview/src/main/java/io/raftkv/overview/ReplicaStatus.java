@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * @param isDiskNearlyFull whether the server has too little disk space for commands that add data
  * @param move why the shard is not yet on the servers that the map assigns; empty otherwise, and for followers
  * @param zone of the server; empty for none
+ * @param slots how many hash slots the replica serves
+ * @param middle the first slot of the upper half of the data; -1 if unknown
+ * @param migration what the split or merge of the shard waits for; empty if it goes on, and for followers
  */
 public record ReplicaStatus(
         int shard,
@@ -47,7 +50,10 @@ public record ReplicaStatus(
         boolean isDiskNearlyFull,
         String state,
         String move,
-        String zone) {
+        String zone,
+        int slots,
+        int middle,
+        String migration) {
     /** Smaller backlogs are normal under load. Bytes. */
     private static final long MIN_BACKLOG = 1 << 20;
 
@@ -104,11 +110,18 @@ public record ReplicaStatus(
                 flag(fields, "disk-nearly-full"),
                 text(fields, "state"),
                 text(fields, "move"),
-                text(fields, "zone"));
+                text(fields, "zone"),
+                number(fields, "slots", 0),
+                number(fields, "middle", -1),
+                text(fields, "migration"));
     }
 
     private static List<List<RespValue>> rows(Fields fields, String name) {
         return fields.get(name).isNull() ? List.of() : fields.list(name, RespValue::asList);
+    }
+
+    private static int number(Fields fields, String name, int otherwise) {
+        return fields.get(name).isNull() ? otherwise : (int) fields.number(name);
     }
 
     private static boolean flag(Fields fields, String name) {

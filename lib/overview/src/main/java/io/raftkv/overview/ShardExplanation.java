@@ -1,10 +1,12 @@
 package io.raftkv.overview;
 
+import io.raftkv.protocol.Migration;
+import io.raftkv.protocol.SlotLayout;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Explains the state of a shard in sentences: why it has no leader, which replicas are behind, what a move waits for.
+ * Explains the state of a shard in sentences: why it has no leader, which replicas are behind, what a move, split or merge waits for.
  *
  * <p>Threads: any; no state.
  */
@@ -25,6 +27,7 @@ public final class ShardExplanation {
         if (leader == null) {
             lines.add(name + " has no leader and takes no requests.");
             withoutLeader(view, shard, place, lines);
+            addSlots(view, shard, lines);
             return lines;
         }
         lines.add(name + (leader.serves() ? " serves." : " does not serve yet: " + obstacle(leader) + "."));
@@ -58,7 +61,34 @@ public final class ShardExplanation {
                     + (leader.move().isEmpty() ? "the move has not started" : leader.move())
                     + ". It serves during the move.");
         }
+        addSlots(view, shard, lines);
         return lines;
+    }
+
+    private static void addSlots(ClusterView view, ClusterView.Shard shard, List<String> lines) {
+        SlotLayout layout = view.map().layout();
+        if (layout.unused().contains(shard.number())) {
+            lines.add("It has no hash slots. The next split uses it again.");
+        } else if (!layout.isFounding()) {
+            lines.add(
+                    shard.ranges().isEmpty()
+                            ? "The map gives it no hash slots."
+                            : "The map gives it the hash slots " + shard.rangesText() + ".");
+        }
+        Migration migration = layout.migrationOf(shard.number());
+        MigrationProgress progress = migration == null
+                ? null
+                : MigrationProgress.from(view, view.shards().get(migration.source()));
+        if (progress != null) {
+            lines.add("The " + progress.migration().text() + " has moved " + progress.moved() + " of "
+                    + progress.total() + " slots. "
+                    + (progress.migration().isCancelled()
+                            ? "It is cancelled, and ends after the present batch."
+                            : "To end it early: ctl cancel " + shard.number() + "."));
+            if (!progress.waitsFor().isEmpty()) {
+                lines.add("It waits, because " + progress.waitsFor() + ".");
+            }
+        }
     }
 
     /** A leader reports "following" until it has applied the first entry of its term. */

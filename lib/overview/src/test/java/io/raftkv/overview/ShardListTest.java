@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class ShardListTest {
     private static ClusterView.Shard shard(int number) {
-        return new ClusterView.Shard(number, 1, List.of(), null, null);
+        return new ClusterView.Shard(number, 1, List.of(), List.of(), null, null);
     }
 
     private static String list(int... numbers) {

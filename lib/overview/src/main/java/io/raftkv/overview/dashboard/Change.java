@@ -2,7 +2,10 @@ package io.raftkv.overview.dashboard;
 
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.ReplicaStatus;
+import io.raftkv.protocol.Migration;
+import io.raftkv.protocol.SlotSets;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 
 /**
@@ -41,6 +44,58 @@ record Change(List<String> effects, String to, List<String> command) {
         effects.add("Clients are served all the while.");
         addSilent(effects, view, servers);
         return new Change(effects, "", List.of("SHARD.MOVE", Integer.toString(number), Integer.toString(gid)));
+    }
+
+    /** Gives the upper half of a shard to a new one. */
+    static Change split(ClusterView view, int number) throws Impossible {
+        ClusterView.Shard shard = shard(view, number);
+        int middle = view.middleOf(number);
+        refuse(view.map().layout().obstacleToSplit(number, middle));
+        BitSet slots = view.map().owners().slotsOf(number);
+        slots.clear(0, middle);
+        List<String> effects = new ArrayList<>();
+        effects.add("Shard " + number + " gives " + slots.cardinality() + " of its " + shard.slots() + " hash slots to "
+                + (view.map().layout().unused().isEmpty() ? "a new" : "an unused") + " shard in group " + shard.gid()
+                + ": " + SlotSets.text(slots) + ".");
+        effects.add(
+                "Clients are served all the while. Each key waits for a moment while it moves, and very large slots stay.");
+        return new Change(effects, "", List.of("SHARD.SPLIT", Integer.toString(number), Integer.toString(middle)));
+    }
+
+    /** Gives all hash slots of a shard to another one. */
+    static Change merge(ClusterView view, int number, int into) throws Impossible {
+        ClusterView.Shard shard = shard(view, number);
+        ClusterView.Shard target = shard(view, into);
+        refuse(view.map().layout().obstacleToMerge(number, into));
+        List<String> effects = new ArrayList<>();
+        effects.add("Shard " + number + " gives its " + shard.slots() + " hash slots to shard " + into
+                + ", and stays without slots.");
+        effects.add("Clients are served all the while. The keys of each slot wait while it is copied.");
+        if (shard.gid() != target.gid()) {
+            effects.add("It first moves from group " + shard.gid() + " to group " + target.gid() + ".");
+            addSilent(effects, view, target.servers());
+        }
+        return new Change(effects, "", List.of("SHARD.MERGE", Integer.toString(number), Integer.toString(into)));
+    }
+
+    /** Ends the split or merge in which a shard takes part. */
+    static Change cancel(ClusterView view, int number) throws Impossible {
+        Migration migration = view.map().layout().migrationOf(number);
+        if (migration == null) {
+            throw new Impossible("Shard " + number + " takes part in no split or merge.");
+        }
+        return new Change(
+                List.of(
+                        "The " + migration.text() + " ends.",
+                        "The slots that have moved stay in shard " + migration.target() + "."),
+                "",
+                List.of("SHARD.CANCEL", Integer.toString(number)));
+    }
+
+    private static void refuse(String obstacle) throws Impossible {
+        if (!obstacle.isEmpty()) {
+            throw new Impossible(Character.toUpperCase(obstacle.charAt(0)) + obstacle.substring(1) + ".");
+        }
     }
 
     /** Takes a server out of its group, so that it has no data any more. */

@@ -91,6 +91,7 @@ final class ClusterDocument {
             fields.put("state", view.description(shard));
             fields.put("keys", leader == null ? null : leader.keys());
             fields.put("move", leader == null || shard.isInPlace() ? null : leader.moved(shard.servers()));
+            fields.putAll(view.slotFields(shard));
             fields.put("replicas", replicas(view, shard));
             shards.add(fields);
         }

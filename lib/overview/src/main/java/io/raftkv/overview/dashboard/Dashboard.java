@@ -83,6 +83,18 @@ public final class Dashboard implements AutoCloseable {
                         guard,
                         "shard.move",
                         (view, request) -> Change.move(view, shardOf(request), number(request.get("group")))));
+        pages.put(
+                "/dashboard/split",
+                change(guard, "shard.split", (view, request) -> Change.split(view, shardOf(request))));
+        pages.put(
+                "/dashboard/merge",
+                change(
+                        guard,
+                        "shard.merge",
+                        (view, request) -> Change.merge(view, shardOf(request), number(request.get("into")))));
+        pages.put(
+                "/dashboard/cancel",
+                change(guard, "shard.cancel", (view, request) -> Change.cancel(view, shardOf(request))));
         pages.put("/dashboard/drain", change(guard, "join", (view, request) -> Change.drain(view, serverOf(request))));
         pages.put(
                 "/dashboard/transfer",

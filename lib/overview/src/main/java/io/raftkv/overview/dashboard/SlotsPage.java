@@ -11,15 +11,16 @@ import io.raftkv.overview.ReplicaReader;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -55,22 +56,30 @@ final class SlotsPage implements Page {
             ClusterView view = state.view();
             int first = row * SlotTraffic.SLOTS_PER_ROW;
             ClusterView.Shard shard = view == null ? null : view.shardOf(first);
-            if (shard == null || shard.leader() == null) {
+            if (view == null || shard == null || shard.leader() == null) {
                 reply.send(503, PageReply.TEXT, "these hash slots have no leader\n");
                 return;
             }
             String leader = shard.leader();
             CompletableFuture<List<Map<String, Object>>> hot =
-                    hotKeys(Objects.requireNonNull(view).replicas().keySet(), row);
+                    hotKeys(view.replicas().keySet(), row);
             CompletableFuture<List<Object>> slow = servers.ask(
                             leader, "SLOWLOG", "GET", Integer.toString(SLOW_COMMANDS))
                     .thenApply(SlotsPage::slowCommands);
-            CompletableFuture<List<BigKey>> big = bigKeys(leader, first);
+            CompletableFuture<List<BigKey>> big = bigKeys(view, leader, first);
             CompletableFuture.allOf(hot, big, slow)
                     .thenApply(done -> {
                         Map<String, Object> document = new LinkedHashMap<>();
                         document.put("shard", shard.number());
                         document.put("leader", leader);
+                        document.put(
+                                "others",
+                                IntStream.range(first, first + SlotTraffic.SLOTS_PER_ROW)
+                                        .map(view.map().owners()::shardOf)
+                                        .filter(other -> other != shard.number())
+                                        .distinct()
+                                        .boxed()
+                                        .toList());
                         document.put("hot", hot.join());
                         document.put(
                                 "big", big.join().stream().map(BigKey::toFields).toList());
@@ -121,19 +130,29 @@ final class SlotsPage implements Page {
                 : Map.of("key", name.key, "rate", rate, "database", name.database);
     }
 
-    private CompletableFuture<List<BigKey>> bigKeys(String leader, int first) {
+    private CompletableFuture<List<BigKey>> bigKeys(ClusterView view, String anyServer, int first) {
         int last = first + SlotTraffic.SLOTS_PER_ROW - 1;
-        return PlainKeys.databases(servers, leader).thenCompose(databases -> {
-            CompletableFuture<List<BigKey>> largest = BigKey.read(servers, leader, null, SHOWN, first, last);
+        return PlainKeys.databases(servers, anyServer).thenCompose(databases -> {
+            CompletableFuture<List<BigKey>> largest = CompletableFuture.completedFuture(List.of());
+            for (Map.Entry<String, BitSet> led : view.slotsByLeader().entrySet()) {
+                if (!led.getValue().get(first, last + 1).isEmpty()) {
+                    largest = largest.thenCompose(found -> addBigKeys(found, led.getKey(), null, first, last));
+                }
+            }
             for (int database : databases) {
-                largest = largest.thenCompose(found -> BigKey.read(servers, leader, database, SHOWN, first, last)
-                        .thenApply(more -> Stream.concat(found.stream(), more.stream())
-                                .sorted(BigKey.BY_SIZE)
-                                .limit(SHOWN)
-                                .toList()));
+                largest = largest.thenCompose(found -> addBigKeys(found, anyServer, database, first, last));
             }
             return largest;
         });
+    }
+
+    private CompletableFuture<List<BigKey>> addBigKeys(
+            List<BigKey> found, String server, @Nullable Integer database, int first, int last) {
+        return BigKey.read(servers, server, database, SHOWN, first, last)
+                .thenApply(more -> Stream.concat(found.stream(), more.stream())
+                        .sorted(BigKey.BY_SIZE)
+                        .limit(SHOWN)
+                        .toList());
     }
 
     private static List<Object> slowCommands(RespValue reply) {

@@ -1,4 +1,4 @@
-// The page "Cluster": one sentence, the moves, and a grid of shards and servers.
+// The page "Cluster": one sentence, the moves, splits and merges, and a grid of shards and servers.
 import { html, useState } from '/dashboard/preact.js';
 import { Change } from '/dashboard/change.js';
 import { Why } from '/dashboard/why.js';
@@ -38,6 +38,25 @@ function Moves({ shards }) {
     </section>`;
 }
 
+function Migrations({ shards }) {
+  const sources = shards.filter(shard => shard.migration);
+  return sources.length > 0 && html`
+    <section aria-label="Splits and merges">
+      <h2>Splits and merges</h2>
+      ${sources.map(({ number, migration: { kind, target, moved, total, waiting } }) => html`
+        <a class="move" key=${number} href="#cluster/${number}">
+          <span>Shard ${number} ${kind}s into shard ${target}</span>
+          <progress value=${moved} max=${total} />
+          <span class="faint">${moved.toLocaleString()} of ${total.toLocaleString()} slots${waiting && `; waiting: ${waiting}`}</span>
+        </a>`)}
+    </section>`;
+}
+
+function SlotCount({ ranges }) {
+  const count = ranges.reduce((sum, [first, last]) => sum + last - first + 1, 0);
+  return html`<td class="number" title=${ranges.map(range => range.join('-')).join(', ')}>${count.toLocaleString()}</td>`;
+}
+
 const words = {
   leader: 'leads', voter: 'follows', learner: 'receives the data', joining: 'joins', leaving: 'leaves', failed: 'has failed',
 };
@@ -63,6 +82,7 @@ function Grid({ servers, shards, selected }) {
           <tr>
             <th scope="col">Shard</th>
             <th scope="col" class="text">State</th>
+            <th scope="col" class="number">Slots</th>
             <th scope="col" class="number">Keys</th>
             ${servers.map(({ address, group, zone, silent }) => html`
               <th scope="col" key=${address} class="server ${silent ? 'bad' : ''}" title=${silent ?? `${address} leads ${leadsOf(address)} shards`}>
@@ -77,6 +97,7 @@ function Grid({ servers, shards, selected }) {
             <tr key=${shard.number} class=${shard.number === selected ? 'selected' : ''}>
               <th scope="row"><a href="#cluster/${shard.number}">${shard.number}</a></th>
               <td class="text"><a class=${shard.level} href="#cluster/${shard.number}">${shard.state}</a></td>
+              <${SlotCount} ranges=${shard.ranges} />
               <td class="number">${shard.keys?.toLocaleString()}</td>
               ${servers.map(({ address }) => html`
                 <${Replica} key=${address} address=${address} replica=${shard.replicas[address]} />`)}
@@ -103,6 +124,7 @@ export function Cluster({ document, place }) {
     ${survival && html`<p id="survival" class=${survival.level === 'ok' ? 'faint' : survival.level}>${survival.text}</p>`}
     <${Coordinator} node=${node} coordinator=${coordinator} />
     <${Moves} shards=${shards} />
+    <${Migrations} shards=${shards} />
     ${shards.length > 0 && html`<${Grid} servers=${servers} shards=${sorted} selected=${selected} />`}
-    ${selected !== null && shards[selected] && html`<${Why} shard=${shards[selected]} servers=${servers} />`}`;
+    ${selected !== null && shards[selected] && html`<${Why} shard=${shards[selected]} shards=${shards} servers=${servers} />`}`;
 }

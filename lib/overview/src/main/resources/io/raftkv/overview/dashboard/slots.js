@@ -57,12 +57,13 @@ export function Slots({ row }) {
     read();
     return () => { current = false; clearTimeout(retry); };
   }, [row]);
-  const { error, shard, leader, hot, big, slow } = state;
+  const { error, shard, leader, others, hot, big, slow } = state;
   return html`
     <${Panel} title="Hash slots ${row * SLOTS_PER_ROW} to ${(row + 1) * SLOTS_PER_ROW - 1}" back="load">
       ${error ? html`<p class="bad">${error}</p>` : !leader && html`<p class="faint">Looking at the keys …</p>`}
       ${leader && html`
-        <p>At the cluster port, they belong to <a class="open" href="#cluster/${shard}">shard ${shard}</a>, which ${leader} leads.</p>
+        <p>At the cluster port, they belong to <a class="open" href="#cluster/${shard}">shard ${shard}</a>, which ${leader} leads.
+          ${others.length > 0 && ` Some of them belong to shard ${others.join(' and ')}.`}</p>
         <${Ranking} title="Hot keys" none="No key was used often in the last minute."
           rows=${hot.map(({ key, rate, database }) => ({ name: key, number: `${rate.toLocaleString()}/s`, details: placed(database) }))} />
         <${Ranking} title="Big keys" none="There are no keys."

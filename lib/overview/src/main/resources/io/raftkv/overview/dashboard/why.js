@@ -3,9 +3,13 @@ import { html, useEffect, useState } from '/dashboard/preact.js';
 import { Change } from '/dashboard/change.js';
 import { Panel } from '/dashboard/panel.js';
 
-export function Why({ shard, servers }) {
+const touch = (one, other) =>
+  one.ranges.some(([first, last]) => other.ranges.some(([from, to]) => from === last + 1 || first === to + 1));
+
+export function Why({ shard, shards, servers }) {
   const [lines, setLines] = useState([]);
   const [action, setAction] = useState(null);
+  const source = shards.find(other => other.migration && [other.number, other.migration.target].includes(shard.number));
   useEffect(() => { // Again whenever the state has changed.
     let current = true;
     fetch(`/dashboard/explain?shard=${shard.number}`)
@@ -13,7 +17,7 @@ export function Why({ shard, servers }) {
       .catch(() => ['The coordinator node does not reply.'])
       .then(text => current && setLines(text));
     return () => { current = false; };
-  }, [shard.number, shard.state]);
+  }, [shard.number, shard.state, source?.state]);
   const groups = [...new Set(servers.map(server => server.group))].filter(group => group && group !== shard.group);
   const followers = Object.entries(shard.replicas).filter(([, { role, silent }]) => role === 'voter' && !silent);
   return html`
@@ -23,6 +27,12 @@ export function Why({ shard, servers }) {
       <div class="actions">
         ${groups.map(group => html`
           <button onClick=${() => setAction(`move?shard=${shard.number}&group=${group}`)}>Move to group ${group}</button>`)}
+        ${source && html`
+          <button onClick=${() => setAction(`cancel?shard=${shard.number}`)}>Cancel the ${source.migration.kind}</button>`}
+        ${!source && shard.ranges.length > 0 && html`
+          <button onClick=${() => setAction(`split?shard=${shard.number}`)}>Split</button>`}
+        ${!source && shards.filter(other => touch(shard, other)).map(({ number }) => html`
+          <button onClick=${() => setAction(`merge?shard=${shard.number}&into=${number}`)}>Merge into shard ${number}</button>`)}
         ${followers.map(([address]) => html`
           <button onClick=${() => setAction(`transfer?shard=${shard.number}&server=${encodeURIComponent(address)}`)}>
             Let ${address} lead</button>`)}

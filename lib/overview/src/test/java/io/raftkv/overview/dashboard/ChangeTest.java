@@ -1,6 +1,7 @@
 package io.raftkv.overview.dashboard;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftkv.overview.ClusterView;
 import io.raftkv.protocol.ShardMap;
@@ -28,5 +29,17 @@ class ChangeTest {
                 .noneMatch(effect -> effect.contains("waits"));
         assertThat(Change.move(view("127.0.0.1:8001"), 0, 2).effects())
                 .contains("The change waits for 127.0.0.1:8001: no reply until now.");
+    }
+
+    @Test
+    void previewsSplitsAndMerges() throws Exception {
+        ClusterView view = new ClusterView(new ShardMap(1, List.of(1, 2), MAP.groups()), List.of(), Map.of(), Map.of());
+
+        assertThat(Change.split(view, 0).effects())
+                .contains("Shard 0 gives 4096 of its 8192 hash slots to a new shard in group 1: 4096-8191.");
+        assertThat(Change.split(view, 0).command()).containsExactly("SHARD.SPLIT", "0", "4096");
+        assertThat(Change.merge(view, 0, 1).effects()).contains("It first moves from group 1 to group 2.");
+        assertThatThrownBy(() -> Change.merge(view, 1, 1)).hasMessage("Shard 1 cannot be merged into itself.");
+        assertThatThrownBy(() -> Change.cancel(view, 1)).hasMessage("Shard 1 takes part in no split or merge.");
     }
 }
