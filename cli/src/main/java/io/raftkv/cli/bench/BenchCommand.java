@@ -94,10 +94,11 @@ public final class BenchCommand implements Callable<Integer> {
         plan.check();
         ShardChange change = change();
         ClientConfig config = cluster.resolve(console);
-        Target target =
-                kind == Kind.REDIS ? Target.redis(new HostPort(host, port), waitReplicas) : Target.cluster(config);
         int loops = Math.max(1, Math.min(threads, plan.clients));
-        try (Load load = new Load(plan, target, config.access(), loops, console.err())) {
+        try (Target target = kind == Kind.REDIS
+                        ? Target.redis(new HostPort(host, port), waitReplicas)
+                        : Target.cluster(config);
+                Load load = new Load(plan, target, config.access(), loops, console.err())) {
             if (plan.workload != Plan.Workload.SET || change != null) {
                 console.err().println("writing " + plan.keys + " keys");
                 load.loadKeys();

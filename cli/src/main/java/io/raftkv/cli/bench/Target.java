@@ -5,10 +5,14 @@ import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.config.HostPort;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.ShardRouting;
+import io.raftkv.protocol.SlotOwners;
+import io.raftkv.protocol.SlotRange;
 import io.raftkv.resp.RespValue;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,20 +21,30 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threads: any.
  */
-final class Target {
-    private final AtomicReferenceArray<HostPort> leaders;
+final class Target implements AutoCloseable {
+    private final Map<Integer, HostPort> leaders;
     private final List<HostPort> servers;
     private final int waitReplicas;
+    private final @Nullable CoordinatorClient coordinator;
+    private final AtomicBoolean isAsking = new AtomicBoolean();
+    private volatile SlotOwners owners;
 
-    private Target(List<HostPort> leaders, List<HostPort> servers, int waitReplicas) {
-        this.leaders = new AtomicReferenceArray<>(leaders.toArray(new HostPort[0]));
+    private Target(
+            Map<Integer, HostPort> leaders,
+            SlotOwners owners,
+            List<HostPort> servers,
+            int waitReplicas,
+            @Nullable CoordinatorClient coordinator) {
+        this.leaders = new ConcurrentHashMap<>(leaders);
+        this.owners = owners;
         this.servers = servers;
         this.waitReplicas = waitReplicas;
+        this.coordinator = coordinator;
     }
 
     /** @param waitReplicas the number of replicas for WAIT, which follows each batch of writes; 0: WAIT is not sent */
     static Target redis(HostPort server, int waitReplicas) {
-        return new Target(List.of(server), List.of(server), waitReplicas);
+        return new Target(Map.of(0, server), SlotOwners.founding(1), List.of(server), waitReplicas, null);
     }
 
     /**
@@ -39,20 +53,24 @@ final class Target {
      * @throws IllegalStateException if a shard has no leader
      */
     static Target cluster(ClientConfig config) {
-        try (CoordinatorClient coordinator = CoordinatorClient.open(config)) {
-            int shards = coordinator.info().shards();
+        CoordinatorClient coordinator = CoordinatorClient.open(config);
+        try {
+            SlotOwners owners = coordinator.query().owners();
             List<@Nullable String> slots = coordinator.slots(ShardRouting.SERVICE);
-            List<HostPort> leaders = new ArrayList<>();
-            for (int i = 0; i < shards; i++) {
-                String leader = i < slots.size() ? slots.get(i) : null;
+            Map<Integer, HostPort> leaders = new HashMap<>();
+            for (SlotRange run : owners.runs()) {
+                String leader = run.shard() < slots.size() ? slots.get(run.shard()) : null;
                 if (leader == null) {
-                    throw new IllegalStateException("shard " + i + " has no leader; see: raftkv ctl status");
+                    throw new IllegalStateException("shard " + run.shard() + " has no leader; see: raftkv ctl status");
                 }
-                leaders.add(HostPort.parse(leader));
+                leaders.put(run.shard(), HostPort.parse(leader));
             }
             List<HostPort> servers =
                     coordinator.servers().keySet().stream().map(HostPort::parse).toList();
-            return new Target(leaders, servers, 0);
+            return new Target(leaders, owners, servers, 0, coordinator);
+        } catch (RuntimeException e) {
+            coordinator.close();
+            throw e;
         }
     }
 
@@ -62,14 +80,27 @@ final class Target {
 
     /** Returns the server for the commands of a key. */
     HostPort serverOf(byte[] key) {
-        return leaders.get(shardOf(key));
+        return leaders.computeIfAbsent(shardOf(key), added -> servers.get(0)); // Its MOVED names the leader.
     }
 
     /** Handles an error reply. A MOVED error contains the new server for the key. */
     void refused(byte[] key, RespValue.Error error) {
         if (error.code().equals("MOVED")) {
             String address = error.message().substring(error.message().lastIndexOf(' ') + 1);
-            leaders.set(shardOf(key), HostPort.parse(address));
+            leaders.put(shardOf(key), HostPort.parse(address));
+            askForOwners();
+        }
+    }
+
+    /** The key may belong to another shard now. One request is on its way at a time. */
+    private void askForOwners() {
+        if (coordinator != null && isAsking.compareAndSet(false, true)) {
+            coordinator.routing(ShardRouting.SERVICE).whenComplete((routing, failure) -> {
+                if (failure == null) {
+                    owners = owners.merge(routing.map().owners());
+                }
+                isAsking.set(false);
+            });
         }
     }
 
@@ -77,11 +108,18 @@ final class Target {
     void lost(byte[] key, HostPort server) {
         if (!servers.isEmpty()) {
             HostPort other = servers.get((servers.indexOf(server) + 1) % servers.size());
-            leaders.compareAndSet(shardOf(key), server, other);
+            leaders.replace(shardOf(key), server, other);
         }
     }
 
     private int shardOf(byte[] key) {
-        return KeySlot.shardOf(key, leaders.length());
+        return owners.shardOf(KeySlot.of(key));
+    }
+
+    @Override
+    public void close() {
+        if (coordinator != null) {
+            coordinator.close();
+        }
     }
 }

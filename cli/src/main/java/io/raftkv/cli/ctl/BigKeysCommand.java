@@ -11,9 +11,12 @@ import io.raftkv.overview.Json;
 import io.raftkv.overview.PlainKeys;
 import io.raftkv.overview.ReplicaReader;
 import io.raftkv.protocol.KeySlot;
+import io.raftkv.protocol.SlotSets;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
@@ -80,37 +83,25 @@ final class BigKeysCommand implements Callable<Integer> {
 
     /** @param missing receives the descriptions of keys that could not be read */
     private void read(ClusterView view, List<String> missing) {
-        int shards = view.map().shards();
-        List<Integer> silent = new ArrayList<>();
-        String anyLeader = null;
+        List<Integer> silent = view.shards().stream()
+                .filter(shard ->
+                        shard.leader() == null && !view.map().layout().unused().contains(shard.number()))
+                .map(ClusterView.Shard::number)
+                .toList();
+        if (!silent.isEmpty()) {
+            missing.add("these shards, which have no leader: " + silent);
+        }
+        Map<String, BitSet> leaders = view.slotsByLeader();
         try (ProgressLine progress = new ProgressLine(session.console())) {
-            for (ClusterView.Shard shard : view.shards()) {
-                String leader = shard.leader();
-                if (leader == null) {
-                    silent.add(shard.number());
-                } else {
-                    anyLeader = leader;
-                    search(
-                            leader,
-                            null,
-                            KeySlot.firstSlot(shard.number(), shards),
-                            KeySlot.lastSlot(shard.number(), shards),
-                            progress);
-                }
-            }
-            if (!silent.isEmpty()) {
-                missing.add("these shards, which have no leader: " + silent);
-            }
-            if (anyLeader != null) {
-                readDatabases(anyLeader, progress, missing);
-            }
+            search(leaders, null, progress);
+            leaders.keySet().stream().findFirst().ifPresent(server -> readDatabases(server, progress, missing));
         }
     }
 
     private void readDatabases(String server, ProgressLine progress, List<String> missing) {
         try {
             for (int database : PlainKeys.databases(session.servers(), server).join()) {
-                search(server, database, 0, KeySlot.SLOTS - 1, progress);
+                search(Map.of(server, SlotSets.all()), database, progress);
             }
         } catch (CompletionException e) {
             String reason = ReplicaReader.reason(e);
@@ -123,13 +114,18 @@ final class BigKeysCommand implements Callable<Integer> {
         }
     }
 
-    private void search(String server, @Nullable Integer database, int first, int last, ProgressLine progress) {
-        for (int slot = first; slot <= last; slot += BigKey.SLOTS) {
+    /** @param servers with the hash slots for which each is asked */
+    private void search(Map<String, BitSet> servers, @Nullable Integer database, ProgressLine progress) {
+        for (int slot = 0; slot < KeySlot.SLOTS; slot += BigKey.SLOTS) {
             progress.show(
                     100 * slot / KeySlot.SLOTS + " % of " + (database == null ? "the keys" : "database " + database));
-            largest.addAll(BigKey.read(
-                            session.servers(), server, database, count, slot, Math.min(last, slot + BigKey.SLOTS - 1))
-                    .join());
+            for (Map.Entry<String, BitSet> server : servers.entrySet()) {
+                if (!server.getValue().get(slot, slot + BigKey.SLOTS).isEmpty()) {
+                    largest.addAll(BigKey.read(
+                                    session.servers(), server.getKey(), database, count, slot, slot + BigKey.SLOTS - 1)
+                            .join());
+                }
+            }
             largest.sort(BigKey.BY_SIZE);
             largest.subList(Math.min(count, largest.size()), largest.size()).clear();
         }

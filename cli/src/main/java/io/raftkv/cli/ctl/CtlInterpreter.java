@@ -29,18 +29,22 @@ final class CtlInterpreter implements LineLoop.Interpreter {
     CtlInterpreter(CtlSession session) {
         this.session = session;
         ShardMapCommands map = new ShardMapCommands(session);
+        MigrationCommands migrations = new MigrationCommands(session);
         ServiceCommands services = new ServiceCommands(session);
         this.commands = new CommandSet()
                 .addMethod("query", map)
                 .addMethod("join", map)
                 .addMethod("leave", map)
                 .addMethod("move", map)
+                .addMethod("split", migrations)
+                .addMethod("merge", migrations)
+                .addMethod("cancel", migrations)
                 .addMethod("replace", map)
                 .add("plan", () -> new PlanCommand(session))
                 .add("services", () -> new ServicesCommand(session))
                 .add("watch", () -> new WatchCommand(session))
                 .add("remove-service", () -> new RemoveServiceCommand(session))
-                .addMethod("slots", services)
+                .add("slots", () -> new SlotsCommand(session))
                 .addMethod("setslot", services)
                 .addMethod("clearslot", services)
                 .addMethod("alive", services)

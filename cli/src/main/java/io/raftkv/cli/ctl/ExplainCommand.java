@@ -13,7 +13,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "explain",
         description =
-                "Explain the state of a shard: why it has no leader, which replicas are behind, what a move waits for.")
+                "Explain the state of a shard: why it has no leader, which replicas are behind, what a move, split or merge waits for.")
 final class ExplainCommand implements Callable<Integer> {
     private final CtlSession session;
 

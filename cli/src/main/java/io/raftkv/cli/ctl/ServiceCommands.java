@@ -26,18 +26,6 @@ final class ServiceCommands {
         this.session = session;
     }
 
-    @Command(description = "Show the slots of a service. In service kv, each slot contains the leader of a shard.")
-    void slots(@Mixin OutputOptions output) {
-        List<@Nullable String> slots = session.coordinator().slots(output.service(session));
-        if (output.json()) {
-            session.print(Json.of(slots));
-            return;
-        }
-        for (int i = 0; i < slots.size(); i++) {
-            session.print(i + " " + slots.get(i));
-        }
-    }
-
     @Command(
             description = "Write a text into a slot. The array grows if necessary, with null in new slots.",
             footer = "Example: setslot --service default 0 10.0.0.1:9000")
@@ -120,7 +108,11 @@ final class ServiceCommands {
                     "Show the state of the coordinator: cluster, number of shards, kind of reads, layout of the databases, nodes and leader.")
     void info() {
         ClusterInfo info = session.coordinator().info();
-        session.print("cluster " + info.clusterName() + " (" + info.clusterId() + "), " + info.shards()
+        // The information has the number of founding shards. A node that has just started has no map.
+        int shards = Math.max(
+                info.shards(),
+                session.coordinator().routing(CtlSession.KV).join().map().shards());
+        session.print("cluster " + info.clusterName() + " (" + info.clusterId() + "), " + shards
                 + " shards, reads " + info.reads() + ", databases " + info.databases() + ", leader "
                 + (info.leader() == null ? "none" : info.leader())
                 + ", term " + info.term()

@@ -48,7 +48,7 @@ final class SetupCommand implements Callable<Integer> {
     @Option(
             names = "--shards",
             paramLabel = "N",
-            description = "Require this number of shards and exactly these groups, and join the missing ones.")
+            description = "Require this number of founding shards and exactly these groups, and join the missing ones.")
     private @Nullable Integer shards;
 
     @Option(names = "--have", paramLabel = "ADDRESS,...", description = "Servers whose data folders exist.")
@@ -99,9 +99,10 @@ final class SetupCommand implements Callable<Integer> {
 
     /** For scripts that know all servers, and start them after the line {@code joined}. */
     private int setUpExactly(ClusterWaiter waiting, ShardMap map, int wantedShards) {
-        if (map.shards() != wantedShards) {
-            throw new IllegalStateException("this cluster has " + map.shards() + " shards and not " + wantedShards
-                    + "; their number is fixed when a cluster is created: use --shards " + map.shards());
+        if (map.founders() != wantedShards) {
+            throw new IllegalStateException("the first map of this cluster has " + map.founders() + " shards and not "
+                    + wantedShards + "; use --shards " + map.founders()
+                    + ", and change their number with: raftkv ctl split, or merge");
         }
         SortedMap<Integer, List<String>> wanted = ShardMapCommands.groups(groups);
         SortedMap<Integer, List<String>> missing = new TreeMap<>(wanted);

@@ -145,7 +145,7 @@ final class ShardMapCommands {
     /** Returns the number of shards that each group receives, including shards of a group whose servers change. */
     private static Map<Integer, Integer> moves(ShardMap before, ShardMap now) {
         Map<Integer, Integer> moves = new TreeMap<>();
-        for (int shard = 0; shard < now.shards(); shard++) {
+        for (int shard = 0; shard < before.shards(); shard++) {
             int gid = now.gids().get(shard);
             if (gid != before.gids().get(shard) || !now.serversOf(shard).equals(before.serversOf(shard))) {
                 moves.merge(gid, 1, Integer::sum);

@@ -40,7 +40,7 @@ final class StatusCommand implements Callable<Integer> {
             ClusterInfo coordinator = session.coordinator().info();
             session.printSummary(view, coordinator);
             session.print(databases(
-                    DatabaseLayout.of(coordinator.databases()), view.map().shards()));
+                    DatabaseLayout.of(coordinator.databases()), view.map().founders()));
             if (!view.replicas().isEmpty()) {
                 Survival survival = Survival.of(view);
                 session.print(Table.text(session.console(), survival.severity(), survival.text()));
@@ -57,13 +57,13 @@ final class StatusCommand implements Callable<Integer> {
     }
 
     /** Describes where the databases of clients without cluster support lie. */
-    private static String databases(DatabaseLayout layout, int shards) {
+    private static String databases(DatabaseLayout layout, int founders) {
         if (layout == DatabaseLayout.TOGETHER) {
             return "databases: all in shard 0";
         }
         Map<Integer, List<String>> byShard = new TreeMap<>();
         for (int database = 0; database < DatabaseLayout.COUNT; database++) {
-            byShard.computeIfAbsent(layout.shardOf(database, shards), shard -> new ArrayList<>())
+            byShard.computeIfAbsent(layout.shardOf(database, founders), shard -> new ArrayList<>())
                     .add(Integer.toString(database));
         }
         return "databases: "
@@ -73,7 +73,11 @@ final class StatusCommand implements Callable<Integer> {
     }
 
     private List<String> table(ClusterView view) {
-        Table table = new Table("SHARD", "GROUP", "LEADER", "TERM", "REPLICAS", "LAG", "STATE").dispensable(3, 1);
+        List<String> head = new ArrayList<>(List.of("SHARD", "GROUP", "LEADER", "TERM", "REPLICAS", "LAG", "STATE"));
+        if (showsSlots(view)) {
+            head.add(head.size() - 1, "SLOTS");
+        }
+        Table table = new Table(head.toArray(String[]::new)).dispensable(3, 1);
         view.shards().stream()
                 .sorted(Comparator.comparing((ClusterView.Shard shard) -> view.severity(shard))
                         .reversed())
@@ -85,15 +89,23 @@ final class StatusCommand implements Callable<Integer> {
         ReplicaStatus status = shard.status();
         long known =
                 shard.servers().stream().filter(view.replicas()::containsKey).count();
-        table.row(
-                view.severity(shard),
+        List<Object> cells = new ArrayList<>(List.of(
                 shard.number(),
                 shard.gid() == 0 ? "-" : shard.gid(),
                 shard.leader() == null ? "-" : shard.leader(),
                 status == null ? "-" : status.term(),
                 known + "/" + shard.servers().size(),
                 status == null ? "-" : status.lag(),
-                view.description(shard));
+                view.description(shard)));
+        if (showsSlots(view)) {
+            cells.add(cells.size() - 1, shard.slots());
+        }
+        table.row(view.severity(shard), cells.toArray());
+    }
+
+    /** Until the first split or merge, all shards have the same share of the hash slots. */
+    private static boolean showsSlots(ClusterView view) {
+        return !view.map().layout().isFounding();
     }
 
     private static String json(ClusterView view) {
@@ -121,6 +133,7 @@ final class StatusCommand implements Callable<Integer> {
         fields.put("silent", view.silentMembers(shard));
         fields.put("state", view.state(shard));
         fields.put("in-place", shard.isInPlace());
+        fields.putAll(view.slotFields(shard));
         ReplicaStatus status = shard.status();
         if (status != null && shard.leader() != null) {
             fields.put("leader", shard.leader());

@@ -3,6 +3,7 @@ package io.raftkv.cli.ctl;
 import io.raftkv.cli.ClusterOptions;
 import io.raftkv.cli.ExitCode;
 import io.raftkv.overview.ClusterView;
+import io.raftkv.overview.MigrationProgress;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -10,8 +11,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "wait",
         description =
-                "Wait until each shard serves on the servers that the map assigns, and all its replicas have caught"
-                        + " up.",
+                "Wait until each shard serves on the servers that the map assigns, all its replicas have caught up, and all splits and merges have ended.",
         footer = "Example: wait --for 10m")
 final class WaitCommand implements Callable<Integer> {
     private final CtlSession session;
@@ -38,7 +38,9 @@ final class WaitCommand implements Callable<Integer> {
             ClusterWaiter waiting = new ClusterWaiter(session, ClusterOptions.duration("--for", longest), progress);
             waiting.forLeader();
             if (!leaderOnly) {
-                waiting.forShards(placedOnly ? ClusterView::misplaced : complete());
+                ClusterWaiter.Condition ready = placedOnly ? ClusterView::misplaced : complete();
+                waiting.forShards((view, shard) ->
+                        MigrationProgress.from(view, shard) == null ? ready.missing(view, shard) : view.state(shard));
             }
         }
         session.print("ok");

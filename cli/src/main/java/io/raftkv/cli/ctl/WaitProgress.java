@@ -3,6 +3,7 @@ package io.raftkv.cli.ctl;
 import io.raftkv.cli.Console;
 import io.raftkv.cli.ProgressLine;
 import io.raftkv.overview.ClusterView;
+import io.raftkv.overview.MigrationProgress;
 import io.raftkv.overview.ReplicaStatus;
 import io.raftkv.overview.ShardList;
 import java.io.InputStream;
@@ -49,6 +50,24 @@ final class WaitProgress implements AutoCloseable {
         line.show(text);
     }
 
+    /** Shows a bar before a text. It stays below 100 %, and never moves back. */
+    void show(double part, String text) {
+        best = Math.max(best, part);
+        show(bar(Math.min(best, 0.99)) + ", " + text);
+    }
+
+    /** Fills the bar, if there is one. */
+    void end(String text) {
+        if (!line.isEmpty()) {
+            show(bar(1) + ", " + text);
+        }
+    }
+
+    private static String bar(double part) {
+        int filled = (int) (BAR * part);
+        return "[" + "#".repeat(filled) + ".".repeat(BAR - filled) + "] " + (int) (100 * part) + " %";
+    }
+
     /** Ends the line. */
     @Override
     public void close() {
@@ -64,7 +83,10 @@ final class WaitProgress implements AutoCloseable {
         long total = 0;
         for (ClusterView.Shard shard : unready.keySet()) {
             ReplicaStatus status = shard.status();
-            if (status != null) {
+            MigrationProgress migration = MigrationProgress.from(view, shard);
+            if (migration != null) {
+                moved += migration.part();
+            } else if (status != null) {
                 moved += status.moved(shard.servers());
                 for (ReplicaStatus.Sending transfer : status.sending().values()) {
                     held += transfer.held();
@@ -77,14 +99,12 @@ final class WaitProgress implements AutoCloseable {
         // At most all but one while any shard is not ready.
         int count = Math.min(bestCount, shards.size() - (unready.isEmpty() ? 0 : 1));
         double part = unready.isEmpty() ? 1 : Math.min(best, 0.99);
-        int bar = (int) (BAR * part);
+
         String bytes = total == 0 ? "" : String.format(Locale.ROOT, ", %.1f of %.1f MB sent", held / 1e6, total / 1e6);
         return String.format(
                 Locale.ROOT,
-                "[%s%s] %d %%, %d of %d shards ready%s%s",
-                "#".repeat(bar),
-                ".".repeat(BAR - bar),
-                (int) (100 * part),
+                "%s, %d of %d shards ready%s%s",
+                bar(part),
                 count,
                 shards.size(),
                 bytes,
