@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.cli.ExitCode;
 import io.raftkv.cli.Run;
+import io.raftkv.kvserver.apply.SlotEntries;
+import io.raftkv.kvserver.apply.WriteParts;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.RaftOptions;
 import io.raftkv.raft.core.CommandBatch;
@@ -12,6 +14,7 @@ import io.raftkv.raft.core.GroupWrite;
 import io.raftkv.raft.core.HardState;
 import io.raftkv.raft.log.FileDisk;
 import io.raftkv.raft.log.SharedLog;
+import io.raftkv.raft.session.SessionCommand;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,8 +23,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Entry 2 of group 5 has two commands. */
+/** Entry 2 of group 5 has two commands. The later ones belong to migrations and large writes. */
 class SkipTranscriptTest {
+    private static final Bytes OTHER = SessionCommand.plain(Bytes.utf8("other"));
+
     @TempDir
     Path folder;
 
@@ -32,9 +37,18 @@ class SkipTranscriptTest {
             log.createReplica(5, 1);
             List<Entry> entries = List.of(
                     Entry.of(1, 2, Entry.encodeBody(Entry.Type.NO_OP, 7, 7, Bytes.EMPTY)),
-                    Entry.of(2, 2, CommandBatch.encodeBody(7, 7, List.of(Bytes.utf8("good"), Bytes.utf8("poison")))));
+                    Entry.of(2, 2, CommandBatch.encodeBody(7, 7, List.of(Bytes.utf8("good"), Bytes.utf8("poison")))),
+                    entry(3, SlotEntries.close(1), SlotEntries.reporting(OTHER)),
+                    entry(4, WriteParts.clear()),
+                    entry(5, WriteParts.part(SlotEntries.close(1), 4, 0), WriteParts.last(SlotEntries.close(1), 4)),
+                    entry(6, WriteParts.clear()),
+                    entry(7, WriteParts.part(OTHER, 6, 0), WriteParts.last(OTHER, 6)));
             log.append(List.of(new GroupWrite(5, new HardState(2, null), null, entries)), () -> {});
         }
+    }
+
+    private static Entry entry(long index, Bytes... commands) {
+        return Entry.of(index, 2, CommandBatch.encodeBody(7, 7, List.of(commands)));
     }
 
     private Run run(String... words) {
@@ -74,5 +88,21 @@ class SkipTranscriptTest {
         assertThat(several.err()).contains("has 2 commands, counted from 0; name the one that failed");
         assertThat(several.code()).isEqualTo(ExitCode.USAGE);
         assertThat(run("--index", "1").err()).contains("contains no commands");
+    }
+
+    @Test
+    void refusesCommandsThatMoveSlots() {
+        for (Run refused : List.of(
+                run("--index", "3", "--command", "0", "--execute"),
+                run("--index", "5", "--command", "0"),
+                run("--index", "5", "--command", "1"))) {
+            assertThat(refused.err()).contains("moves hash slots between shards");
+            assertThat(refused.code()).isEqualTo(ExitCode.FAILED);
+        }
+        assertThat(run("--index", "3", "--command", "0").code())
+                .as("it is still there")
+                .isEqualTo(ExitCode.FAILED);
+        assertThat(run("--index", "3", "--command", "1").code()).isEqualTo(ExitCode.OK);
+        assertThat(run("--index", "7", "--command", "1").code()).isEqualTo(ExitCode.OK);
     }
 }

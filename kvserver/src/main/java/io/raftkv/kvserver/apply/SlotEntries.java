@@ -127,18 +127,6 @@ public final class SlotEntries {
                         .toArray());
     }
 
-    /** Returns whether a command of the log moves slots. To skip it would lose keys, or give a slot to two shards. */
-    public static boolean movesSlots(Bytes command) {
-        int at = SessionCommand.payloadAt(command);
-        // The level, then the number as two bytes, the database, the count, and the length and the first byte of the
-        // first argument.
-        return at >= 0
-                && command.length() > at + 6
-                && command.byteAt(at + 1) == (byte) LoggedCommand.SLOTS
-                && command.byteAt(at + 2) == 1
-                && !(command.byteAt(at + 5) == 1 && command.byteAt(at + 6) == REPORT);
-    }
-
     private interface Fields {
         void writeTo(DataOutputStream out) throws IOException;
     }

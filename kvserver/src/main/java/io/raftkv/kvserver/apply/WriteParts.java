@@ -103,6 +103,16 @@ public final class WriteParts {
         return Decimal.valueOf(args[1]) == LAST;
     }
 
+    /** Returns the id of the write in the arguments of a part or a last entry; -1 for others. */
+    static long idIn(byte[][] args) {
+        return args.length > 2 ? Decimal.valueOf(args[2]) : -1;
+    }
+
+    /** Returns the beginning of the write if the arguments are those of its first part; otherwise null. */
+    static byte @Nullable [] headIn(byte[][] args) {
+        return args.length > 4 && Decimal.valueOf(args[3]) == 0 ? args[4] : null;
+    }
+
     /** Applies an entry that is not the last one. */
     static RespValue apply(EntryInfo entry, byte[][] args, Engine engine) {
         long subcommand = Decimal.valueOf(args[1]);
