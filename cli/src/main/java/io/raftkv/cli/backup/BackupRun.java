@@ -7,6 +7,7 @@ import io.raftkv.cli.transfer.ClusterServers;
 import io.raftkv.cli.transfer.Destination;
 import io.raftkv.cli.transfer.ServerLink;
 import io.raftkv.cli.transfer.ShardCopy;
+import io.raftkv.cli.transfer.SlotWalk;
 import io.raftkv.cli.transfer.TransferProgress;
 import io.raftkv.cli.transfer.Uploader;
 import io.raftkv.cli.transfer.WholeFile;
@@ -16,10 +17,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.DoubleUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,7 +55,7 @@ final class BackupRun {
                 throw new IllegalArgumentException(
                         location + " is not empty; choose another folder, or use --keep for several backups in one");
             }
-            Manifest empty = new Manifest(id, now, cluster.routing().map().shards(), false, List.of(), null);
+            Manifest empty = new Manifest(id, now, cluster.routing().map().founders(), false, List.of(), null);
             empty.write(folder);
             return empty;
         } else if (known.isComplete()) {
@@ -89,11 +92,20 @@ final class BackupRun {
         // Servers of an earlier level know only the format of Redis 7.0, and have no more than it holds.
         List<String> options = cluster.level() < Capacity.LEVEL ? List.of("SCRIPTS") : List.of("SCRIPTS", "EXACT");
         try (TransferProgress progress = new TransferProgress(console, "backup")) {
+            SlotWalk.run(
+                    cluster,
+                    manifest.slots(),
+                    step -> copy(
+                            new ShardCopy(cluster, step.shard(), ShardCopy.KEYS, step.slots(), options),
+                            progress,
+                            part -> step.progress(part) / 2));
             for (int shard = 0; shard < manifest.shards(); shard++) {
-                for (String databases : List.of(ShardCopy.KEYS, ShardCopy.DATABASES)) {
-                    if (!manifest.contains(shard, databases)) {
-                        copy(new ShardCopy(cluster, shard, databases, options), progress);
-                    }
+                int done = shard;
+                if (!manifest.contains(shard, ShardCopy.DATABASES)) {
+                    copy(
+                            new ShardCopy(cluster, shard, ShardCopy.DATABASES, null, options),
+                            progress,
+                            part -> (1 + (done + part) / manifest.shards()) / 2);
                 }
             }
         }
@@ -107,24 +119,30 @@ final class BackupRun {
                 more);
     }
 
-    private void copy(ShardCopy shard, TransferProgress progress) throws IOException {
-        boolean isPlain = shard.databases().equals(ShardCopy.DATABASES);
-        String name = (isPlain ? "databases-" : "keys-") + shard.shard() + ".rdb";
+    /**
+     * Returns the hash slots that it has saved.
+     *
+     * @param whole computes the progress of the backup from that of this file
+     */
+    private BitSet copy(ShardCopy shard, TransferProgress progress, DoubleUnaryOperator whole) throws IOException {
+        String name = manifest.newName(shard.shard(), shard.databases());
+        ShardCopy.Facts facts;
         Path draft = folder.draft(name);
         try (RdbFile file = new RdbFile(draft)) {
             FileCopy copy = new FileCopy(file);
-            ShardCopy.Facts facts = copy.add(shard, (records, part) -> {
+            facts = copy.add(shard, (records, part) -> {
                 bytes += records.length;
-                progress.show((shard.shard() + ((isPlain ? 1 : 0) + part) / 2) / manifest.shards(), bytes);
+                progress.show(whole.applyAsDouble(part), bytes);
             });
-            if (isPlain && copy.keys() == 0) {
-                return; // Most shards have no databases.
+            if (facts.slots().isEmpty() && copy.keys() == 0) {
+                return facts.slots(); // Most shards have no databases, and the wanted slots may be elsewhere.
             }
             long length = file.finish();
             manifest = manifest.with(new Manifest.Part(
                     name,
                     shard.shard(),
                     shard.databases(),
+                    facts.slots(),
                     facts.index(),
                     Instant.ofEpochMilli(facts.timeMs()),
                     copy.keys(),
@@ -133,6 +151,7 @@ final class BackupRun {
         }
         manifest.write(folder);
         folder.put(name);
+        return facts.slots();
     }
 
     /** The coordinator comes last, so that its counters are at least those that the keys contain. */

@@ -6,12 +6,10 @@ import io.raftkv.cli.ExitCode;
 import io.raftkv.cli.Units;
 import io.raftkv.cli.transfer.ClusterServers;
 import io.raftkv.cli.transfer.DatabaseOptions;
-import io.raftkv.cli.transfer.ShardCopy;
 import io.raftkv.cli.transfer.TransferProgress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -24,7 +22,7 @@ import picocli.CommandLine.Parameters;
         name = "export",
         description = {
             "Write all keys, scripts and functions into an RDB file, which Redis 7.0 and newer can load; with deadlines of hash fields, 7.4 and newer.",
-            "The cluster serves meanwhile. The keys of each shard are those of one moment."
+            "The cluster serves meanwhile. The keys of each hash slot or database are those of one moment."
         },
         footer = {"", "Example: raftkv export dump.rdb"})
 public final class ExportCommand implements Callable<Integer> {
@@ -56,15 +54,13 @@ public final class ExportCommand implements Callable<Integer> {
         try (ClusterServers cluster = new ClusterServers(options.resolve(console));
                 RdbFile out = new RdbFile(file);
                 TransferProgress progress = new TransferProgress(console, "exporting")) {
-            List<ShardCopy> shards = databases.in(cluster, false).shards();
+
             FileCopy copy = new FileCopy(out);
             long[] bytes = {0};
-            for (ShardCopy shard : shards) {
-                copy.add(shard, (records, part) -> {
-                    bytes[0] += records.length;
-                    progress.show((shard.shard() + part) / shards.size(), bytes[0]);
-                });
-            }
+            copy.add(databases.in(cluster, false), (records, part) -> {
+                bytes[0] += records.length;
+                progress.show(part, bytes[0]);
+            });
             long size = out.finish();
             progress.end();
             console.out()

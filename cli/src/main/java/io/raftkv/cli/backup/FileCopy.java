@@ -1,6 +1,7 @@
 package io.raftkv.cli.backup;
 
 import io.raftkv.cli.transfer.Inspection;
+import io.raftkv.cli.transfer.Keyspace;
 import io.raftkv.cli.transfer.ShardCopy;
 import io.raftkv.cli.transfer.Visitor;
 import io.raftkv.rdb.RdbRecord;
@@ -25,10 +26,19 @@ final class FileCopy implements Visitor {
 
     /** Adds a shard to the file. */
     ShardCopy.Facts add(ShardCopy shard, ShardCopy.Listener progress) throws IOException {
-        return shard.read(this, (records, part) -> {
+        return shard.read(this, writing(progress));
+    }
+
+    /** Adds all keys of a keyspace to the file. */
+    void add(Keyspace keyspace, ShardCopy.Listener progress) throws IOException {
+        keyspace.read(this, writing(progress));
+    }
+
+    private ShardCopy.Listener writing(ShardCopy.Listener progress) {
+        return (records, part) -> {
             file.write(records);
             progress.received(records, part);
-        });
+        };
     }
 
     long keys() {

@@ -5,15 +5,22 @@ import static io.raftkv.cli.backup.JsonFields.number;
 import static io.raftkv.cli.backup.JsonFields.text;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import io.raftkv.cli.transfer.ShardCopy;
 import io.raftkv.overview.Json;
+import io.raftkv.protocol.SlotOwners;
+import io.raftkv.protocol.SlotSets;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param cluster the id of the cluster
  * @param created when the backup began. Every write that was acknowledged before is contained
- * @param shards the number of shards of the cluster
+ * @param shards the number of shards with which the cluster was created. Only these have databases
  * @param isComplete whether all files are there
  * @param coordinator the SHA-256 of the file {@value CoordinatorBackup#NAME}, or null if the backup has none
  */
@@ -34,20 +41,29 @@ record Manifest(
         List<Part> files,
         @Nullable String coordinator) {
     static final String NAME = "backup.json";
-    /** Format 1 has no file of the coordinator, and no type after Redis 7.0. */
-    private static final long FORMAT = 2;
+    /** Format 1 has no file of the coordinator, and no type after Redis 7.0. Before format 3, a shard has its founding slots. */
+    private static final long FORMAT = 3;
 
-    private static final String PART_NAME = "[a-z]+-\\d+\\.rdb";
+    private static final String PART_NAME = "[a-z]+-\\d+(-\\d+)?\\.rdb";
 
     /**
      * A file.
      *
      * @param databases {@code KEYS} for those of cluster clients, {@code DATABASES} for the databases of other clients
+     * @param slots the hash slots whose keys the file has, each in one file of the backup; empty for {@code DATABASES}
      * @param index that of the last log entry whose effects are contained
      * @param time of this entry
      */
     record Part(
-            String name, int shard, String databases, long index, Instant time, long keys, long bytes, String sha256) {}
+            String name,
+            int shard,
+            String databases,
+            BitSet slots,
+            long index,
+            Instant time,
+            long keys,
+            long bytes,
+            String sha256) {}
 
     Manifest {
         files = List.copyOf(files);
@@ -77,6 +93,24 @@ record Manifest(
         return files.stream().anyMatch(file -> file.shard == shard && file.databases.equals(databases));
     }
 
+    /** Returns the hash slots of all files, in a new set. */
+    BitSet slots() {
+        BitSet slots = new BitSet();
+        files.forEach(file -> slots.or(file.slots));
+        return slots;
+    }
+
+    /** Returns a name that no file has. A shard is read again if slots have reached it meanwhile. */
+    String newName(int shard, String databases) {
+        String stem = databases.toLowerCase(Locale.ROOT) + "-" + shard;
+        Set<String> taken = files.stream().map(Part::name).collect(Collectors.toSet());
+        String name = stem + ".rdb";
+        for (int number = 2; taken.contains(name); number++) {
+            name = stem + "-" + number + ".rdb";
+        }
+        return name;
+    }
+
     long keys() {
         return files.stream().mapToLong(Part::keys).sum();
     }
@@ -100,7 +134,7 @@ record Manifest(
             List<Part> files = new ArrayList<>();
             if (map.get("files") instanceof List<?> list) {
                 for (Object item : list) {
-                    files.add(part(map(item)));
+                    files.add(part(map(item), map));
                 }
             }
             return new Manifest(
@@ -115,7 +149,7 @@ record Manifest(
         }
     }
 
-    private static Part part(Map<?, ?> map) {
+    private static Part part(Map<?, ?> map, Map<?, ?> manifest) {
         String name = text(map, "name");
         if (!name.matches(PART_NAME)) {
             throw new IllegalArgumentException("'" + name + "' is no file of a backup");
@@ -124,11 +158,21 @@ record Manifest(
                 name,
                 (int) number(map, "shard"),
                 text(map, "databases"),
+                slots(map, manifest),
                 number(map, "index"),
                 Instant.parse(text(map, "time")),
                 number(map, "keys"),
                 number(map, "bytes"),
                 text(map, "sha256"));
+    }
+
+    private static BitSet slots(Map<?, ?> part, Map<?, ?> manifest) {
+        if (!text(part, "databases").equals(ShardCopy.KEYS)) {
+            return new BitSet();
+        }
+        return number(manifest, "format") >= 3
+                ? SlotSets.parse(text(part, "slots"))
+                : SlotOwners.founding((int) number(manifest, "shards")).slotsOf((int) number(part, "shard"));
     }
 
     /** Replaces the manifest of a folder. */
@@ -149,6 +193,7 @@ record Manifest(
         map.put("name", file.name);
         map.put("shard", file.shard);
         map.put("databases", file.databases);
+        map.put("slots", SlotSets.text(file.slots));
         map.put("index", file.index);
         map.put("time", file.time);
         map.put("keys", file.keys);

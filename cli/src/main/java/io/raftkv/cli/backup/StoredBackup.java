@@ -4,9 +4,12 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import io.raftkv.cli.Console;
 import io.raftkv.cli.transfer.RdbFiles;
 import io.raftkv.cli.transfer.ShardCopy;
+import io.raftkv.protocol.KeySlot;
+import io.raftkv.protocol.SlotSets;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.BitSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -27,12 +30,7 @@ record StoredBackup(
             throw new IOException("the backup in " + folder.location("")
                     + " was interrupted; complete it with: raftkv backup " + folder.location(""));
         }
-        for (int shard = 0; shard < manifest.shards(); shard++) {
-            if (!manifest.contains(shard, ShardCopy.KEYS)) {
-                throw new IOException(
-                        folder.location(Manifest.NAME) + " is damaged: it names no file of shard " + shard);
-            }
-        }
+        requireEachSlotOnce(folder, manifest);
         Set<String> present = folder.files().keySet();
         Stream<String> names = manifest.files().stream().map(Manifest.Part::name);
         for (String name : Stream.concat(
@@ -43,6 +41,21 @@ record StoredBackup(
             }
         }
         return new StoredBackup(folder, manifest, readCoordinator(folder, manifest.coordinator()));
+    }
+
+    private static void requireEachSlotOnce(BackupStore folder, Manifest manifest) throws IOException {
+        BitSet missing = SlotSets.all();
+        missing.andNot(manifest.slots());
+        if (!missing.isEmpty()) {
+            throw new IOException(folder.location(Manifest.NAME) + " is damaged: it names no file with the hash slots "
+                    + SlotSets.text(missing));
+        } else if (manifest.files().stream()
+                        .mapToInt(file -> file.slots().cardinality())
+                        .sum()
+                > KeySlot.SLOTS) {
+            throw new IOException(
+                    folder.location(Manifest.NAME) + " is damaged: it names two files with the same hash slot");
+        }
     }
 
     private static @Nullable CoordinatorBackup readCoordinator(BackupStore folder, @Nullable String sha256)

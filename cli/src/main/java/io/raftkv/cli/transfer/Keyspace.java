@@ -5,6 +5,7 @@ import io.raftkv.config.DatabasePolicies;
 import io.raftkv.config.EvictionPolicy;
 import io.raftkv.config.EvictionSettings;
 import java.io.IOException;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -58,37 +59,50 @@ public record Keyspace(
                         : new ClusterDestination(cluster.config()));
     }
 
-    /** Returns one copy for each shard. The first one has the scripts, which all shards share. */
-    public List<ShardCopy> shards() throws IOException {
-        String databases = database != null ? database.toString() : isPlain ? ShardCopy.DATABASES : ShardCopy.KEYS;
-        return IntStream.range(0, cluster.routing().map().shards())
-                .mapToObj(
-                        shard -> new ShardCopy(cluster, shard, databases, shard == 0 ? List.of("SCRIPTS") : List.of()))
-                .toList();
+    /** Reads all keys once, and the scripts. The keys of a hash slot or a database are from one moment. */
+    public void read(Visitor visitor, TransferProgress progress) throws IOException {
+        long[] bytes = {0};
+        read(visitor, (records, part) -> {
+            bytes[0] += records.length;
+            progress.show(part, bytes[0]);
+        });
     }
 
-    /** Reads all keys. Those of each shard are from one moment. */
-    public void read(Visitor visitor, TransferProgress progress) throws IOException {
-        List<ShardCopy> shards = shards();
-        long[] bytes = {0};
-        for (ShardCopy copy : shards) {
-            copy.read(visitor, (records, part) -> {
-                bytes[0] += records.length;
-                progress.show((copy.shard() + part) / shards.size(), bytes[0]);
-            });
+    /** As the method before. The listener receives the progress of the whole. */
+    public void read(Visitor visitor, ShardCopy.Listener listener) throws IOException {
+        if (isPlain || database != null) {
+            readDatabases(visitor, listener);
+            return;
         }
+        SlotWalk.run(cluster, new BitSet(), step -> new ShardCopy(
+                        cluster, step.shard(), ShardCopy.KEYS, step.slots(), options(step.done() == 0))
+                .read(visitor, (records, part) -> listener.received(records, step.progress(part)))
+                .slots());
+    }
+
+    private void readDatabases(Visitor visitor, ShardCopy.Listener listener) throws IOException {
+        String databases = database != null ? database.toString() : ShardCopy.DATABASES;
+        int founders = cluster.routing().map().founders();
+        for (int shard = 0; shard < founders; shard++) {
+            int done = shard;
+            new ShardCopy(cluster, shard, databases, null, options(shard == 0))
+                    .read(visitor, (records, part) -> listener.received(records, (done + part) / founders));
+        }
+    }
+
+    /** All shards have the same scripts, so only the first one is asked for them. */
+    private static List<String> options(boolean isFirst) {
+        return isFirst ? List.of("SCRIPTS") : List.of();
     }
 
     /** Returns whether there is a key that has not expired. */
     public boolean hasKeys() throws IOException {
         try {
-            for (ShardCopy copy : shards()) {
-                copy.read(
-                        (number, value) -> {
-                            throw new Found();
-                        },
-                        (records, part) -> {});
-            }
+            read(
+                    (number, value) -> {
+                        throw new Found();
+                    },
+                    (records, part) -> {});
             return false;
         } catch (Found e) {
             return true;

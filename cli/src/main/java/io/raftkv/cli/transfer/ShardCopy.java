@@ -1,6 +1,9 @@
 package io.raftkv.cli.transfer;
 
 import io.raftkv.config.HostPort;
+import io.raftkv.protocol.Migration;
+import io.raftkv.protocol.ShardRouting;
+import io.raftkv.protocol.SlotSets;
 import io.raftkv.rdb.RdbReader;
 import io.raftkv.resp.Fields;
 import io.raftkv.resp.RespValue;
@@ -8,6 +11,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -18,9 +22,15 @@ import org.jspecify.annotations.Nullable;
  * Reads databases of one shard, as they were at one moment. {@code RKV.BACKUP} describes the requests.
  *
  * @param databases {@link #KEYS}, {@link #DATABASES}, or the number of a database
+ * @param slots the wanted hash slots of {@link #KEYS}; null for databases, which never move
  * @param options further arguments of {@code RKV.BACKUP OPEN}
  */
-public record ShardCopy(ClusterServers cluster, int shard, String databases, List<String> options) {
+public record ShardCopy(
+        ClusterServers cluster,
+        int shard,
+        String databases,
+        @Nullable BitSet slots,
+        List<String> options) {
     /** The keys of cluster clients. */
     public static final String KEYS = "KEYS";
     /** All databases of clients without cluster support. */
@@ -35,8 +45,9 @@ public record ShardCopy(ClusterServers cluster, int shard, String databases, Lis
      *
      * @param index that of the last log entry whose effects are contained
      * @param timeMs the time of this entry, in ms since 1970
+     * @param slots those of the wanted hash slots that the shard served then
      */
-    public record Facts(long index, long timeMs) {}
+    public record Facts(long index, long timeMs, BitSet slots) {}
 
     /** Receives the bytes of the records as they arrive. */
     @FunctionalInterface
@@ -57,9 +68,10 @@ public record ShardCopy(ClusterServers cluster, int shard, String databases, Lis
     /** Reads from the first server that can do it, a follower if possible. */
     public Facts read(Visitor visitor, Listener listener) throws IOException {
         Throwable last = new IOException("it has no servers");
-        for (HostPort server : ClusterServers.serversOf(cluster.routing(), shard)) {
+        ShardRouting routing = cluster.routing();
+        for (HostPort server : ClusterServers.serversOf(routing, shard)) {
             visitor.mark();
-            try (Records records = new Records(server, listener)) {
+            try (Records records = new Records(server, routing.level() >= Migration.LEVEL, listener)) {
                 RdbReader.read(records, Source.PART_BYTES, visitor.from(0));
                 return Objects.requireNonNull(records.facts);
             } catch (ServerFailure e) {
@@ -75,6 +87,7 @@ public record ShardCopy(ClusterServers cluster, int shard, String databases, Lis
     /** The records of one server, as a file. */
     private final class Records extends InputStream {
         private final HostPort server;
+        private final boolean canSlotsMove;
         private final Listener listener;
         private @Nullable ServerLink link;
         private @Nullable Facts facts;
@@ -88,8 +101,9 @@ public record ShardCopy(ClusterServers cluster, int shard, String databases, Lis
         private boolean hasEnded;
         private ByteArrayInputStream present = new ByteArrayInputStream(HEAD);
 
-        Records(HostPort server, Listener listener) {
+        Records(HostPort server, boolean canSlotsMove, Listener listener) {
             this.server = server;
+            this.canSlotsMove = canSlotsMove;
             this.listener = listener;
         }
 
@@ -121,15 +135,27 @@ public record ShardCopy(ClusterServers cluster, int shard, String databases, Lis
             }
         }
 
+        /** Servers of earlier levels know no SLOTS. Their shards have all the slots that the map names. */
+        private void open() throws IOException {
+            List<String> open = new ArrayList<>(List.of("RKV.BACKUP", "OPEN", Integer.toString(shard), databases));
+            open.addAll(options);
+            if (slots != null && canSlotsMove) {
+                open.addAll(List.of("SLOTS", SlotSets.text(slots)));
+            }
+            Fields opened = Fields.of(link().call(open.toArray(String[]::new)));
+            String served = opened.text("slots");
+            facts = new Facts(
+                    opened.number("index"),
+                    opened.number("time"),
+                    served != null ? SlotSets.parse(served) : Objects.requireNonNullElseGet(slots, BitSet::new));
+            backup = Long.toString(opened.number("backup"));
+            keys = opened.number("keys");
+        }
+
         /** Returns the next part, or null at the end. */
         private byte @Nullable [] next() throws IOException {
             if (facts == null) {
-                List<String> open = new ArrayList<>(List.of("RKV.BACKUP", "OPEN", Integer.toString(shard), databases));
-                open.addAll(options);
-                Fields opened = Fields.of(link().call(open.toArray(String[]::new)));
-                facts = new Facts(opened.number("index"), opened.number("time"));
-                backup = Long.toString(opened.number("backup"));
-                keys = opened.number("keys");
+                open();
             }
             RespValue reply = part(nextPart++);
             if (reply.isNull()) {

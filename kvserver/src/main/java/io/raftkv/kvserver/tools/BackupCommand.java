@@ -1,17 +1,22 @@
 package io.raftkv.kvserver.tools;
 
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.dump.ShardDump;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.protocol.SlotSets;
 import io.raftkv.raft.MemoryState;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.Fields;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -21,7 +26,6 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,12 +34,16 @@ import org.slf4j.LoggerFactory;
  * Executes RKV.BACKUP, by which a client copies a shard while it serves:
  *
  * <pre>
- * OPEN shard KEYS|DATABASES|database [SCRIPTS] [EXACT]   freezes the shard. Returns the number of the backup, and facts about it
- * READ backup part                                       returns a part, see {@link BackupStream#read}
- * CLOSE backup                                           releases the frozen state
+ * OPEN shard KEYS|DATABASES|database [SCRIPTS] [EXACT] [SLOTS 0-99,105]
+ *                    freezes the shard. Returns the number of the backup, and facts about it
+ * READ backup part   returns a part, see {@link BackupStream#read}
+ * CLOSE backup       releases the frozen state
  * </pre>
  *
  * <p>Without {@code EXACT}, streams lack the time at which each consumer last got an entry, so that Redis 7.0 can read them.
+ *
+ * <p>{@code SLOTS} selects among the {@code KEYS}. The reply names those of these slots that the frozen state served, and the client asks other
+ * shards for the rest. Clients without {@code SLOTS} know only the founding shards, so they are refused once a split or merge has begun.
  *
  * <p>Any replica can do this. A follower has more time for it than the leader.
  *
@@ -57,6 +65,45 @@ final class BackupCommand implements CommandHandler {
             new SynchronousQueue<>(),
             new DefaultThreadFactory("raftkv-kvserver-backup", true, Thread.MIN_PRIORITY));
 
+    /** The arguments of OPEN behind the shard. The slots are null without SLOTS. */
+    private record Request(
+            ShardDump.Databases databases, @Nullable BitSet slots, List<String> flags) {
+        static Request parse(byte[][] args) throws CommandException {
+            ShardDump.Databases databases = ShardDump.Databases.parse(args[3]);
+            boolean hasSlots = databases.equals(ShardDump.Databases.OF_CLUSTER)
+                    && args.length >= 6
+                    && CommandSpec.lowerCase(args[args.length - 2]).equals("slots");
+            List<String> flags = Arrays.stream(args, 4, args.length - (hasSlots ? 2 : 0))
+                    .map(CommandSpec::lowerCase)
+                    .toList();
+            if (!Set.of("scripts", "exact").containsAll(flags)) {
+                throw new CommandException("ERR syntax error");
+            }
+            try {
+                return new Request(
+                        databases,
+                        hasSlots ? SlotSets.parse(new String(args[args.length - 1], StandardCharsets.US_ASCII)) : null,
+                        flags);
+            } catch (IllegalArgumentException e) {
+                throw new CommandException("ERR " + e.getMessage());
+            }
+        }
+
+        boolean assumesFoundingSlots() {
+            return slots == null && databases.equals(ShardDump.Databases.OF_CLUSTER);
+        }
+
+        ShardDump.Content content(Ownership ownership) {
+            BitSet selected = slots == null ? SlotSets.all() : ownership.served();
+            if (slots != null) {
+                selected.and(slots);
+            }
+            // The scripts of a shard without slots may be old.
+            return new ShardDump.Content(
+                    databases, selected, flags.contains("scripts") && !selected.isEmpty(), flags.contains("exact"));
+        }
+    }
+
     BackupCommand(ShardTable table) {
         this.table = table;
     }
@@ -77,8 +124,9 @@ final class BackupCommand implements CommandHandler {
                 }
                 reply.ok();
             } else {
-                throw new CommandException("ERR use RKV.BACKUP OPEN shard KEYS|DATABASES|database [SCRIPTS] [EXACT], "
-                        + "RKV.BACKUP READ backup part, or RKV.BACKUP CLOSE backup");
+                throw new CommandException(
+                        "ERR use RKV.BACKUP OPEN shard KEYS|DATABASES|database [SCRIPTS] [EXACT] [SLOTS ranges], "
+                                + "RKV.BACKUP READ backup part, or RKV.BACKUP CLOSE backup");
             }
         } catch (CommandException e) {
             reply.send(e.reply());
@@ -95,19 +143,13 @@ final class BackupCommand implements CommandHandler {
 
     private void open(byte[][] args, Reply reply) throws CommandException {
         long shard = Decimal.parse(args[2]);
-        ShardDump.Databases databases = ShardDump.Databases.parse(args[3]);
-        List<String> words = Stream.of(args).skip(4).map(CommandSpec::lowerCase).toList();
-        if (!Set.of("scripts", "exact").containsAll(words)) {
-            throw new CommandException("ERR syntax error");
-        }
-        ShardDump.Content content =
-                new ShardDump.Content(databases, words.contains("scripts"), words.contains("exact"));
+        Request request = Request.parse(args);
         ShardGroup group = table.group(shard);
         if (group == null) {
             throw new CommandException("ERR this server has no replica of shard " + shard);
         }
         group.dump(
-                dump -> open(group, dump, content, reply),
+                dump -> open(group, dump, request, reply),
                 failure -> reply.error("TRYAGAIN shard " + shard + ": " + failure.getMessage()));
     }
 
@@ -120,8 +162,17 @@ final class BackupCommand implements CommandHandler {
                 : null;
     }
 
-    /** Runs on the loop of the shard. */
-    private void open(ShardGroup group, ShardDump dump, ShardDump.Content content, Reply reply) {
+    /** Runs on the loop of the shard, in the task that froze the state. So the slots of the shard are those of this state. */
+    private void open(ShardGroup group, ShardDump dump, Request request, Reply reply) {
+        Ownership ownership = group.ownership();
+        if (request.assumesFoundingSlots()
+                && (ownership.hasChanged() || !table.state().map().layout().isFounding())) {
+            dump.close();
+            reply.error(
+                    "ERR shards of this cluster were split or merged, so this program would miss keys; use raftkv of the release of the servers");
+            return;
+        }
+        ShardDump.Content content = request.content(ownership);
         streams.values().removeIf(BackupStream::isAbandoned);
         long id = lastId.incrementAndGet();
         boolean hadMemory = table.memory().state() == MemoryState.FREE;
@@ -131,7 +182,10 @@ final class BackupCommand implements CommandHandler {
                 .add("backup", id)
                 .add("index", dump.index())
                 .add("time", dump.timeMs())
-                .add("keys", dump.keys(content.databases()));
+                .add("keys", dump.keys(content));
+        if (request.slots != null) {
+            facts.add("slots", SlotSets.text(content.slots()));
+        }
         try {
             encoders.execute(() -> {
                 try {

@@ -9,10 +9,12 @@ import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Position;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.KeySlot;
 import io.raftkv.rdb.DumpOutput;
 import io.raftkv.rdb.RdbCode;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.IntStream;
@@ -64,9 +66,10 @@ public final class ShardDump implements AutoCloseable {
     /**
      * What a file contains.
      *
+     * @param slots the hash slots whose keys are written; nobody changes the set
      * @param isExact whether streams may have an encoding after Redis 7.0 to keep the times of their consumers
      */
-    public record Content(Databases databases, boolean hasScripts, boolean isExact) {}
+    public record Content(Databases databases, BitSet slots, boolean hasScripts, boolean isExact) {}
 
     /** Freezes the present state. {@link #close} has to follow. */
     public ShardDump(Engine engine, Scripts scripts, long index) {
@@ -88,8 +91,21 @@ public final class ShardDump implements AutoCloseable {
     }
 
     /** Returns the number of keys, with expired ones that were not removed yet. */
-    public long keys(Databases databases) {
-        return numbers(databases).mapToLong(number -> data.read(number).size()).sum();
+    public long keys(Content content) {
+        return numbers(content.databases)
+                .mapToLong(number -> count(data.read(number), content.slots))
+                .sum();
+    }
+
+    private static long count(View view, BitSet slots) {
+        long keys = 0;
+        for (int first = slots.nextSetBit(0), end; first >= 0; first = slots.nextSetBit(end)) {
+            end = slots.nextClearBit(first);
+            keys += end - first == KeySlot.SLOTS
+                    ? view.size()
+                    : view.count(Position.firstOf(first), Position.firstOf(end));
+        }
+        return keys;
     }
 
     private static IntStream numbers(Databases databases) {
@@ -117,23 +133,28 @@ public final class ShardDump implements AutoCloseable {
         }
         numbers(databases).forEach(number -> {
             View view = data.read(number);
-            if (view.size() > 0) {
+            long keys = count(view, content.slots);
+            if (keys > 0) {
                 out.type(RdbCode.DATABASE);
                 out.length(number - databases.first + databases.fileNumber);
                 out.type(RdbCode.SIZES);
-                out.length(view.size());
+                out.length(keys);
                 out.length(0); // The keys with a deadline, which is a hint only.
-                write(view, content.isExact, out);
+                BitSet slots = content.slots;
+                for (int first = slots.nextSetBit(0), end; first >= 0; first = slots.nextSetBit(end)) {
+                    end = slots.nextClearBit(first);
+                    write(view, Position.firstOf(first), Position.firstOf(end), content.isExact, out);
+                }
             }
         });
         out.flush();
     }
 
-    private void write(View view, boolean isExact, DumpOutput out) {
+    private void write(View view, long from, long to, boolean isExact, DumpOutput out) {
         List<Key> page = new ArrayList<>();
         long count = written;
-        for (long at = 0; at != Position.END; ) {
-            at = view.scan(at, Position.END, PAGE_KEYS, page::add);
+        for (long at = from; at != to; ) {
+            at = view.scan(at, to, PAGE_KEYS, page::add);
             for (Key key : page) {
                 write(view, key, isExact, out);
                 written = ++count;
