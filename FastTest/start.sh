@@ -24,7 +24,7 @@ Options for a new cluster:
   --coordinators N        number of coordinator nodes: 1, 3 or 5 (default 3)
   --groups N              number of groups of servers; 0 starts only coordinators (default 2)
   --replicas N            servers in each group (default 3)
-  --shards N              number of shards (default 16)
+  --shards N              number of shards of a new cluster (default 16)
   --reads strict|lease    how leaders confirm reads, see docs/operations.md (default strict)
   --coordinator-port P    port of the first coordinator; the others use the following ports (default 50000)
   --server-port P         port of the first server; the others use the following ports (default 7001)
