@@ -91,7 +91,7 @@ class DashboardTest {
 
     @Test
     @Tag("full")
-    void anOperatorMovesAShardInTheBrowser() throws Exception {
+    void anOperatorMovesAndSplitsAShardInTheBrowser() throws Exception {
         try (Browser browser = new Browser(folder.resolve("browser"), "http://" + admin + "/#cluster/0")) {
             browser.awaitText("2 shards: all serving");
             browser.awaitText("Shard 0 serves.");
@@ -104,6 +104,12 @@ class DashboardTest {
             browser.click("Go ahead");
             browser.awaitText("The change has begun.");
             assertThat(client.query().gids().get(0)).isEqualTo(3 - gid);
+            browser.click("Close");
+            browser.awaitText("2 shards: all serving");
+            browser.click("Split");
+            browser.awaitText("hash slots to a new shard in group " + (3 - gid));
+            browser.click("Go ahead");
+            browser.awaitText("3 shards: all serving");
             browser.click("Load");
             browser.awaitText("writes per second");
         }

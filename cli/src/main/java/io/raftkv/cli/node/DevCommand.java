@@ -36,7 +36,7 @@ public final class DevCommand implements Callable<Integer> {
     @Option(names = "--coordinators", paramLabel = "N", description = "The number of coordinator nodes. Default: 1.")
     private int coordinators = 1;
 
-    @Option(names = "--shards", paramLabel = "N", description = "The number of shards. Default: 4.")
+    @Option(names = "--shards", paramLabel = "N", description = "The number of shards of a new cluster. Default: 4.")
     private int shards = 4;
 
     @Option(

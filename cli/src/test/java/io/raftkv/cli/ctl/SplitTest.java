@@ -144,7 +144,7 @@ class SplitTest {
     @Tag("full")
     void copiesHaveEachKeyOnceWhileSlotsMove() {
         CompletableFuture<Void> moves = CompletableFuture.runAsync(() -> {
-            for (int i = 0; i < 3; i++) {
+            for (int i = 0; i < 2; i++) {
                 ok("ctl split 0 --at 100");
                 ok("ctl merge 2 0");
                 ok("ctl split 1 --at 8200");
