@@ -81,12 +81,18 @@ class SplitTest {
     }
 
     @Test
-    void splitsAndMergesAShard() {
+    void splitsAndMergesAShard() throws IOException {
         assertThat(ok("ctl split 0 --at 5000")).isEqualTo("moved slots 5000-8191 from shard 0 to shard 2\n");
         assertThat(ok("ctl slots --ranges")).containsPattern("(?m)^ *2 .* 3192 +5000-8191$");
         assertThat(ok("ctl slots")).as("the form that scripts know").matches("(\\d \\S+\n)+");
         assertThat(ok("ctl info")).contains(" 3 shards,");
-        assertThat(ok("ctl bigkeys --count 100").lines().distinct()).hasSize(101);
+        assertThat(ok("ctl bigkeys --count 100").lines()).hasSize(101).doesNotHaveDuplicates();
+        try (ClusterServers cluster = new ClusterServers(config())) {
+            assertThatIOException()
+                    .as("a program that knows no splits")
+                    .isThrownBy(() -> cluster.ask(link -> link.call("RKV.BACKUP", "OPEN", "1", "KEYS")))
+                    .withMessageContaining("would miss keys");
+        }
 
         assertThat(ok("ctl merge 2 0 --no-wait")).isEqualTo("ok\n");
         ok("ctl wait");
@@ -107,6 +113,7 @@ class SplitTest {
     }
 
     @Test
+    @Tag("full")
     void aBackupContinuesAfterItsSlotsHaveMoved() throws IOException {
         ok("backup --keys-only " + folder);
         interruptBefore("keys-1.rdb");
@@ -127,17 +134,6 @@ class SplitTest {
                         .replace("\"complete\":true", "\"complete\":false")
                         .replaceFirst(",\\s*\\{\"name\":\"" + name + "[^}]*}", ""));
         Files.delete(folder.resolve(name));
-    }
-
-    @Test
-    void aProgramThatKnowsNoSplitsGetsNoBackup() throws IOException {
-        ok("ctl split 1");
-        try (ClusterServers cluster = new ClusterServers(config())) {
-            assertThatIOException()
-                    .isThrownBy(() -> cluster.ask(link -> link.call("RKV.BACKUP", "OPEN", "0", "KEYS")))
-                    .withMessageContaining("would miss keys");
-        }
-        ok("ctl merge 2 1");
     }
 
     @Test
