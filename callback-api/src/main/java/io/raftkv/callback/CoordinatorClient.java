@@ -6,6 +6,7 @@ import io.netty.util.concurrent.Future;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.PlacementSettings;
 import io.raftkv.net.SocketIo;
+import io.raftkv.protocol.BalanceSettings;
 import io.raftkv.protocol.ClusterInfo;
 import io.raftkv.protocol.ClusterKey;
 import io.raftkv.protocol.CoordinatorNodes;
@@ -226,6 +227,34 @@ public final class CoordinatorClient implements AutoCloseable {
         execute("PLAN.SET", Plan.REPLACE_AFTER, Long.toString(ms));
     }
 
+    /** Sets whether the coordinator splits and moves shards by itself. Needs feature level 4. */
+    public void setBalance(BalanceSettings.Mode mode) {
+        execute("PLAN.SET", BalanceSettings.BALANCE, mode.text());
+    }
+
+    /**
+     * Sets the size above which a shard is split. Needs feature level 4.
+     *
+     * @param bytes from 1 MiB; or 0 for the default of each engine
+     */
+    public void setShardBytes(long bytes) {
+        execute("PLAN.SET", BalanceSettings.SHARD_BYTES, Long.toString(bytes));
+    }
+
+    /**
+     * Sets how long a shard stays where the coordinator has moved it. Needs feature level 4.
+     *
+     * @param ms from 1,000 to a day
+     */
+    public void setRestMs(long ms) {
+        execute("PLAN.SET", BalanceSettings.REST, Long.toString(ms));
+    }
+
+    /** Lets the coordinator move a shard again that {@link #move} has pinned. Needs feature level 4. */
+    public void unpin(int shard) {
+        execute("SHARD.UNPIN", Integer.toString(shard));
+    }
+
     /**
      * Removes groups, in one change.
      *
@@ -238,7 +267,7 @@ public final class CoordinatorClient implements AutoCloseable {
     }
 
     /**
-     * Assigns a shard to a group.
+     * Assigns a shard to a group, and pins it there: the planner does not move it.
      *
      * @return the version of the new shard map
      */

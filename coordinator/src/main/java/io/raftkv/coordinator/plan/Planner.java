@@ -3,18 +3,18 @@ package io.raftkv.coordinator.plan;
 import io.raftkv.coordinator.state.Command;
 import io.raftkv.coordinator.state.Inventory;
 import io.raftkv.coordinator.state.Inventory.Server;
+import io.raftkv.protocol.Migration;
 import io.raftkv.protocol.Plan;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the next action from the state of the cluster and the evidence. Equal arguments give equal results.
+ * Computes the next replacement of a dead server from the state of the cluster and the evidence. Equal arguments give equal results.
  *
  * <p>A replacement is an ordinary change of the shard map, which the leaders of the shards carry out by Raft. So a wrong decision costs a
  * copy of the data, and never an acknowledged write.
@@ -55,6 +55,7 @@ public final class Planner {
         Planner planner = new Planner(cluster, evidence);
         planner.down.forEach(planner::replace);
         cluster.map().groups().keySet().forEach(planner::showMoves);
+        cluster.map().layout().migrations().forEach(planner::showMigration);
         cluster.map().groups().keySet().forEach(planner::checkZones);
         return new Decision(planner.action, List.copyOf(planner.steps));
     }
@@ -113,27 +114,22 @@ public final class Planner {
 
     /** Returns whether a move is in progress that a new map would abort, and no move waits for the dead server. */
     private boolean movesWithout(Server dead) {
-        List<Set<Long>> moving = moving(dead.gid());
+        List<Set<Long>> moving = cluster.movingTo(dead.gid());
         return !moving.isEmpty() && moving.stream().allMatch(voters -> voters.contains(dead.id()));
     }
 
-    /** Returns the present voters of each shard that moves to the servers of a group. */
-    private List<Set<Long>> moving(int gid) {
-        Set<Long> wanted = cluster.group(gid).stream().map(Server::id).collect(Collectors.toSet());
-        return cluster.shardsOf(gid).stream()
-                .map(shard -> cluster.voters().getOrDefault(shard, wanted))
-                .filter(voters -> !voters.equals(wanted))
-                .toList();
-    }
-
     private void showMoves(int gid) {
-        int shards = moving(gid).size();
+        int shards = cluster.movingTo(gid).size();
         if (shards > 0) {
             steps.add(new Plan.Step(
                     0,
                     "move " + shards + (shards == 1 ? " shard" : " shards") + " to the servers of group " + gid,
                     "the map has changed; follow with: ctl wait"));
         }
+    }
+
+    private void showMigration(Migration migration) {
+        steps.add(new Plan.Step(0, "finish the " + migration.text(), "it has begun; follow with: ctl wait"));
     }
 
     /** Prefers a server at the same address, and then one of the same zone. */

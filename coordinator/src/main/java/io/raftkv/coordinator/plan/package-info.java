@@ -1,5 +1,6 @@
 /**
- * Decides what the coordinator does about dead KV servers. This package has no clock, no threads and no I/O.
+ * Decides what the coordinator does about dead KV servers, and about shards and groups that are too large or too busy.
+ * This package has no clock, no threads and no I/O.
  */
 @NullMarked
 package io.raftkv.coordinator.plan;

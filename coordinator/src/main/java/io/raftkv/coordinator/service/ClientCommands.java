@@ -11,6 +11,8 @@ import io.raftkv.coordinator.state.Command;
 import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.coordinator.state.Refusal;
 import io.raftkv.protocol.CoordinatorCommands;
+import io.raftkv.protocol.KvCommands;
+import io.raftkv.protocol.Plan;
 import io.raftkv.protocol.ServerReport;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.resp.CommandSpec;
@@ -113,8 +115,8 @@ public final class ClientCommands implements RespHandler {
 
     /** Sends no more events to a client whose user has lost the right to them. */
     private void rightsChanged(RespConnection connection) {
-        boolean mayHaveSession = mayStillSend(connection, "session.open");
-        boolean mayWatch = mayStillSend(connection, "coord.watch");
+        boolean mayHaveSession = maySend(connection, row("session.open"));
+        boolean mayWatch = maySend(connection, row("coord.watch"));
         service.loop().execute(() -> {
             if (!mayHaveSession) {
                 service.events.remove(connection.id());
@@ -125,9 +127,9 @@ public final class ClientCommands implements RespHandler {
         });
     }
 
-    private static boolean mayStillSend(RespConnection connection, String command) {
+    private static boolean maySend(RespConnection connection, CommandSpec command) {
         User user = (User) connection.user();
-        return connection.isMember() || (user != null && user.maySend(row(command)));
+        return connection.isMember() || (user != null && user.maySend(command));
     }
 
     private void sessions() {
@@ -180,6 +182,7 @@ public final class ClientCommands implements RespHandler {
         write("join", Parsers::join);
         write("leave", Parsers::leave);
         write("shard.move", args -> new Command.MoveShard(args.integer(1), args.integer(2)));
+        write("shard.unpin", args -> new Command.UnpinShard(args.integer(1)));
         write("shard.split", args -> new Command.SplitShard(args.integer(1), args.integer(2)));
         write("shard.merge", args -> new Command.MergeShard(args.integer(1), args.integer(2)));
         write("shard.cancel", args -> new Command.CancelMigration(args.integer(1)));
@@ -222,7 +225,13 @@ public final class ClientCommands implements RespHandler {
             ServerReport report = Parsers.report(args);
             return (id, done) -> service.report(report, done);
         });
-        add("plan", (connection, args) -> (id, done) -> service.plan(done));
+        add("plan", (connection, args) -> {
+            boolean maySeeKeys = maySend(connection, KvCommands.get("rkv.hotkeys"));
+            return (id, done) -> service.plan(plan -> done.accept(
+                    maySeeKeys || plan.isError()
+                            ? plan
+                            : Plan.of(plan).withoutKeys().toReply()));
+        });
         write("plan.set", Parsers::plannerSetting);
     }
 

@@ -160,10 +160,9 @@ final class Parsers {
 
     /** {@code PLAN.SET name value}. */
     static Command plannerSetting(Args args) {
-        if (!args.text(1).equalsIgnoreCase(Plan.REPLACE_AFTER)) {
-            throw new Refusal("ERR syntax: PLAN.SET " + Plan.REPLACE_AFTER + " ms");
-        }
-        return new Command.SetReplaceAfter(args.number(2));
+        return args.text(1).equalsIgnoreCase(Plan.REPLACE_AFTER)
+                ? new Command.SetReplaceAfter(args.number(2))
+                : new Command.SetBalance(args.text(1), args.text(2));
     }
 
     /** {@code LEAVE gid [gid ...]}. */

@@ -1,5 +1,8 @@
 package io.raftkv.coordinator.service;
 
+import io.raftkv.coordinator.plan.Balancer;
+import io.raftkv.coordinator.plan.GroupUse;
+import io.raftkv.coordinator.plan.LoadWatch;
 import io.raftkv.coordinator.plan.Planner;
 import io.raftkv.coordinator.plan.ServerWatch;
 import io.raftkv.coordinator.state.Command;
@@ -13,6 +16,7 @@ import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.session.SessionCommand;
 import io.raftkv.resp.RespValue;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -20,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Collects the reports of the KV servers, asks the {@link Planner} each second, and proposes its action. Acts on the leader. A new leader
- * begins without reports, so the time until a replacement starts again.
+ * Collects the reports of the KV servers, asks the {@link Planner} and the {@link Balancer} each second, and proposes one action. A
+ * replacement comes first. Acts on the leader. A new leader begins without reports, so the time until a replacement starts again.
  *
  * <p>Threads: the group's loop.
  */
@@ -33,6 +37,7 @@ final class PlanExecutor {
     private final CoordinatorState state;
 
     private ServerWatch watch = new ServerWatch();
+    private LoadWatch loads = new LoadWatch();
     private boolean leading;
     private boolean isProposing;
     private long lastCheckMs;
@@ -57,6 +62,7 @@ final class PlanExecutor {
     void leading(boolean now) {
         leading = now;
         watch = new ServerWatch();
+        loads = new LoadWatch();
     }
 
     private long nowMs() {
@@ -65,6 +71,7 @@ final class PlanExecutor {
 
     void add(ServerReport report) {
         watch.add(report, nowMs());
+        loads.add(report, nowMs());
     }
 
     Plan plan() {
@@ -74,11 +81,31 @@ final class PlanExecutor {
                 .map(server ->
                         new Plan.Server(server.address(), server.gid(), server.zone(), server.isSpare(), server.isUp()))
                 .toList();
-        return new Plan(cluster.replaceAfterMs(), servers, decide(cluster).steps(), state.plannerActions());
+        List<GroupUse> groups = loads.update(cluster, nowMs());
+        Balancer.Decision balance = Balancer.plan(cluster, groups, group.clusterTimeMs());
+        List<Plan.Step> steps = new ArrayList<>(replacements(cluster).steps());
+        steps.addAll(balance.steps());
+        return new Plan(
+                cluster.replaceAfterMs(),
+                servers,
+                steps,
+                state.plannerActions(),
+                cluster.balancing().settings(),
+                groups.stream().map(GroupUse::summary).toList(),
+                List.copyOf(cluster.balancing().pins().keySet()),
+                balance.hotKeys());
     }
 
-    private Planner.Decision decide(Inventory cluster) {
+    private Planner.Decision replacements(Inventory cluster) {
         return Planner.plan(cluster, watch.update(cluster, nowMs()));
+    }
+
+    private Command.@Nullable Planned decide(Inventory cluster) {
+        List<GroupUse> groups = loads.update(cluster, nowMs());
+        Command.Planned replacement = replacements(cluster).action();
+        return replacement != null
+                ? replacement
+                : Balancer.plan(cluster, groups, group.clusterTimeMs()).action();
     }
 
     /** Threads: any. */
@@ -93,19 +120,14 @@ final class PlanExecutor {
         }
         lastCheckMs = nowMs();
         Inventory cluster = state.inventory();
-        figures = new Figures(
-                cluster.spares().size(),
-                state.plannerActions().stream()
-                        .mapToLong(Plan.Done::timeMs)
-                        .max()
-                        .orElse(0));
-        Command.ReplaceDead action = leading ? decide(cluster).action() : null;
+        figures = new Figures(cluster.spares().size(), state.lastReplacementMs());
+        Command.Planned action = leading ? decide(cluster) : null;
         if (action != null && !isProposing) {
             propose(action);
         }
     }
 
-    private void propose(Command.ReplaceDead action) {
+    private void propose(Command.Planned action) {
         isProposing = true;
         group.propose(SessionCommand.plain(CommandCodec.encode(action)), new Completion() {
             @Override
@@ -113,8 +135,10 @@ final class PlanExecutor {
                 isProposing = false;
                 if (result instanceof RespValue.Error refusal) {
                     LOG.info("did not {}: {}", action.action(), refusal.message());
-                } else {
+                } else if (action instanceof Command.ReplaceDead) {
                     LOG.warn("decided to {}: {}; its shards move now", action.action(), action.reason());
+                } else {
+                    LOG.info("decided to {}: {}", action.action(), action.reason());
                 }
             }
 

@@ -1,6 +1,7 @@
 package io.raftkv.coordinator.state;
 
 import io.raftkv.config.PlacementSettings;
+import io.raftkv.protocol.BalanceSettings;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.Fence;
 import io.raftkv.protocol.KeySlot;
@@ -107,6 +108,14 @@ public sealed interface Command {
         T setReplaceAfter(SetReplaceAfter command);
 
         T changeLayout(LayoutChange command);
+
+        T setBalance(SetBalance command);
+
+        T unpinShard(UnpinShard command);
+
+        T plannedSplit(PlannedSplit command);
+
+        T plannedMove(PlannedMove command);
     }
 
     /** Opens a session. The result is the session's id and the number of the last event before it. */
@@ -214,7 +223,7 @@ public sealed interface Command {
         }
     }
 
-    /** Gives one shard to another group. The next join or leave may move the shard again. */
+    /** Gives one shard to another group, and pins it for the planner. The next join or leave may move the shard again. */
     record MoveShard(int shard, int gid) implements Command {
         @Override
         public <T> T dispatch(Handler<T> handler) {
@@ -595,19 +604,29 @@ public sealed interface Command {
         }
     }
 
+    /** An action of the planner. Only the leader proposes it. */
+    sealed interface Planned extends OfLevelFour {
+        /** Returns the version of the map on which the decision rests. The command is refused on any other. */
+        long mapVersion();
+
+        /** Describes the action for operators. */
+        String action();
+
+        String reason();
+    }
+
     /**
-     * Gives the place of a dead server to another one. No shard changes its group. Only the leader proposes it.
+     * Gives the place of a dead server to another one. No shard changes its group.
      *
-     * @param mapVersion of the map on which the decision rests; the command is refused on any other
      * @param successor the address of a spare server. If it is that of the dead server, the next server there takes the place
      */
-    record ReplaceDead(long mapVersion, String address, String successor, String reason) implements OfLevelFour {
+    record ReplaceDead(long mapVersion, String address, String successor, String reason) implements Planned {
         public ReplaceDead {
             address = Names.normalAddress(address);
             successor = Names.normalAddress(successor);
         }
 
-        /** Describes the action for operators. */
+        @Override
         public String action() {
             return "replace " + address + " by "
                     + (successor.equals(address) ? "the empty server at its address" : successor);
@@ -666,6 +685,56 @@ public sealed interface Command {
                     || !bounds.equals(bounds.stream().sorted().toList())) {
                 throw Refusal.error("each range has a first and a last hash slot, in ascending order");
             }
+        }
+    }
+
+    /** Changes one of the {@link BalanceSettings}. */
+    record SetBalance(String name, String value) implements OfLevelFour {
+        public SetBalance {
+            try {
+                BalanceSettings.DEFAULT.with(name, value);
+            } catch (IllegalArgumentException e) {
+                throw Refusal.error(String.valueOf(e.getMessage()));
+            }
+        }
+
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.setBalance(this);
+        }
+    }
+
+    /** Lets the planner move a shard that {@link MoveShard} has pinned. */
+    record UnpinShard(int shard) implements OfLevelFour {
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.unpinShard(this);
+        }
+    }
+
+    /** Does the same as {@link SplitShard}. */
+    record PlannedSplit(long mapVersion, int shard, int firstSlot, String reason) implements Planned {
+        @Override
+        public String action() {
+            return "split shard " + shard + " at slot " + firstSlot;
+        }
+
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.plannedSplit(this);
+        }
+    }
+
+    /** Does the same as {@link MoveShard}. The shard rests afterwards, and is not pinned. */
+    record PlannedMove(long mapVersion, int shard, int gid, String reason) implements Planned {
+        @Override
+        public String action() {
+            return "move shard " + shard + " to group " + gid;
+        }
+
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.plannedMove(this);
         }
     }
 }

@@ -1,7 +1,9 @@
 package io.raftkv.coordinator.state;
 
+import io.raftkv.protocol.BalanceSettings;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.FeatureLevels;
+import io.raftkv.protocol.Migration;
 import io.raftkv.protocol.Plan;
 import io.raftkv.protocol.SettingValues;
 import io.raftkv.protocol.ShardRouting;
@@ -292,17 +294,69 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
     @Override
     public RespValue moveShard(Command.MoveShard command) {
         data.shards.move(command);
+        if (data.level >= Migration.LEVEL) {
+            data.planner.balancing = data.planner.balancing.pinned(command.shard(), command.gid());
+        }
         return mapChanged();
     }
 
     @Override
     public RespValue changeLayout(Command.LayoutChange command) {
-        return data.shards.changeLayout(command)
-                ? mapChanged()
-                : RespValue.integer(data.shards.current().version());
+        List<Migration> running = data.shards.current().layout().migrations();
+        if (!data.shards.changeLayout(command)) {
+            return RespValue.integer(data.shards.current().version());
+        }
+        if (command instanceof Command.EndMigration end) {
+            running.stream()
+                    .filter(ended -> ended.id() == end.id() && !ended.isMerge())
+                    .filter(split -> split.isCancelled() || end.bounds().isEmpty())
+                    .forEach(split -> data.planner.balancing = data.planner.balancing.stopped(split.source(), timeMs));
+        }
+        return mapChanged();
+    }
+
+    @Override
+    public RespValue setBalance(Command.SetBalance command) {
+        Balancing before = data.planner.balancing;
+        data.planner.balancing = before.with(before.settings().with(command.name(), command.value()));
+        return RespValue.ok();
+    }
+
+    @Override
+    public RespValue unpinShard(Command.UnpinShard command) {
+        data.planner.balancing = data.planner.balancing.unpinned(command.shard());
+        return RespValue.ok();
+    }
+
+    @Override
+    public RespValue plannedSplit(Command.PlannedSplit command) {
+        checkBalancing(command);
+        data.shards.changeLayout(new Command.SplitShard(command.shard(), command.firstSlot()));
+        return done(command);
+    }
+
+    @Override
+    public RespValue plannedMove(Command.PlannedMove command) {
+        checkBalancing(command);
+        data.shards.move(new Command.MoveShard(command.shard(), command.gid()));
+        data.planner.balancing = data.planner.balancing.moved(command.shard(), timeMs);
+        return done(command);
+    }
+
+    private void checkBalancing(Command.Planned command) {
+        if (data.shards.current().version() != command.mapVersion()
+                || data.planner.balancing.settings().mode() != BalanceSettings.Mode.ON) {
+            throw Refusal.refused("the shard map or the settings have changed");
+        }
+    }
+
+    private RespValue done(Command.Planned command) {
+        data.planner.note(new Plan.Done(timeMs, command.action(), command.reason()));
+        return mapChanged();
     }
 
     private RespValue mapChanged() {
+        data.planner.balancing = data.planner.balancing.following(data.shards.current());
         return inform(Event.Kind.MAP, data.shards.current().version());
     }
 
@@ -382,8 +436,8 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         } else {
             data.shards.substitute(dead.gid(), dead.address(), successor.address());
         }
-        data.planner.note(new Plan.Done(timeMs, command.action(), command.reason()));
-        return mapChanged();
+        data.planner.lastReplacementMs = timeMs;
+        return done(command);
     }
 
     @Override

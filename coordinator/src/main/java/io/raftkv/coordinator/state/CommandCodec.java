@@ -56,6 +56,10 @@ public final class CommandCodec {
     private static final int MERGE_SHARD = 55;
     private static final int CANCEL_MIGRATION = 56;
     private static final int END_MIGRATION = 57;
+    private static final int SET_BALANCE = 58;
+    private static final int UNPIN_SHARD = 59;
+    private static final int PLANNED_SPLIT = 60;
+    private static final int PLANNED_MOVE = 61;
 
     private CommandCodec() {}
 
@@ -110,6 +114,10 @@ public final class CommandCodec {
             case MERGE_SHARD -> new Command.MergeShard(in.i32(), in.i32());
             case CANCEL_MIGRATION -> new Command.CancelMigration(in.i32());
             case END_MIGRATION -> new Command.EndMigration(in.i64(), in.bool(), in.list(WireReader::i32));
+            case SET_BALANCE -> new Command.SetBalance(in.text(), in.text());
+            case UNPIN_SHARD -> new Command.UnpinShard(in.i32());
+            case PLANNED_SPLIT -> new Command.PlannedSplit(in.i64(), in.i32(), in.i32(), in.text());
+            case PLANNED_MOVE -> new Command.PlannedMove(in.i64(), in.i32(), in.i32(), in.text());
             case REMOVE_SERVICE -> new Command.RemoveService(in.text());
             case JOIN_GROUPS -> new Command.JoinGroups(RecordCodec.groups(in));
             case LEAVE_GROUPS -> new Command.LeaveGroups(in.list(WireReader::i32));
@@ -369,6 +377,34 @@ public final class CommandCodec {
                 return out.u8(END_MIGRATION).i64(end.id()).bool(end.isUnused()).list(end.bounds(), WireWriter::i32);
             }
             return out.u8(CANCEL_MIGRATION).i32(((Command.CancelMigration) command).shard());
+        }
+
+        @Override
+        public WireWriter setBalance(Command.SetBalance command) {
+            return out.u8(SET_BALANCE).text(command.name()).text(command.value());
+        }
+
+        @Override
+        public WireWriter unpinShard(Command.UnpinShard command) {
+            return out.u8(UNPIN_SHARD).i32(command.shard());
+        }
+
+        @Override
+        public WireWriter plannedSplit(Command.PlannedSplit command) {
+            return out.u8(PLANNED_SPLIT)
+                    .i64(command.mapVersion())
+                    .i32(command.shard())
+                    .i32(command.firstSlot())
+                    .text(command.reason());
+        }
+
+        @Override
+        public WireWriter plannedMove(Command.PlannedMove command) {
+            return out.u8(PLANNED_MOVE)
+                    .i64(command.mapVersion())
+                    .i32(command.shard())
+                    .i32(command.gid())
+                    .text(command.reason());
         }
 
         @Override

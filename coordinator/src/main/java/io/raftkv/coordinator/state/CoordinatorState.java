@@ -181,6 +181,11 @@ public final class CoordinatorState implements StateMachine {
         return data.planner.done();
     }
 
+    /** Returns when a dead server was last replaced, in ms since 1970; 0 for never. */
+    public long lastReplacementMs() {
+        return data.planner.lastReplacementMs;
+    }
+
     /** Returns the users of the cluster. */
     public UserLines users() {
         return data.users;

@@ -7,7 +7,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.stream.IntStream;
+import java.util.stream.Collectors;
 
 /**
  * The KV servers and their shards at one moment, as the replicated state has them.
@@ -15,11 +15,17 @@ import java.util.stream.IntStream;
  * <p>Threads: immutable.
  *
  * @param servers by address: those that a group names, and all others that are bound
+ * @param shards those that the map gives to each group
  * @param voters the ids of the servers that hold each opened shard, as its leader has reported them
  * @param replaceAfterMs how long a server must be dead before it is replaced; 0 for never
  */
 public record Inventory(
-        ShardMap map, SortedMap<String, Server> servers, SortedMap<Integer, Set<Long>> voters, long replaceAfterMs) {
+        ShardMap map,
+        SortedMap<String, Server> servers,
+        SortedMap<Integer, List<Integer>> shards,
+        SortedMap<Integer, Set<Long>> voters,
+        long replaceAfterMs,
+        Balancing balancing) {
     /**
      * A KV server.
      *
@@ -50,9 +56,15 @@ public record Inventory(
 
     /** Returns the shards that the map gives to a group. */
     public List<Integer> shardsOf(int gid) {
-        return IntStream.range(0, map.shards())
-                .filter(shard -> map.gids().get(shard) == gid)
-                .boxed()
+        return shards.getOrDefault(gid, List.of());
+    }
+
+    /** Returns the present voters of each shard that moves to the servers of a group. */
+    public List<Set<Long>> movingTo(int gid) {
+        Set<Long> wanted = group(gid).stream().map(Server::id).collect(Collectors.toSet());
+        return shardsOf(gid).stream()
+                .map(shard -> voters.getOrDefault(shard, wanted))
+                .filter(present -> !present.equals(wanted))
                 .toList();
     }
 

@@ -15,7 +15,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of the replicated state for zones and spare servers.
+ * The part of the replicated state for the planner: zones, spare servers, the balance and the last actions.
  *
  * <p>Threads: the group's event loop.
  */
@@ -29,6 +29,11 @@ final class PlannerState {
 
     /** Longer than a reboot. 0 for never. */
     long replaceAfterMs = 600_000;
+
+    /** When a server was last replaced, in ms since 1970; 0 for never. */
+    long lastReplacementMs;
+
+    Balancing balancing = Balancing.INITIAL;
 
     /** @param server null if an address is not bound */
     PlacementSettings of(@Nullable Long server) {
@@ -75,6 +80,8 @@ final class PlannerState {
         copy.described.putAll(described);
         copy.done.addAll(done);
         copy.replaceAfterMs = replaceAfterMs;
+        copy.lastReplacementMs = lastReplacementMs;
+        copy.balancing = balancing;
         return copy;
     }
 
@@ -89,6 +96,24 @@ final class PlannerState {
         state.replaceAfterMs = in.i64();
         state.described.putAll(RecordCodec.map(in, WireReader::i64, RecordCodec::placementSettings));
         state.done.addAll(in.list(i -> new Plan.Done(i.i64(), i.text(), i.text())));
+        // Without the part of writeBalancing(), all actions are replacements.
+        state.lastReplacementMs =
+                state.done.isEmpty() ? 0 : state.done.getLast().timeMs();
         return state;
+    }
+
+    /** Returns whether there is more than {@link #write} writes. */
+    boolean hasBalancing() {
+        return !balancing.equals(Balancing.INITIAL)
+                || lastReplacementMs != (done.isEmpty() ? 0 : done.getLast().timeMs());
+    }
+
+    void writeBalancing(WireWriter out) {
+        balancing.write(out.i64(lastReplacementMs));
+    }
+
+    void readBalancing(WireReader in) {
+        lastReplacementMs = in.i64();
+        balancing = Balancing.read(in);
     }
 }

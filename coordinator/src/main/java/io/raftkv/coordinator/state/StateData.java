@@ -23,10 +23,12 @@ import java.util.stream.Collectors;
  * <pre>
  * u32 magic "RKCS" | u8 version | u8 level | i64 level changed | i64 next session
  * | from version 2 on: i64 last token, i64 last event of removed services, i64 last backup, i64 version of the settings, settings, planner
- * | sessions | services | shard registry | in version 3: the slot layout of each map | members | users, if they were ever changed
+ * | sessions | services | shard registry | in version 3: the slot layout of each map, balancing
+ * | members | users, if they were ever changed
  * </pre>
  *
- * <p>Clusters write version 2 from {@link Service#LEVEL} on, and version 3 after their first split or merge.
+ * <p>Clusters write version 2 from {@link Service#LEVEL} on, and version 3 once they have split, merged or pinned a shard, or changed a
+ * setting of the balance.
  *
  * <p>Threads: the group's event loop; a copy belongs to its creator.
  */
@@ -107,7 +109,13 @@ final class StateData {
             servers.put(
                     address, new Inventory.Server(address, id == null ? 0 : id, gid, placement.zone(), isSpare, isUp));
         });
-        return new Inventory(shards.current(), servers, shards.voters(), planner.replaceAfterMs);
+        return new Inventory(
+                shards.current(),
+                servers,
+                shards.current().shardsByGroup(),
+                shards.voters(),
+                planner.replaceAfterMs,
+                planner.balancing);
     }
 
     /** Returns a copy, which shares only immutable objects. */
@@ -133,7 +141,7 @@ final class StateData {
 
     byte[] encode() {
         WireWriter out = new WireWriter();
-        int version = shards.hasLayouts() ? WITH_LAYOUTS : versionAt(level);
+        int version = shards.hasLayouts() || planner.hasBalancing() ? WITH_LAYOUTS : versionAt(level);
         out.i32(MAGIC).u8(version).u8(level).i64(levelChangedMs).i64(nextSession);
         if (level >= Service.LEVEL) {
             out.i64(lastToken).i64(lastRemovedEvent).i64(lastBackupMs).i64(settings.version());
@@ -145,6 +153,7 @@ final class StateData {
         shards.write(out);
         if (version == WITH_LAYOUTS) {
             shards.writeLayouts(out);
+            planner.writeBalancing(out);
         }
         members.write(out);
         if (users.version() > 0) {
@@ -178,6 +187,7 @@ final class StateData {
         ShardRegistry shards = ShardRegistry.read(in);
         if (version == WITH_LAYOUTS) {
             shards.readLayouts(in);
+            planner.readBalancing(in);
         }
         StateData data = new StateData(shards, CoordinatorMembers.read(in));
         if (in.rest().hasRemaining()) {

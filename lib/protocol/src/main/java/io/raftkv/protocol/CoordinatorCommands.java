@@ -83,6 +83,7 @@ public final class CoordinatorCommands {
         cluster("join", -3, "shards", "Adds groups, or changes their servers.");
         cluster("leave", -2, "shards", "Removes groups.");
         cluster("shard.move", 3, "shards", "Gives a shard to a group.");
+        cluster("shard.unpin", 2, "shards", "Lets the planner move a shard that an operator has moved.");
         cluster("shard.split", 3, "shards", "Gives the slots of a shard from a slot on to another shard.");
         cluster("shard.merge", 3, "shards", "Gives all slots of a shard to another one.");
         cluster("shard.cancel", 2, "shards", "Ends the split or merge of a shard with the slots that have moved.");
@@ -91,7 +92,7 @@ public final class CoordinatorCommands {
         cluster("server.replace", 2, "servers", "Lets another server take the place of one that lost its data.");
         internal("server.describe", 4, "servers", "Stores the zone of a server, and whether it is a spare server.");
         row("server.report", 2, "servers", "Tells the planner what a server observes.", Set.of(), INTERNAL, ADMIN);
-        state("plan", 1, "servers", "Returns what the coordinator does about dead servers, and why.");
+        state("plan", 1, "servers", "Returns what the coordinator does about dead servers and the balance, and why.");
         cluster("plan.set", 3, "servers", "Changes a setting of the planner.");
         state("server.list", 1, "servers", "Returns the bound addresses and their servers.");
         internal("activate", 2, "servers", "Writes the initial configuration of a shard's Raft group.");

@@ -5,6 +5,7 @@ import io.raftkv.resp.Fields;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a KV server observes, for the planner of the coordinator. Only the leader of the coordinator keeps reports, in its memory.
@@ -14,8 +15,14 @@ import java.util.List;
  * @param server the id of the server. If the address is bound to another id, the server has an empty data folder
  * @param zone empty for none
  * @param led the shards that the server leads
+ * @param load null if the server has not measured it
  */
-public record ServerReport(long server, HostPort address, String zone, List<Shard> led) {
+public record ServerReport(
+        long server,
+        HostPort address,
+        String zone,
+        List<Shard> led,
+        @Nullable ServerLoad load) {
     /** The first {@link FeatureLevel} of clusters with reports, zones and spare servers. */
     public static final int LEVEL = 4;
 
@@ -26,27 +33,44 @@ public record ServerReport(long server, HostPort address, String zone, List<Shar
      * A shard as its leader sees it.
      *
      * @param replying the ids of the servers whose replicas reply to the leader, and its own
+     * @param load null if the leader has not measured it
      */
-    public record Shard(int number, long term, List<Long> replying) {
+    public record Shard(
+            int number,
+            long term,
+            List<Long> replying,
+            @Nullable ShardLoad load) {
         public Shard {
             replying = List.copyOf(replying);
         }
 
+        /** Creates a shard without a load. */
+        public Shard(int number, long term, List<Long> replying) {
+            this(number, term, replying, null);
+        }
+
         private static Shard of(RespValue reply) {
             List<RespValue> row = reply.asRow(3);
-            return new Shard(row.get(0).asInt(), row.get(1).asLong(), row.get(2).asList(ServerId::of));
+            ShardLoad load = row.size() == 3 || row.get(3).isNull() ? null : ShardLoad.of(row.get(3));
+            return new Shard(row.get(0).asInt(), row.get(1).asLong(), row.get(2).asList(ServerId::of), load);
         }
 
         private RespValue toReply() {
             return RespValue.array(
                     RespValue.integer(number),
                     RespValue.integer(term),
-                    RespValue.array(replying.stream().map(ServerId::toReply).toList()));
+                    RespValue.array(replying.stream().map(ServerId::toReply).toList()),
+                    load == null ? RespValue.nil() : load.toReply());
         }
     }
 
     public ServerReport {
         led = List.copyOf(led);
+    }
+
+    /** Creates a report without a load. */
+    public ServerReport(long server, HostPort address, String zone, List<Shard> led) {
+        this(server, address, zone, led, null);
     }
 
     /**
@@ -60,7 +84,8 @@ public record ServerReport(long server, HostPort address, String zone, List<Shar
                 ServerId.of(fields.get("server")),
                 HostPort.parse(fields.get("address").asText()),
                 fields.get("zone").asText(),
-                fields.list("led", Shard::of));
+                fields.list("led", Shard::of),
+                fields.get("load").isNull() ? null : ServerLoad.of(fields.get("load")));
     }
 
     /** Returns the text that {@link #parse} reads: a map in RESP3. */
@@ -70,6 +95,7 @@ public record ServerReport(long server, HostPort address, String zone, List<Shar
                 .add("address", address.toString())
                 .add("zone", zone)
                 .add("led", led, Shard::toReply)
+                .add("load", load == null ? RespValue.nil() : load.toReply())
                 .toReply();
         return new String(map.toBytes(), StandardCharsets.UTF_8);
     }

@@ -54,6 +54,19 @@ public record ShardMap(long version, List<Integer> gids, SortedMap<Integer, List
         return gids.size();
     }
 
+    /** Returns the shards of each group in their order, in a new map. */
+    public SortedMap<Integer, List<Integer>> shardsByGroup() {
+        SortedMap<Integer, List<Integer>> shards = new TreeMap<>();
+        groups.keySet().forEach(gid -> shards.put(gid, new ArrayList<>()));
+        for (int shard = 0; shard < shards(); shard++) {
+            List<Integer> ofGroup = shards.get(gids.get(shard));
+            if (ofGroup != null) {
+                ofGroup.add(shard);
+            }
+        }
+        return shards;
+    }
+
     /**
      * Returns the addresses of the group that a shard belongs to; empty if the shard has no group.
      *

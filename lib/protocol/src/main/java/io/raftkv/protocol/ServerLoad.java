@@ -1,0 +1,42 @@
+package io.raftkv.protocol;
+
+import io.raftkv.resp.RespValue;
+import java.util.List;
+import java.util.stream.LongStream;
+
+/**
+ * How much a KV server can take, and how much of it is in use.
+ *
+ * <p>Threads: immutable.
+ *
+ * @param capacityBytes {@code maxmemory}; for shards on disk, their files and the free space
+ * @param usedBytes what the replicas take of that
+ * @param dataBytes the logical bytes of the replicas, as in {@link ShardLoad#bytes}
+ * @param cores how many cores can serve requests
+ * @param busyMs the CPU time that they take in a second
+ */
+public record ServerLoad(long capacityBytes, long usedBytes, long dataBytes, boolean isOnDisk, int cores, int busyMs) {
+    /** @throws IllegalArgumentException if there is no capacity */
+    public ServerLoad {
+        if (capacityBytes < 1 || cores < 1) {
+            throw new IllegalArgumentException("a server has space and a core");
+        }
+    }
+
+    static ServerLoad of(RespValue reply) {
+        List<RespValue> row = reply.asRow(6);
+        return new ServerLoad(
+                row.get(0).asLong(),
+                row.get(1).asLong(),
+                row.get(2).asLong(),
+                row.get(3).asLong() != 0,
+                row.get(4).asInt(),
+                row.get(5).asInt());
+    }
+
+    RespValue toReply() {
+        return RespValue.array(LongStream.of(capacityBytes, usedBytes, dataBytes, isOnDisk ? 1 : 0, cores, busyMs)
+                .mapToObj(RespValue::integer)
+                .toList());
+    }
+}

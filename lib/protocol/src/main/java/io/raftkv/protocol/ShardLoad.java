@@ -1,0 +1,54 @@
+package io.raftkv.protocol;
+
+import io.raftkv.resp.RespValue;
+import java.util.List;
+
+/**
+ * The size and the traffic of a shard, as its leader sees them.
+ *
+ * <p>Threads: immutable.
+ *
+ * @param bytes logical bytes, equal on all replicas
+ * @param requests per second
+ * @param hotKey a key with most of the requests, as printable ASCII; empty for none
+ */
+public record ShardLoad(long bytes, long requests, Cut bySize, Cut byLoad, String hotKey) {
+    /**
+     * The split that comes closest to two equal halves.
+     *
+     * @param slot the first one of the upper half; -1 if there is no such split
+     * @param percent the smaller half, of the whole shard
+     * @param cause what keeps the halves unequal, such as "slot 12"; empty if the shard has not been examined yet
+     */
+    public record Cut(int slot, int percent, String cause) {
+        public static final Cut UNKNOWN = new Cut(-1, 0, "");
+
+        private static Cut of(RespValue reply) {
+            List<RespValue> row = reply.asRow(3);
+            return new Cut(row.get(0).asInt(), row.get(1).asInt(), row.get(2).asText());
+        }
+
+        private RespValue toReply() {
+            return RespValue.array(RespValue.integer(slot), RespValue.integer(percent), RespValue.bulk(cause));
+        }
+    }
+
+    static ShardLoad of(RespValue reply) {
+        List<RespValue> row = reply.asRow(5);
+        return new ShardLoad(
+                row.get(0).asLong(),
+                row.get(1).asLong(),
+                Cut.of(row.get(2)),
+                Cut.of(row.get(3)),
+                row.get(4).asText());
+    }
+
+    RespValue toReply() {
+        return RespValue.array(
+                RespValue.integer(bytes),
+                RespValue.integer(requests),
+                bySize.toReply(),
+                byLoad.toReply(),
+                RespValue.bulk(hotKey));
+    }
+}
