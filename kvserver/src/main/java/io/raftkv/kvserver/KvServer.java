@@ -25,6 +25,7 @@ import io.raftkv.kvserver.firstformat.OldKvServer;
 import io.raftkv.kvserver.migration.Migrator;
 import io.raftkv.kvserver.service.KvHandler;
 import io.raftkv.kvserver.shard.ServerMemory;
+import io.raftkv.kvserver.survey.ServerSurvey;
 import io.raftkv.net.SocketIo;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.raft.log.FileDisk;
@@ -34,6 +35,7 @@ import io.raftkv.resp.RespServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -74,6 +76,7 @@ public final class KvServer implements AutoCloseable {
     private final ClusterSettings settings;
     private final AccessControl access;
     private final CoordinatorLink link;
+    private final ServerReporter reporter;
     private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
     private final AtomicBoolean closed = new AtomicBoolean();
     private @Nullable AdminServer admin;
@@ -99,7 +102,7 @@ public final class KvServer implements AutoCloseable {
         this.users = new ClusterUsers(security.users(), table, file, changes, this::fail);
         this.settings = new ClusterSettings(table, file, changes, this::fail);
         this.access = security.control(users);
-        ServerReporter reporter = new ServerReporter(table, config.placement(), changes);
+        this.reporter = new ServerReporter(table, config.placement(), changes);
         Migrator.start(table, Migrator.Sizes.DEFAULT);
         this.link =
                 new CoordinatorLink(coordinator, table, file, users, settings, reporter, replicas, control, this::fail);
@@ -155,6 +158,8 @@ public final class KvServer implements AutoCloseable {
         KvHandler handler = new KvHandler(table, limits, values, access, settings);
         ServerPages pages = new ServerPages(table, replicas.counters(), replicas::startedNode, handler, security.tls());
         handler.setMetrics(pages::metrics);
+        Path disk = config.engine() == StorageEngine.ROCKSDB ? config.data() : null;
+        reporter.use(new ServerSurvey(table, handler.statistics(), loops, Migrator.Sizes.DEFAULT, disk));
         selectEvents(handler);
         HostPort operators = config.admin().listen();
         if (operators != null) { // First, because it takes a while to open many shards.

@@ -90,13 +90,11 @@ public final class LeaderBalancer {
 
     static Map<Integer, HostPort> preferred(ShardMap map) {
         Map<Integer, HostPort> preferred = new TreeMap<>();
-        map.groups().forEach((gid, servers) -> {
-            List<Integer> shards = IntStream.range(0, map.shards())
-                    .filter(shard -> map.gids().get(shard).equals(gid))
-                    .boxed()
+        map.shardsByGroup().forEach((gid, shards) -> {
+            List<HostPort> servers = map.groups().getOrDefault(gid, List.of()).stream()
+                    .map(HostPort::parse)
                     .toList();
-            places(shards, servers.size())
-                    .forEach((shard, place) -> preferred.put(shard, HostPort.parse(servers.get(place))));
+            places(shards, servers.size()).forEach((shard, place) -> preferred.put(shard, servers.get(place)));
         });
         for (Migration migration : map.layout().migrations()) {
             preferred.computeIfPresent(migration.target(), (target, own) -> preferred.get(migration.source()));

@@ -3,22 +3,33 @@ package io.raftkv.kvserver.cluster;
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.config.PlacementSettings;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.protocol.ServerLoad;
 import io.raftkv.protocol.ServerReport;
+import io.raftkv.protocol.ShardLoad;
 import io.raftkv.raft.GroupStatus;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.resp.RespValue;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Informs the planner of the coordinator: about the zone of this server, and about the members that reply to it as a leader.
+ * Informs the planner of the coordinator: about the zone and the load of this server, and about the members that reply to it as a leader.
  *
  * <p>Threads: the control thread.
  */
 public final class ServerReporter {
     private static final Logger LOG = LoggerFactory.getLogger(ServerReporter.class);
+
+    /** Measures the load. */
+    public interface Survey {
+        /** Passes the load of each of these shards to {@code loads}, and returns that of the server. Does not wait for a loop. */
+        ServerLoad measure(List<ShardGroup> led, BiConsumer<ShardGroup, ShardLoad> loads);
+    }
 
     private final ShardTable table;
     private final PlacementSettings placement;
@@ -27,10 +38,17 @@ public final class ServerReporter {
     /** Whether the coordinator has received the placement since the address was last bound. */
     private boolean isDescribed;
 
+    private @Nullable Survey survey;
+
     public ServerReporter(ShardTable table, PlacementSettings placement, CoordinatorClient coordinator) {
         this.table = table;
         this.placement = placement;
         this.coordinator = coordinator.withRequestTimeoutMs(ServerReport.INTERVAL_MS);
+    }
+
+    /** Sets the source of the loads in later reports. Threads: before the first report. */
+    public void use(Survey source) {
+        survey = source;
     }
 
     boolean isSpare() {
@@ -51,37 +69,35 @@ public final class ServerReporter {
         }
     }
 
-    /** Sends a report if this server leads a shard. Does not block. */
+    /** Sends a report. Does not block. */
     void report() {
-        if (isDescribed && !table.led().isEmpty()) {
-            send();
+        if (isDescribed && survey != null) {
+            List<ServerReport.Shard> led = new ArrayList<>();
+            ServerLoad load = survey.measure(table.led(), (shard, its) -> led.add(of(shard, its)));
+            send(led, load);
         }
     }
 
     /** Reports that this server waits for an address that belongs to another one. Blocks. */
     void claimAddress() {
-        send().join();
+        send(List.of(), null).join();
     }
 
     /** The result never fails. The next report replaces a lost one. */
-    private CompletableFuture<?> send() {
-        ServerReport report = new ServerReport(
-                table.serverId(),
-                table.self(),
-                placement.zone(),
-                table.led().stream().map(ServerReporter::of).toList());
+    private CompletableFuture<?> send(List<ServerReport.Shard> led, @Nullable ServerLoad load) {
+        ServerReport report = new ServerReport(table.serverId(), table.self(), placement.zone(), led, load);
         return coordinator.call("SERVER.REPORT", report.format()).exceptionally(failure -> {
             LOG.debug("the coordinator has not received a report: {}", failure.getMessage());
             return RespValue.nil();
         });
     }
 
-    private static ServerReport.Shard of(ShardGroup group) {
+    private static ServerReport.Shard of(ShardGroup group, ShardLoad load) {
         GroupStatus status = group.group().status();
         List<Long> replying = status.configuration().members().stream()
                 .filter(member -> !status.silent().contains(member))
                 .map(ReplicaId::server)
                 .toList();
-        return new ServerReport.Shard(group.shard(), status.term(), replying);
+        return new ServerReport.Shard(group.shard(), status.term(), replying, load);
     }
 }

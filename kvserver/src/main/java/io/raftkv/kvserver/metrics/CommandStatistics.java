@@ -3,10 +3,12 @@ package io.raftkv.kvserver.metrics;
 import io.netty.channel.EventLoop;
 import io.raftkv.kvserver.apply.CallCounts;
 import io.raftkv.kvserver.shard.DatabaseKey;
+import io.raftkv.protocol.KeySlot;
 import io.raftkv.resp.CommandObserver;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.CommandTable;
 import io.raftkv.resp.RespConnection;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -235,6 +237,16 @@ public final class CommandStatistics {
             bytes += loop.sampledBytes(slot, isPlain);
         }
         return bytes * LoopStatistics.COMMANDS_PER_SAMPLE;
+    }
+
+    /** Returns an estimate of the commands of cluster clients since the start, by hash slot. */
+    public long[] commandsBySlot() {
+        long[] commands = new long[KeySlot.SLOTS];
+        for (LoopStatistics loop : loops.values()) {
+            Arrays.setAll(
+                    commands, slot -> commands[slot] + loop.slotSamples.get(slot) * LoopStatistics.COMMANDS_PER_SAMPLE);
+        }
+        return commands;
     }
 
     /** Sets all counters to 0, as CONFIG RESETSTAT does. A command that ends at this moment may be lost. */

@@ -21,6 +21,9 @@ public final class LoopStatistics {
     /** Bytes of the sampled commands, by hash slot, first of cluster clients and then of others; null until the first sample. */
     private volatile @Nullable AtomicLongArray slotBytes;
 
+    /** The number of sampled commands of cluster clients, by hash slot. */
+    final AtomicLongArray slotSamples = new AtomicLongArray(KeySlot.SLOTS);
+
     private int untilSample = 1;
 
     LoopStatistics(int commands) {
@@ -72,6 +75,9 @@ public final class LoopStatistics {
         }
         int slot = KeySlot.of(key) + (database == 0 ? 0 : KeySlot.SLOTS);
         counts.lazySet(slot, counts.getPlain(slot) + bytes);
+        if (database == 0) {
+            slotSamples.lazySet(slot, slotSamples.getPlain(slot) + 1);
+        }
     }
 
     /** Returns the bytes of the sampled commands on keys of a hash slot. */

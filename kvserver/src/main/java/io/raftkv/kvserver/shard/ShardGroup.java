@@ -20,6 +20,7 @@ import io.raftkv.raft.session.SessionExpiry;
 import io.raftkv.raft.session.SessionMachine;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
+import java.util.BitSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +45,7 @@ public final class ShardGroup {
 
     private volatile LeaderView view = LeaderView.NONE;
     private volatile String migrationNote = "";
+    private volatile int middle = -1;
     /** Null until the first leader is known. */
     private @Nullable ReplicaId lastLeader;
     /** Whether this replica has left the group. Then it receives no more messages from the leader. */
@@ -170,6 +172,17 @@ public final class ShardGroup {
 
     public void setMigrationNote(String note) {
         migrationNote = note;
+    }
+
+    /** Returns the first slot of the upper half of the data, as this replica has last estimated it as the leader; or -1. Threads: any. */
+    public int middle() {
+        BitSet slots = ownership().served();
+        int slot = middle;
+        return slot > slots.nextSetBit(0) && slots.get(slot) ? slot : -1;
+    }
+
+    public void setMiddle(int slot) {
+        middle = slot;
     }
 
     /** Returns the leader as this replica sees it. Threads: any. */

@@ -101,6 +101,7 @@ final class StatusCommand implements CommandHandler {
                 .add("move", view.ready() ? Reconciler.waitsFor(table, group) : "")
                 .add("slots", group.ownership().served().cardinality())
                 .add("slots-left", MigrationStatus.slotsLeft(table, group))
+                .add("middle", view.ready() ? group.middle() : -1)
                 .add("migration", view.ready() ? MigrationStatus.waitsFor(table, group) : "")
                 .add("zone", zone)
                 .toReply();
