@@ -6,24 +6,31 @@ import io.raftkv.cli.Table;
 import io.raftkv.cli.Units;
 import io.raftkv.overview.Json;
 import io.raftkv.overview.Severity;
+import io.raftkv.protocol.BalanceSettings;
 import io.raftkv.protocol.Plan;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code plan} and {@code plan replace-after}. */
+/** {@code plan}, and its subcommands for the settings of the planner. */
 @Command(
         name = "plan",
         description = {
-            "Show what the coordinator does about dead servers, and why.",
+            "Show what the coordinator does about dead servers and about large or busy shards, and why.",
             "A server that was started with --spare takes the place of a server that has been dead for the time of replace-after."
         })
 final class PlanCommand implements Callable<Integer> {
+    private static final Pattern SIZE = Pattern.compile("([1-9][0-9]{0,6})(mb|gb)");
+
     private final CtlSession session;
 
     @Option(names = "--output", paramLabel = "text|json", description = "Default: text.")
@@ -41,6 +48,11 @@ final class PlanCommand implements Callable<Integer> {
             return ExitCode.OK;
         }
         session.print(summary(plan));
+        session.print(balance(plan));
+        if (!plan.pinned().isEmpty()) {
+            session.print("pinned shards: "
+                    + plan.pinned().stream().map(String::valueOf).collect(Collectors.joining(", ")));
+        }
         plan.done()
                 .forEach(done -> session.print(
                         "decided at " + Instant.ofEpochMilli(done.timeMs()).truncatedTo(ChronoUnit.SECONDS) + ": "
@@ -49,6 +61,27 @@ final class PlanCommand implements Callable<Integer> {
         if (plan.steps().isEmpty()) {
             session.print("nothing to do");
         }
+        plan.hotKeys().forEach((shard, key) -> session.print("hot key of shard " + shard + ": \"" + key + "\""));
+        printGroups(plan);
+        printServers(plan);
+        return ExitCode.OK;
+    }
+
+    private void printGroups(Plan plan) {
+        Table table = new Table("GROUP", "SHARDS", "DATA", "SPACE", "CPU", "WAITS FOR");
+        for (Plan.Group group : plan.groups()) {
+            table.row(
+                    group.gid(),
+                    group.shards(),
+                    Units.bytes((double) group.bytes()),
+                    group.spacePercent() + "%",
+                    group.cpuPercent() + "%",
+                    group.waitsFor().isEmpty() ? "-" : group.waitsFor());
+        }
+        table.lines(session.console()).forEach(session::print);
+    }
+
+    private void printServers(Plan plan) {
         Table table = new Table("SERVER", "GROUP", "ZONE", "STATE");
         for (Plan.Server server : plan.servers()) {
             table.row(
@@ -59,7 +92,6 @@ final class PlanCommand implements Callable<Integer> {
                     server.isSpare() ? "spare" : server.isUp() ? "up" : "down");
         }
         table.lines(session.console()).forEach(session::print);
-        return ExitCode.OK;
     }
 
     @Command(
@@ -69,16 +101,78 @@ final class PlanCommand implements Callable<Integer> {
     void replaceAfter(
             @Parameters(paramLabel = "TIME|off", description = "1s to 1440m. Use off during a long maintenance.")
                     String time) {
-        long ms = time.equalsIgnoreCase("off") ? 0 : milliseconds(time);
+        long ms = time.equalsIgnoreCase("off") ? 0 : milliseconds(time, "off, or 1s to 1440m");
         session.coordinator().setReplaceAfterMs(ms);
         session.print(summary(session.coordinator().plan()));
     }
 
-    private static long milliseconds(String time) {
-        String wrong = "'" + time + "' is not allowed; allowed: off, or 1s to 1440m";
+    @Command(
+            name = "balance",
+            description = "Set whether the coordinator splits and moves shards by itself. A new cluster has advise.",
+            footer = "Example: plan balance on")
+    void setBalance(
+            @Parameters(
+                            paramLabel = "off|advise|on",
+                            description = "With advise, plan names the commands, and you type them.")
+                    String mode) {
+        session.coordinator().setBalance(BalanceSettings.Mode.parse(mode));
+        session.print(balance(session.coordinator().plan()));
+    }
+
+    @Command(
+            name = "shard-size",
+            description = "Set the size above which a shard is split. The default is 1gb, and 8gb on disk.",
+            footer = "Example: plan shard-size 256mb")
+    void shardSize(
+            @Parameters(paramLabel = "SIZE|default", description = "From 1mb on, with the unit mb or gb.")
+                    String size) {
+        session.coordinator().setShardBytes(size.equalsIgnoreCase("default") ? 0 : bytes(size));
+        session.print(balance(session.coordinator().plan()));
+    }
+
+    @Command(
+            name = "rest",
+            description = "Set how long a shard stays where the coordinator has moved it. A new cluster has 60m.",
+            footer = "Example: plan rest 10m")
+    void rest(@Parameters(paramLabel = "TIME", description = "1s to 1440m.") String time) {
+        session.coordinator().setRestMs(milliseconds(time, "1s to 1440m"));
+        session.print(balance(session.coordinator().plan()));
+    }
+
+    @Command(
+            name = "unpin",
+            description = "Let the coordinator move a shard again that you have moved.",
+            footer = "Example: plan unpin 5")
+    void unpin(@Parameters(paramLabel = "SHARD", description = "The number of the shard, from 0.") int shard) {
+        session.coordinator().unpin(shard);
+        session.print("shard " + shard + " is no longer pinned");
+    }
+
+    private static long bytes(String size) {
+        Matcher matcher = SIZE.matcher(size.toLowerCase(Locale.ROOT));
+        if (!matcher.matches()) {
+            throw new IllegalArgumentException(
+                    "'" + size + "' is not allowed; allowed: default, or a size such as 256mb or 2gb");
+        }
+        return Long.parseLong(matcher.group(1)) << (matcher.group(2).equals("mb") ? 20 : 30);
+    }
+
+    private static String size(long bytes) {
+        return bytes % (1 << 30) == 0 ? (bytes >> 30) + "gb" : (bytes >> 20) + "mb";
+    }
+
+    private static String balance(Plan plan) {
+        BalanceSettings settings = plan.balance();
+        return "balance: " + settings.mode().text() + "; shard size: " + size(settings.shardBytes(false))
+                + (settings.shardBytes() == 0 ? ", on disk " + size(settings.shardBytes(true)) : "")
+                + "; a moved shard rests for " + time(settings.restMs());
+    }
+
+    private static long milliseconds(String time, String allowed) {
+        String wrong = "'" + time + "' is not allowed; allowed: " + allowed;
         long ms;
         try {
-            ms = ClusterOptions.duration("replace-after", time).toMillis();
+            ms = ClusterOptions.duration("time", time).toMillis();
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(wrong, e);
         }
@@ -114,6 +208,20 @@ final class PlanCommand implements Callable<Integer> {
         return Json.of(fields(
                 Plan.REPLACE_AFTER,
                 plan.replaceAfterMs(),
+                BalanceSettings.BALANCE,
+                plan.balance().mode().text(),
+                BalanceSettings.SHARD_BYTES,
+                plan.balance().shardBytes(),
+                BalanceSettings.REST,
+                plan.balance().restMs(),
+                "pinned",
+                plan.pinned(),
+                "hot-keys",
+                plan.hotKeys().entrySet().stream()
+                        .map(hot -> fields("shard", hot.getKey(), "key", hot.getValue()))
+                        .toList(),
+                "groups",
+                plan.groups().stream().map(PlanCommand::json).toList(),
                 "steps",
                 plan.steps().stream()
                         .map(step ->
@@ -137,6 +245,22 @@ final class PlanCommand implements Callable<Integer> {
                                 "up",
                                 server.isUp()))
                         .toList()));
+    }
+
+    private static Map<String, Object> json(Plan.Group group) {
+        return fields(
+                "group",
+                group.gid(),
+                "shards",
+                group.shards(),
+                "bytes",
+                group.bytes(),
+                "space-percent",
+                group.spacePercent(),
+                "cpu-percent",
+                group.cpuPercent(),
+                "waits-for",
+                group.waitsFor());
     }
 
     private static Map<String, Object> fields(Object... namesAndValues) {
