@@ -33,15 +33,8 @@ public final class LoadWatch {
 
     private static final long REPORT_VALID_MS = 3L * ServerReport.INTERVAL_MS;
 
-    /** The overhead of less data says nothing about that of more. */
-    private static final long LEAST_DATA_BYTES = 1 << 20;
-
     /** @param requests per second, of all shards that the server leads */
-    private record Server(ServerLoad load, long requests, long timeMs) {
-        double overhead() {
-            return load.dataBytes() < LEAST_DATA_BYTES ? 1 : (double) load.usedBytes() / load.dataBytes();
-        }
-    }
+    private record Server(ServerLoad load, long requests, long timeMs) {}
 
     private record Seen(ShardLoad load, long term, Server leader) {}
 
@@ -128,13 +121,13 @@ public final class LoadWatch {
         List<GroupUse.Shard> reported = shardsOf(numbers, reporting, nowMs);
         Optional<Server> smallest = reporting.stream()
                 .max(Comparator.comparingDouble(
-                        server -> server.overhead() / server.load().capacityBytes()));
+                        server -> server.load().overhead() / server.load().capacityBytes()));
         return new GroupUse(
                 gid,
                 reported,
                 reported.stream().mapToLong(shard -> shard.load().bytes()).sum(),
                 smallest.map(server -> server.load().capacityBytes()).orElse(Long.MAX_VALUE),
-                smallest.map(Server::overhead).orElse(1.0),
+                smallest.map(server -> server.load().overhead()).orElse(1.0),
                 reporting.stream().allMatch(server -> server.load().isOnDisk()),
                 Math.max(
                         1,

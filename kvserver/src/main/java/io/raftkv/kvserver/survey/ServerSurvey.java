@@ -77,7 +77,11 @@ public final class ServerSurvey implements ServerReporter.Survey {
     }
 
     private long lasting(long usedBytes, long dataBytes) {
-        overheads.add((double) usedBytes / Math.max(1, dataBytes));
+        if (dataBytes < ServerLoad.LEAST_DATA_BYTES) {
+            overheads.clear();
+            return usedBytes;
+        }
+        overheads.add((double) usedBytes / dataBytes);
         if (overheads.size() > KEPT_OVERHEADS) {
             overheads.remove();
         }

@@ -16,11 +16,19 @@ import java.util.stream.LongStream;
  * @param busyMs the CPU time that they take in a second
  */
 public record ServerLoad(long capacityBytes, long usedBytes, long dataBytes, boolean isOnDisk, int cores, int busyMs) {
+    /** The overhead of less data says nothing about that of more. */
+    public static final long LEAST_DATA_BYTES = 1 << 20;
+
     /** @throws IllegalArgumentException if there is no capacity */
     public ServerLoad {
         if (capacityBytes < 1 || cores < 1) {
             throw new IllegalArgumentException("a server has space and a core");
         }
+    }
+
+    /** Returns the bytes that a logical byte takes on this server. */
+    public double overhead() {
+        return dataBytes < LEAST_DATA_BYTES ? 1 : (double) usedBytes / dataBytes;
     }
 
     static ServerLoad of(RespValue reply) {
