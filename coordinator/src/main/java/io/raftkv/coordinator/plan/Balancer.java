@@ -163,15 +163,12 @@ public final class Balancer {
 
     /** @param targets the emptiest first */
     private void relieve(GroupUse source, List<GroupUse> targets, Resource resource) {
-        List<Shard> movable = largestFirst(source, resource).stream()
-                .filter(shard -> state.mayMove(shard.number(), timeMs))
-                .toList();
         List<Move> moves = targets.stream()
                 .filter(target -> isFree(target, resource))
                 .map(target -> new Move(source, target, resource))
                 .toList();
         for (Move move : moves) {
-            Optional<Shard> best = movable.stream()
+            Optional<Shard> best = source.shards().stream()
                     .filter(shard -> move.fits(shard, 1))
                     .min(Comparator.comparingDouble(shard -> move.gapAfter(shard, 1)));
             if (best.isPresent()) {
@@ -187,7 +184,7 @@ public final class Balancer {
             return; // A group that is not free now may take a shard later.
         }
         Move move = moves.get(0);
-        for (Shard shard : movable) {
+        for (Shard shard : largestFirst(source, resource)) {
             ShardLoad.Cut cut = resource.cutOf(shard);
             if (cut.percent() >= LEAST_PERCENT && move.fits(shard, cut.percent() / 100.0)) {
                 split(source, shard, cut, move.reason() + "; only a part of the shard fits there");
@@ -218,7 +215,8 @@ public final class Balancer {
             return narrowed > (overshoots ? NOISE : NEGLIGIBLE)
                     && targetAfter(resource, shard, part) < FULL
                     && targetAfter(resource.other(), shard, part) < FULL
-                    && !opensGap(resource.other(), shard, part);
+                    && !opensGap(resource.other(), shard, part)
+                    && state.mayMove(shard.number(), target.gid(), timeMs);
         }
 
         double gapAfter(Shard shard, double part) {

@@ -5,8 +5,10 @@ import io.raftkv.coordinator.wire.WireWriter;
 import io.raftkv.protocol.BalanceSettings;
 import io.raftkv.protocol.Migration;
 import io.raftkv.protocol.ShardMap;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,20 +17,32 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: immutable; nobody changes the maps.
  *
  * @param pins by shard, the group to which an operator has moved it
- * @param movedMs by shard, when the planner has last moved it
+ * @param departures by shard, the groups that the planner has lately moved it away from
  * @param stoppedMs by shard, when a split of it was cancelled, or has ended without moving a slot
  */
 public record Balancing(
         BalanceSettings settings,
         SortedMap<Integer, Integer> pins,
-        SortedMap<Integer, Long> movedMs,
+        SortedMap<Integer, List<Departure>> departures,
         SortedMap<Integer, Long> stoppedMs) {
+    /** A shard does not return to a group for so many rests. Space and CPU could otherwise pass it round. */
+    private static final int RESTS_BEFORE_RETURN = 24;
+
     static final Balancing INITIAL =
             new Balancing(BalanceSettings.DEFAULT, new TreeMap<>(), new TreeMap<>(), new TreeMap<>());
 
-    /** Returns whether a shard is neither pinned nor resting. */
-    public boolean mayMove(int shard, long timeMs) {
-        return !pins.containsKey(shard) && hasRested(movedMs.get(shard), timeMs);
+    /** A move of a shard away from a group. */
+    public record Departure(int gid, long timeMs) {}
+
+    /** Returns whether a shard is neither pinned nor resting, and has not left that group lately. */
+    public boolean mayMove(int shard, int gid, long timeMs) {
+        return !pins.containsKey(shard)
+                && lately(shard, timeMs).allMatch(left -> left.gid() != gid && hasRested(left.timeMs(), timeMs));
+    }
+
+    private Stream<Departure> lately(int shard, long timeMs) {
+        return departures.getOrDefault(shard, List.of()).stream()
+                .filter(left -> timeMs - left.timeMs() < RESTS_BEFORE_RETURN * settings.restMs());
     }
 
     /** Returns false for a while after a split that was in vain, or that an operator did not want. */
@@ -41,11 +55,11 @@ public record Balancing(
     }
 
     Balancing with(BalanceSettings changed) {
-        return new Balancing(changed, pins, movedMs, stoppedMs);
+        return new Balancing(changed, pins, departures, stoppedMs);
     }
 
     Balancing pinned(int shard, int gid) {
-        return new Balancing(settings, with(pins, shard, gid), movedMs, stoppedMs);
+        return new Balancing(settings, with(pins, shard, gid), departures, stoppedMs);
     }
 
     Balancing unpinned(int shard) {
@@ -53,15 +67,17 @@ public record Balancing(
         if (others.remove(shard) == null) {
             throw Refusal.error("shard " + shard + " is not pinned");
         }
-        return new Balancing(settings, others, movedMs, stoppedMs);
+        return new Balancing(settings, others, departures, stoppedMs);
     }
 
-    Balancing moved(int shard, long timeMs) {
-        return new Balancing(settings, pins, with(movedMs, shard, timeMs), stoppedMs);
+    Balancing moved(int shard, int fromGid, long timeMs) {
+        List<Departure> all = Stream.concat(lately(shard, timeMs), Stream.of(new Departure(fromGid, timeMs)))
+                .toList();
+        return new Balancing(settings, pins, with(departures, shard, all), stoppedMs);
     }
 
     Balancing stopped(int shard, long timeMs) {
-        return new Balancing(settings, pins, movedMs, with(stoppedMs, shard, timeMs));
+        return new Balancing(settings, pins, departures, with(stoppedMs, shard, timeMs));
     }
 
     /** Follows a new map. A pin ends when its shard leaves the group or becomes unused. A split pins both halves. */
@@ -74,7 +90,7 @@ public record Balancing(
                 kept.put(begun.target(), kept.get(begun.source()));
             }
         }
-        return new Balancing(settings, kept, movedMs, stoppedMs);
+        return new Balancing(settings, kept, departures, stoppedMs);
     }
 
     private static <V> SortedMap<Integer, V> with(SortedMap<Integer, V> map, int shard, V value) {
@@ -86,7 +102,8 @@ public record Balancing(
     void write(WireWriter out) {
         out.text(settings.mode().text()).i64(settings.shardBytes()).i64(settings.restMs());
         out.list(pins.entrySet(), (o, pin) -> o.i32(pin.getKey()).i32(pin.getValue()));
-        out.list(movedMs.entrySet(), (o, move) -> o.i32(move.getKey()).i64(move.getValue()));
+        out.list(departures.entrySet(), (o, shard) -> o.i32(shard.getKey())
+                .list(shard.getValue(), (w, left) -> w.i32(left.gid()).i64(left.timeMs())));
         out.list(stoppedMs.entrySet(), (o, stop) -> o.i32(stop.getKey()).i64(stop.getValue()));
     }
 
@@ -94,7 +111,7 @@ public record Balancing(
         return new Balancing(
                 new BalanceSettings(BalanceSettings.Mode.parse(in.text()), in.i64(), in.i64()),
                 RecordCodec.map(in, WireReader::i32, WireReader::i32),
-                RecordCodec.map(in, WireReader::i32, WireReader::i64),
+                RecordCodec.map(in, WireReader::i32, i -> i.list(r -> new Departure(r.i32(), r.i64()))),
                 RecordCodec.map(in, WireReader::i32, WireReader::i64));
     }
 }

@@ -338,8 +338,9 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
     @Override
     public RespValue plannedMove(Command.PlannedMove command) {
         checkBalancing(command);
+        List<Integer> before = data.shards.current().gids();
         data.shards.move(new Command.MoveShard(command.shard(), command.gid()));
-        data.planner.balancing = data.planner.balancing.moved(command.shard(), timeMs);
+        data.planner.balancing = data.planner.balancing.moved(command.shard(), before.get(command.shard()), timeMs);
         return done(command);
     }
 
