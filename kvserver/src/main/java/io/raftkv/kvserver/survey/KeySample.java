@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Estimates how the bytes of a shard are spread over its hash slots, from keys at evenly spaced ranks. If these do not explain the size of the
- * shard, the values are very unequal, and a denser sample follows. The data may change between two steps.
+ * shard, or a few of them alone do, the values are very unequal, and a denser sample follows. The data may change between two steps.
  *
  * <p>Threads: the loop of the shard.
  */
@@ -23,7 +23,7 @@ final class KeySample {
     private static final int FIRST_KEYS = 256;
     private static final int MOST_KEYS = 65_536;
 
-    /** Some 50 µs in memory. On disk, each key may need a page, and the loop is a data loop. */
+    /** Few, because on disk each key may need a page. */
     private static final int KEYS_PER_STEP = 16;
 
     /** The halves of less data say nothing about the keys to come. */
@@ -44,6 +44,7 @@ final class KeySample {
     private final Migrator.Sizes limits;
     private final Map<Integer, Slot> slots = new HashMap<>();
     private long plainBytes;
+    private long largestBytes;
     private int wanted = FIRST_KEYS;
     private int taken;
 
@@ -68,13 +69,16 @@ final class KeySample {
         double estimate = scale
                 * (plainBytes
                         + slots.values().stream().mapToLong(Slot::sampledBytes).sum());
-        boolean explains = estimate > engine.bytes() * 0.75 && estimate < engine.bytes() * 1.25;
+        boolean explains = estimate > engine.bytes() * 0.75
+                && estimate < engine.bytes() * 1.25
+                && scale * largestBytes < estimate / 16;
         if (explains || count == keys || wanted == MOST_KEYS) {
             return result(scale, engine.bytes());
         }
         wanted *= 4;
         taken = 0;
         plainBytes = 0;
+        largestBytes = 0;
         slots.clear();
         return null;
     }
@@ -88,14 +92,17 @@ final class KeySample {
         }
         View view = engine.readAll(database, Long.MIN_VALUE); // Expired keys take space too.
         Key key = view.keyAt(rest);
-        if (key != null && database > 0) {
-            plainBytes += view.bytes(key);
-        } else if (key != null) {
+        if (key == null) {
+            return;
+        }
+        long bytes = view.bytes(key);
+        largestBytes = Math.max(largestBytes, bytes);
+        if (database > 0) {
+            plainBytes += bytes;
+        } else {
             int slot = key.hashSlot();
-            slots.merge(
-                    slot,
-                    new Slot(view.count(Position.firstOf(slot), Position.firstOf(slot + 1)), 1, view.bytes(key)),
-                    Slot::plus);
+            long neighbours = view.count(Position.firstOf(slot), Position.firstOf(slot + 1));
+            slots.merge(slot, new Slot(neighbours, 1, bytes), Slot::plus);
         }
     }
 
