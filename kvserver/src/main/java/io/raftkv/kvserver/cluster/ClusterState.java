@@ -12,6 +12,7 @@ import io.raftkv.protocol.UserLines;
 import io.raftkv.raft.MembershipGoal;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -69,8 +70,9 @@ public record ClusterState(
 
     private static List<@Nullable String> addresses(List<@Nullable String> slots, int shards) {
         List<@Nullable String> addresses = new ArrayList<>();
+        Map<String, HostPort> parsed = new HashMap<>(); // Thousands of shards name the same few addresses.
         for (String text : slots.subList(0, Math.min(slots.size(), shards))) {
-            HostPort address = text == null ? null : HostPort.parseOrNull(text);
+            HostPort address = text == null ? null : parsed.computeIfAbsent(text, HostPort::parseOrNull);
             addresses.add(address == null ? null : address.toString());
         }
         return Collections.unmodifiableList(addresses);

@@ -169,7 +169,9 @@ public final class ShardTable implements ShardFinder {
             if (owners.founders() != next.map().owners().founders()) {
                 owners = next.map().owners();
             }
-            addresses = addressesOf(next);
+            if (!next.servers().equals(state.servers()) || !next.genesis().equals(state.genesis())) {
+                addresses = addressesOf(next);
+            }
             state = next;
             changed();
             if (isNewMap) {

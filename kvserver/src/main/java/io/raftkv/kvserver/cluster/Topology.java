@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -119,9 +120,12 @@ public record Topology(
         // Servers that are down and have no shards are omitted: clients would try to connect to them forever.
         Set<HostPort> wanted = new HashSet<>();
         state.map().groups().values().forEach(group -> group.forEach(address -> wanted.add(HostPort.parse(address))));
+        // Thousands of shards name the same few addresses.
+        Map<String, HostPort> parsed = new HashMap<>();
         List<Shard> shards = new ArrayList<>();
         for (int number = 0; number < state.shards(); number++) {
-            List<HostPort> members = membersOf(table, state, number);
+            List<HostPort> members =
+                    membersOf(table, state, number, text -> parsed.computeIfAbsent(text, HostPort::parse));
             wanted.addAll(members);
             Shard shard = shardOf(table, state, number, members, nodes);
             if (shard.leader() != null) {
@@ -223,7 +227,8 @@ public record Topology(
     }
 
     /** Returns the voters of a shard, from the best source: replica, placement, initial configuration or shard map. */
-    private static List<HostPort> membersOf(ShardTable table, ClusterState state, int shard) {
+    private static List<HostPort> membersOf(
+            ShardTable table, ClusterState state, int shard, Function<String, HostPort> parser) {
         ShardGroup group = table.group(shard);
         Placement placement = state.placements().get(shard);
         Genesis genesis = state.genesis().get(shard);
@@ -234,9 +239,9 @@ public record Topology(
         } else if (placement != null) {
             addresses = placement.voters().keySet().stream().map(table::addressOf);
         } else if (genesis != null) {
-            addresses = genesis.voters().stream().map(voter -> HostPort.parse(voter.address()));
+            addresses = genesis.voters().stream().map(voter -> parser.apply(voter.address()));
         } else {
-            addresses = state.map().serversOf(shard).stream().map(HostPort::parse);
+            addresses = state.map().serversOf(shard).stream().map(parser);
         }
         return addresses.flatMap(Stream::ofNullable).toList();
     }

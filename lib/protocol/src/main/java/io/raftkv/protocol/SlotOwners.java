@@ -112,7 +112,10 @@ public record SlotOwners(int founders, List<SlotRange> moved) {
     /** Returns the slots of one shard, in a new set. */
     public BitSet slotsOf(int shard) {
         BitSet slots = new BitSet();
-        runsOf(shard).forEach(run -> slots.set(run.first(), run.last() + 1));
+        if (shard >= 0 && shard < founders) {
+            slots.set(KeySlot.firstSlot(shard, founders), KeySlot.lastSlot(shard, founders) + 1);
+        }
+        moved.forEach(range -> slots.set(range.first(), range.last() + 1, range.shard() == shard));
         return slots;
     }
 
