@@ -82,7 +82,7 @@ public record Balancing(
 
     /** Follows a new map. A pin ends when its shard leaves the group or becomes unused. A split pins both halves. */
     Balancing following(ShardMap map) {
-        SortedMap<Integer, Integer> kept = new TreeMap<>(pins);
+        TreeMap<Integer, Integer> kept = new TreeMap<>(pins);
         kept.entrySet().removeIf(pin -> !map.gids().get(pin.getKey()).equals(pin.getValue()));
         map.layout().unused().forEach(kept::remove);
         for (Migration begun : map.layout().migrations()) {
