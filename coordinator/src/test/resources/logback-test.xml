@@ -8,5 +8,6 @@
   <logger name="io.raftkv" level="WARN"/>
   <!-- Its tests are about what it warns of. -->
   <logger name="io.raftkv.coordinator.bootstrap" level="OFF"/>
+  <logger name="io.raftkv.coordinator.service.BalanceSimulationTest" level="INFO"/>
   <root level="WARN"><appender-ref ref="console"/></root>
 </configuration>

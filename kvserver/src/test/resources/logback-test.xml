@@ -6,5 +6,6 @@
   <!-- Other clusters on the same machine are none of the tests' business. -->
   <logger name="io.raftkv.coordinator.jgroups" level="error"/>
   <logger name="org.jgroups" level="error"/>
+  <logger name="io.raftkv.kvserver.cluster.LargeClusterTest" level="info"/>
   <root level="${raftkv.test.log:-warn}"><appender-ref ref="console"/></root>
 </configuration>

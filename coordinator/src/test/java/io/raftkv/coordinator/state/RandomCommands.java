@@ -2,6 +2,7 @@ package io.raftkv.coordinator.state;
 
 import io.raftkv.config.PlacementSettings;
 import io.raftkv.protocol.Fence;
+import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.Placement;
 import io.raftkv.raft.Bytes;
 import java.util.List;
@@ -19,7 +20,7 @@ public final class RandomCommands {
         String service = "s" + random.nextInt(3);
         long session = 1L + random.nextInt(60);
         int gid = 1 + random.nextInt(5);
-        return switch (random.nextInt(39)) {
+        return switch (random.nextInt(43)) {
             case 0, 1 -> new Command.OpenSession(service, 200 + random.nextInt(1_000));
             case 2 -> new Command.CloseSession(session);
             case 3 -> new Command.ExpireSessions(List.of(session, session + 1));
@@ -65,7 +66,24 @@ public final class RandomCommands {
                 new Command.ReplaceDead(
                         random.nextInt(9), ":" + (1 + random.nextInt(3)), ":" + (1 + random.nextInt(3)), "dead");
             case 37 -> new Command.SetReplaceAfter(1_000L * random.nextInt(3));
+            case 38, 39, 40, 41 -> balance(random, shards, gid);
             default -> placeShard(random, shards);
+        };
+    }
+
+    private static Command balance(RandomGenerator random, int shards, int gid) {
+        int shard = random.nextInt(shards + 2);
+        int slot = random.nextInt(KeySlot.SLOTS);
+        long version = random.nextInt(20);
+        return switch (random.nextInt(8)) {
+            case 0 -> new Command.SplitShard(shard, slot);
+            case 1 -> new Command.MergeShard(shard, random.nextInt(shards));
+            case 2 -> new Command.CancelMigration(shard);
+            case 3 -> new Command.EndMigration(version, random.nextBoolean(), List.of(slot / 2, slot));
+            case 4 -> new Command.SetBalance("balance", random.nextBoolean() ? "on" : "advise");
+            case 5 -> new Command.UnpinShard(shard);
+            case 6 -> new Command.PlannedSplit(version, shard, slot, "large");
+            default -> new Command.PlannedMove(version, shard, gid, "full");
         };
     }
 
