@@ -41,6 +41,7 @@ public final class ScanRequest implements KeyWalk {
     /** The position of the last key that was looked at. */
     private long last;
 
+    private int count = DEFAULT_COUNT;
     private int budget = DEFAULT_COUNT;
     private @Nullable Glob pattern;
     private @Nullable String type;
@@ -93,11 +94,12 @@ public final class ScanRequest implements KeyWalk {
             } else if (Args.is(args[i], "MATCH")) {
                 pattern = new Glob(args[i + 1]);
             } else if (Args.is(args[i], "COUNT")) {
-                long count = Decimal.parse(args[i + 1]);
-                if (count < 1) {
+                long given = Decimal.parse(args[i + 1]);
+                if (given < 1) {
                     throw new CommandException(Errors.SYNTAX);
                 }
-                budget = (int) Math.min(count, MAX_COUNT);
+                count = (int) Math.min(given, MAX_COUNT);
+                budget = count;
             } else if (Args.is(args[i], "TYPE") && ofKeys) {
                 type = new String(args[i + 1], StandardCharsets.ISO_8859_1);
             } else {
@@ -131,6 +133,16 @@ public final class ScanRequest implements KeyWalk {
             view.scan(last + 1, at, Integer.MAX_VALUE, key -> visit(view, key));
         }
         return undecided < 0 ? at : undecided;
+    }
+
+    /** Walks from the cursor, and forgets an earlier walk. A shard repeats a read that has met an expired key. */
+    public long walkAnew(View view, long to) {
+        found.clear();
+        replyBytes = 0;
+        decided = 0;
+        undecided = -1;
+        budget = count;
+        return walk(view, cursor, to);
     }
 
     private void visit(View view, Key key) {

@@ -81,7 +81,7 @@ final class ClusterScanCommand implements Handlers.Checked {
                 table,
                 request.cursor(),
                 (view, endOfShard) -> {
-                    long next = request.walk(view, request.cursor(), Math.min(end, endOfShard));
+                    long next = request.walkAnew(view, Math.min(end, endOfShard));
                     return request.isStuck()
                             ? request.answer(next)
                             : RespValue.array(

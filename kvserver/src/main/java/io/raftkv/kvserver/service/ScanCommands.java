@@ -78,11 +78,7 @@ final class ScanCommands {
     void clusterScan(RespConnection connection, byte[][] args, Reply reply) {
         try {
             ScanRequest request = ScanRequest.parse(args, true);
-            page(
-                    table,
-                    request.cursor(),
-                    (view, end) -> request.answer(request.walk(view, request.cursor(), end)),
-                    reply);
+            page(table, request.cursor(), (view, end) -> request.answer(request.walkAnew(view, end)), reply);
         } catch (CommandException e) {
             reply.send(e.reply());
         }
