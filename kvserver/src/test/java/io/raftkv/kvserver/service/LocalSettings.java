@@ -7,7 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /** The settings of a cluster without a coordinator. */
-final class LocalSettings implements SharedSettings {
+public final class LocalSettings implements SharedSettings {
     final Map<String, String> stored = new ConcurrentHashMap<>();
 
     @Override

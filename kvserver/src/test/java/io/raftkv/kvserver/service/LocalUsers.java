@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /** Users in memory, without a coordinator. */
-final class LocalUsers implements UserStore {
-    final Users present = new Users();
+public final class LocalUsers implements UserStore {
+    public final Users present = new Users();
     private UserLines lines = UserLines.NONE;
 
     @Override

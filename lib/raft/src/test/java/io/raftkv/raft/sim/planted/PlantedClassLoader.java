@@ -51,6 +51,11 @@ public final class PlantedClassLoader extends ClassLoader {
         return new PlantedClassLoader(compile(PlantedBug.read(bug)));
     }
 
+    /** Throws an exception unless the texts of the bug in a file match the sources. Compiles nothing. */
+    public static void checkTexts(Path bug) throws IOException {
+        PlantedBug.read(bug).sources();
+    }
+
     /** Returns a simulator that runs the changed code. It accepts a seed, and throws an exception if a check fails. */
     static LongConsumer simulator(PlantedBug bug) throws IOException {
         PlantedClassLoader classes = new PlantedClassLoader(compile(bug));

@@ -29,6 +29,7 @@ public final class SimWorld {
     private long hash;
     private SimThread current;
     private SimFailure failure;
+    private Runnable check = () -> {};
 
     /** @param trace receives a description of all events, or null */
     public SimWorld(long seed, PrintStream trace) {
@@ -92,6 +93,11 @@ public final class SimWorld {
         events.add(new Event(Math.max(timeNanos, nowNanos), sequence++, process, task));
     }
 
+    /** Sets a check that runs after each event, while no thread runs. */
+    public void afterEachEvent(Runnable newCheck) {
+        check = newCheck;
+    }
+
     /** Advances the time by {@code durationNanos}, and executes all events of that time. */
     public void run(long durationNanos) {
         long end = nowNanos + durationNanos;
@@ -117,6 +123,7 @@ public final class SimWorld {
         executed++;
         mix(nowNanos);
         event.task.run();
+        check.run();
         if (failure != null) {
             throw failure;
         }

@@ -1,0 +1,144 @@
+package io.raftkv.kvserver.migration;
+
+import io.raftkv.config.DatabaseLayout;
+import io.raftkv.kvserver.cluster.ClusterState;
+import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.raft.Bytes;
+import io.raftkv.raft.sim.world.SimDisk;
+import io.raftkv.raft.sim.world.SimNetwork;
+import io.raftkv.raft.sim.world.SimWorld;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/** One group of {@link SimulatedServer}s and their coordinator. A server learns of a new shard map some time after the change. */
+final class SimulatedCluster {
+    private static final long TICK_NANOS = SimWorld.millis(5);
+    private static final long PATIENCE_NANOS = SimWorld.seconds(20);
+
+    /** An entry of a migration that a leader has proposed. */
+    record Step(int server, int shard, Bytes entry) {}
+
+    final SimWorld world;
+    final SimNetwork network;
+    final SimulatedCoordinator coordinator;
+    final Migrator.Sizes sizes;
+    /** From this number, the server and the shard follows the engine of a replica. */
+    final int firstEngine;
+    /** The last process of each server, which may have died. */
+    final List<SimulatedServer> servers = new ArrayList<>();
+
+    Consumer<Step> onStep = step -> {};
+    /** Whether clients may receive errors that ask them to try again. */
+    boolean hasFaults;
+
+    private final List<SimDisk> disks = new ArrayList<>();
+    /** Until when each server has no contact with the coordinator. */
+    private final long[] cutOffUntil;
+
+    SimulatedCluster(SimWorld world, int size, int founders, DatabaseLayout databases, Migrator.Sizes sizes) {
+        this.world = world;
+        this.sizes = sizes;
+        network = new SimNetwork(world, size, (from, to, frame) -> {});
+        network.behave(SimWorld.millis(0.5), SimWorld.millis(2), false);
+        coordinator = new SimulatedCoordinator(size, founders, databases);
+        firstEngine = world.random.nextInt(3);
+        cutOffUntil = new long[size + 1];
+        for (int id = 1; id <= size; id++) {
+            disks.add(new SimDisk(world.random.nextLong()));
+            servers.add(start(id, coordinator.state()));
+        }
+        tick();
+    }
+
+    private SimulatedServer start(int id, ClusterState known) {
+        try {
+            SimulatedServer server = new SimulatedServer(this, id, disk(id));
+            server.follow(known);
+            return server;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private void tick() {
+        for (SimulatedServer server : servers) {
+            boolean runs = server.process.alive() && !server.process.isPaused(world.nowNanos());
+            if (runs && cutOffUntil[server.id] <= world.nowNanos() && world.chance(0.5)) {
+                coordinator.receiveReports(server.table);
+                server.follow(coordinator.state());
+            }
+        }
+        world.after(TICK_NANOS, this::tick);
+    }
+
+    SimulatedServer server(int id) {
+        return servers.get(id - 1);
+    }
+
+    SimDisk disk(int id) {
+        return disks.get(id - 1);
+    }
+
+    int anyServer() {
+        return 1 + world.random.nextInt(servers.size());
+    }
+
+    /** Lets a server keep its shard map for some time. */
+    void delayMaps(int id, long nanos) {
+        cutOffUntil[id] = world.nowNanos() + nanos;
+    }
+
+    /** Lets a server lose power. */
+    void crash(int id) {
+        if (server(id).process.alive()) {
+            world.trace(() -> "server " + id + " crashes");
+            disk(id).crash();
+            server(id).kill();
+            network.resetAll(id);
+        }
+    }
+
+    /** Starts a server that has crashed, with the map that it had. */
+    void restart(int id) {
+        if (!server(id).process.alive()) {
+            servers.set(id - 1, start(id, server(id).table.state()));
+        }
+    }
+
+    /** Returns the running replicas of a shard. */
+    List<SimulatedServer.Replica> replicas(int shard) {
+        return servers.stream()
+                .filter(server -> server.process.alive() && shard < server.replicas.size())
+                .map(server -> server.replicas.get(shard))
+                .toList();
+    }
+
+    Optional<ShardGroup> leader(int shard) {
+        return replicas(shard).stream()
+                .map(SimulatedServer.Replica::shard)
+                .filter(ShardGroup::leads)
+                .findFirst();
+    }
+
+    /** Lets time pass until a condition holds. */
+    void await(String otherwise, BooleanSupplier condition) {
+        long deadline = world.nowNanos() + PATIENCE_NANOS;
+        while (!condition.getAsBoolean()) {
+            if (world.nowNanos() > deadline) {
+                throw world.failure("liveness: " + otherwise);
+            }
+            world.run(SimWorld.millis(1));
+        }
+    }
+
+    void awaitMigrations() {
+        await(
+                "a migration does not end",
+                () -> coordinator.layout().migrations().isEmpty());
+    }
+}
