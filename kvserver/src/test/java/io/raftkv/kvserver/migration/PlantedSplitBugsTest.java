@@ -1,0 +1,95 @@
+package io.raftkv.kvserver.migration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftkv.raft.sim.SimFailure;
+import io.raftkv.raft.sim.planted.PlantedClassLoader;
+import java.io.IOException;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Method;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Shows that the tests of splits fail with each bug in {@code src/test/resources/planted}. */
+@ExtendWith(QuietLog.class)
+class PlantedSplitBugsTest {
+    private static final Path FOLDER = Path.of("src", "test", "resources", "planted");
+    private static final int MAX_RUNS = 100;
+    /** Seeds at this distance have the same number of servers. */
+    private static final int SAME_SERVERS = 4;
+
+    /** Runs one seed. */
+    public static final class SeedRun implements LongConsumer {
+        @Override
+        public void accept(long seed) {
+            new SplitSimulation(seed, null).run();
+        }
+    }
+
+    @Test
+    void allTextsMatchTheSources() throws IOException {
+        try (Stream<Path> files = Files.list(FOLDER)) {
+            for (Path bug : files.toList()) {
+                PlantedClassLoader.checkTexts(bug);
+            }
+        }
+    }
+
+    /** The first seed finds the bug. A change of the server can change all runs, and then the search takes longer. */
+    @Tag("full")
+    @ParameterizedTest
+    @CsvSource({
+        "read-checks-its-slot-on-arrival, 1",
+        "session-forgets-a-refusal, 4",
+        "transaction-without-gate, 4",
+        "late-attach-restores-old-values, 4",
+        "keys-expire-on-their-way, 4",
+        "old-migration-detaches-again, 8",
+        "new-route-overtakes, 12",
+        "flush-misses-a-batch, 8",
+        "keys-misses-a-batch, 12"
+    })
+    void theSimulationFinds(String bug, long firstSeed) throws Exception {
+        LongConsumer run = (LongConsumer) create(bug, SeedRun.class.getName());
+        AtomicLong seed = new AtomicLong(firstSeed);
+        assertThatThrownBy(() -> LongStream.range(0, MAX_RUNS).forEach(i -> run.accept(seed.getAndAdd(SAME_SERVERS))))
+                .satisfies(found -> assertThat(found.getClass().getName()).isEqualTo(SimFailure.class.getName()));
+        System.out.println(bug + " is found by seed " + (seed.get() - SAME_SERVERS));
+    }
+
+    @Tag("full")
+    @ParameterizedTest
+    @CsvSource({
+        "databases-follow-the-shard-count, migration.SplitScenariosTest, aSpreadDatabaseStaysInItsShard, database 1",
+        "watch-forgets-its-shard, migration.SplitScenariosTest, execFailsIfAChangedKeyHasTheWatchedVersionInAnotherShard, reply to EXEC",
+        "blocked-clients-stay, migration.SplitScenariosTest, aBlockedClientFollowsItsKey, gets nothing",
+        "caches-stay, migration.SplitScenariosTest, aCachedKeyIsInvalidated, stays stale",
+        "lost-split-stays-lost, migration.SplitScenariosTest, shardsThatHaveLostASplitFollowTheMap, logs disagree",
+        "pipeline-refused-halfway, apply.SlotChangesTest, aPipelineEndsBeforeAForeignSlot, replies of the pipeline",
+        "batch-id-without-term, apply.SlotChangesTest, aBatchAfterARecoveryIsNoContinuationOfTheLostOne, first part"
+    })
+    void aDirectedTestFinds(String bug, String testClass, String testMethod, String message) throws Exception {
+        Object test = create(bug, "io.raftkv.kvserver." + testClass);
+        Method method = test.getClass().getDeclaredMethod(testMethod);
+        method.setAccessible(true);
+        assertThatThrownBy(() -> method.invoke(test)).cause().hasMessageContaining(message);
+    }
+
+    private static Object create(String bug, String className) throws Exception {
+        Constructor<?> constructor = PlantedClassLoader.with(FOLDER.resolve(bug + ".txt"))
+                .loadClass(className)
+                .getDeclaredConstructor();
+        constructor.setAccessible(true);
+        return constructor.newInstance();
+    }
+}
