@@ -59,6 +59,9 @@ final class KeyHistory implements Model<KeyHistory.Call> {
             if (!(reply instanceof RespValue.Error error)) {
                 List<String> values = valuesOf(reply);
                 seen.addAll(values);
+                if (kind == Kind.SWAP) {
+                    values.forEach(found -> checkOrder(call, found));
+                }
                 add(new Operation<>(client, call, called, world.nowNanos(), values));
             } else if (error.code().equals("UNKNOWN")) {
                 add(new Operation<>(client, call, called, Operation.NEVER, null));
@@ -66,6 +69,15 @@ final class KeyHistory implements Model<KeyHistory.Call> {
                 throw world.failure("a client has received " + error + " for " + call);
             }
         };
+    }
+
+    /** A value is the id of its client, a dash and a rising number. No write may find a later one of the same client. */
+    private void checkOrder(Call write, String found) {
+        String[] own = write.value.split("-", -1);
+        String[] other = found.split("-", -1);
+        if (own[0].equals(other[0]) && Integer.parseInt(own[1]) < Integer.parseInt(other[1])) {
+            throw world.failure("order: " + found + " has overtaken " + write);
+        }
     }
 
     void add(Operation<Call> operation) {

@@ -51,13 +51,14 @@ class PlantedSplitBugsTest {
     @CsvSource({
         "read-checks-its-slot-on-arrival, 1",
         "session-forgets-a-refusal, 4",
-        "transaction-without-gate, 4",
+        "each-copy-has-its-own-guest, 4",
+        "transaction-without-gate, 8",
         "late-attach-restores-old-values, 4",
         "keys-expire-on-their-way, 4",
-        "old-migration-detaches-again, 8",
+        "old-migration-detaches-again, 28",
         "new-route-overtakes, 12",
-        "flush-misses-a-batch, 8",
-        "keys-misses-a-batch, 12"
+        "flush-misses-a-batch, 4",
+        "keys-misses-a-batch, 20"
     })
     void theSimulationFinds(String bug, long firstSeed) throws Exception {
         LongConsumer run = (LongConsumer) create(bug, SeedRun.class.getName());

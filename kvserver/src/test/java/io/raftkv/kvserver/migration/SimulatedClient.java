@@ -13,10 +13,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** A cluster client that does one random thing after the other. Each ends by running its {@code done}. */
-final class SimulatedClient {
+/** A cluster client that does one random thing after the other.  */
+final class SimulatedClient implements SplitSimulation.Client {
     /** Each hash tag has a string, a queue, a list that only grows, and keys with deadlines. */
-    private static final int TAGS = 6;
+    static final int TAGS = 6;
 
     private static final long CLOCK_MARGIN_NANOS = SimWorld.millis(3.0 * SimulatedServer.CLOCK_ERROR_MS);
 
@@ -50,7 +50,8 @@ final class SimulatedClient {
         this.late = new Caller(cluster);
     }
 
-    void doSomething(Runnable done) {
+    @Override
+    public void doSomething(Runnable done) {
         String tag = "{" + world.random.nextInt(TAGS) + "}";
         String string = tag + "string";
         Consumer<RespValue> end = reply -> done.run();
@@ -103,20 +104,14 @@ final class SimulatedClient {
         caller.call("RPUSH " + key + " " + value, begin(Kind.PUSH, key, value).andThen(then));
     }
 
-    /** Sends writes and a last read without waiting for replies. No write may find the value of a later one. */
+    /** Sends writes and a last read without waiting for replies.  */
     private void pipeline(SimulatedConnection connection, String key, int writes, Runnable done) {
         if (writes == 0) {
             connection.send("GET " + key, begin(Kind.READ, key, "").andThen(reply -> done.run()));
             return;
         }
         String value = nextValue();
-        int number = written;
-        connection.send(swapOf(key, value), begin(Kind.SWAP, key, value).andThen(reply -> {
-            String[] found = reply instanceof RespValue.Bulk ? reply.asText().split("-", -1) : null;
-            if (found != null && Integer.parseInt(found[0]) == id && Integer.parseInt(found[1]) > number) {
-                throw world.failure("order: " + reply.asText() + " has overtaken " + value + " at " + key);
-            }
-        }));
+        connection.send(swapOf(key, value), begin(Kind.SWAP, key, value));
         world.after(world.exponential(SimWorld.millis(1.5)), () -> pipeline(connection, key, writes - 1, done));
     }
 

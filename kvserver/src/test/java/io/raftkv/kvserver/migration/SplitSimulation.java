@@ -10,13 +10,18 @@ import java.io.PrintStream;
 /**
  * One run in which an operator splits and merges shards under clients and faults. Then the faults end, and all calls and migrations must end.
  *
- * <p>Servers cannot forward commands here. So only every fourth run, which has a single server, has FLUSHALL and KEYS. One run in 16 has no
- * faults, and clients must see no errors.
+ * <p>Servers cannot forward commands here. So only every fourth run, which has a single server, has FLUSHALL, KEYS and a
+ * {@link ReleasedClient}. One run in 16 has no faults, and clients must see no errors.
  */
 final class SplitSimulation {
     private static final long BUSY_NANOS = SimWorld.seconds(3);
     private static final int CLIENTS = 4;
     private static final int MAX_SHARDS = 4;
+
+    interface Client {
+        /** Begins some calls, and runs {@code done} when they have ended. */
+        void doSomething(Runnable done);
+    }
 
     private final SimWorld world;
     private final SimulatedCluster cluster;
@@ -47,6 +52,9 @@ final class SplitSimulation {
         operate();
         for (int id = 1; id <= CLIENTS; id++) {
             keepBusy(new SimulatedClient(cluster, history, id));
+        }
+        if (cluster.servers.size() == 1) {
+            keepBusy(new ReleasedClient(cluster, history));
         }
         world.run(BUSY_NANOS);
         cluster.await("a client gets no reply", () -> busyClients == 0);
@@ -79,7 +87,7 @@ final class SplitSimulation {
         soon(10, this::operate);
     }
 
-    private void keepBusy(SimulatedClient client) {
+    private void keepBusy(Client client) {
         soon(5, () -> {
             if (isFlushing) {
                 keepBusy(client);
@@ -93,19 +101,19 @@ final class SplitSimulation {
         });
     }
 
-    private void flushAlone(SimulatedClient client) {
+    private void flushAlone(Client client) {
         if (busyClients > 0 || !cluster.server(1).leadsAll()) {
             soon(2, () -> flushAlone(client));
             return;
         }
         busyClients++;
-        client.flushAll(() -> {
+        new SimulatedClient(cluster, history, 0).flushAll(() -> {
             isFlushing = false;
             ended(client);
         });
     }
 
-    private void ended(SimulatedClient client) {
+    private void ended(Client client) {
         busyClients--;
         keepBusy(client);
     }

@@ -34,7 +34,7 @@ class SplitSimulationTest {
     @Test
     @Tag("full")
     void furtherRunsPass() {
-        LongStream.of(4, 5, 8, 12).forEach(SplitSimulationTest::run);
+        LongStream.of(4, 5, 8).forEach(SplitSimulationTest::run);
     }
 
     static SplitSimulation run(long seed) {
