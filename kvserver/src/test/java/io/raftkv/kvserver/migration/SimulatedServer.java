@@ -4,7 +4,7 @@ import io.netty.channel.EventLoop;
 import io.raftkv.access.AccessControl;
 import io.raftkv.access.AccessLog;
 import io.raftkv.kvserver.apply.Ownership;
-import io.raftkv.kvserver.apply.SlotEntries;
+import io.raftkv.kvserver.apply.StoredCommands;
 import io.raftkv.kvserver.cluster.ClusterState;
 import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.cluster.ShardTable;
@@ -160,7 +160,8 @@ final class SimulatedServer implements ShardGroup.Listener {
     /** Returns a group that shows the steps of migrations to the cluster. */
     private RaftGroup watched(int shard, RaftGroup group) {
         return Proxies.of(RaftGroup.class, (self, method, args) -> {
-            if (method.getName().equals("proposeUsingReserve") && SlotEntries.movesSlots((Bytes) args[0])) {
+            if (method.getName().equals("proposeUsingReserve")
+                    && StoredCommands.movesSlots((Bytes) args[0], 0, index -> List.of())) {
                 cluster.onStep.accept(new SimulatedCluster.Step(id, shard, (Bytes) args[0]));
             }
             return method.invoke(group, args);
