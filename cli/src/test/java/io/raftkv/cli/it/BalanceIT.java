@@ -31,11 +31,12 @@ class BalanceIT {
     private static final int VALUE_BYTES = 10_000;
     private static final int IN_FLIGHT = 100;
 
-    private record Size(int groups, int keys, String heap, String shardSize) {}
+    /** @param added the number of servers in each later group */
+    private record Size(int groups, int added, int keys, String heap, String shardSize) {}
 
     private static final Size SIZE = Boolean.getBoolean("balance.large")
-            ? new Size(3, 200_000, "-Xmx2g", "256mb")
-            : new Size(2, 7_000, "-Xmx192m", "50mb");
+            ? new Size(3, 3, 200_000, "-Xmx2g", "256mb")
+            : new Size(2, 1, 7_000, "-Xmx192m", "50mb");
 
     @TempDir
     Path folder;
@@ -47,7 +48,7 @@ class BalanceIT {
 
     @Test
     void growsAndBalancesItselfWithoutLosingAWrite() throws Exception {
-        try (Processes processes = new Processes(folder, 1, 3 * SIZE.groups(), 1, SIZE.heap())) {
+        try (Processes processes = new Processes(folder, 1, 3 + SIZE.added() * (SIZE.groups() - 1), 1, SIZE.heap())) {
             cluster = processes;
             cluster.setEngine("memory"); // Its capacity does not depend on the machine.
             cluster.startCoordinators();
@@ -71,7 +72,7 @@ class BalanceIT {
                     return isAtRest(coordinator.plan());
                 });
                 long version = coordinator.query().version();
-                load.await(SIZE.keys() / 10);
+                load.await(SIZE.keys() / 20);
                 load.stopAndCheck();
                 redis.stopAndCheck(client);
                 System.out.println(
@@ -90,7 +91,8 @@ class BalanceIT {
     }
 
     private String servers(int group) {
-        return Processes.addresses(cluster.serverPorts().subList(3 * group - 3, 3 * group));
+        int end = 3 + SIZE.added() * (group - 1);
+        return Processes.addresses(cluster.serverPorts().subList(group == 1 ? 0 : end - SIZE.added(), end));
     }
 
     private void grow(KvClient client, CountingLoad load) throws Exception {

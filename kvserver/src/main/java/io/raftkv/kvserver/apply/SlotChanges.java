@@ -16,6 +16,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Applies one of the {@link SlotEntries}. An entry that does not fit the state changes nothing.
@@ -23,6 +25,8 @@ import java.util.function.Consumer;
  * <p>Threads: the loop of the shard.
  */
 final class SlotChanges {
+    private static final Logger LOG = LoggerFactory.getLogger(SlotChanges.class);
+
     private static final int PAGE_KEYS = 256;
     /** To move more keys takes too long for an event loop. */
     private static final int QUICK_KEYS = 10_000;
@@ -142,6 +146,11 @@ final class SlotChanges {
 
     private Ownership learn(SlotOwners known) {
         SlotOwners merged = before.owners().merge(known);
+        if (!merged.runsOf(before.shard()).equals(before.owners().runsOf(before.shard()))) {
+            LOG.warn(
+                    "shard {}: its log lacks a move of slots; it takes the slots that the shard map names",
+                    before.shard());
+        }
         List<SlotRange> changed = merged.moved().stream()
                 .filter(range -> !before.owners().hasReached(range))
                 .toList();

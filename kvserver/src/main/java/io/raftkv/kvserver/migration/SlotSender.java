@@ -59,9 +59,6 @@ final class SlotSender extends Stepper {
         if (own.outgoing() != null) {
             dropIfAttached(own.outgoing(), map);
         } else if (hasLostEntries(own, map.owners())) {
-            LOG.warn(
-                    "shard {}: its log lacks a move of slots; it takes the slots that the shard map names",
-                    shard.shard());
             shard.propose(SlotEntries.learn(map.owners()), begin());
         } else if (migration != null && migration.source() == shard.shard() && own.closed() < migration.id()) {
             continueWith(migration, own);

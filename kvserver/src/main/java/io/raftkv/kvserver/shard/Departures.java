@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.shard;
 
+import io.raftkv.protocol.SlotOwners;
 import io.raftkv.protocol.SlotRange;
 import io.raftkv.protocol.WrongShard;
 import io.raftkv.raft.EventLoop;
@@ -41,6 +42,24 @@ final class Departures {
     /** Returns whether the shard does not serve the slot of a request now. */
     boolean isForeign(Request request) {
         return ownerOf(request) != null;
+    }
+
+    /**
+     * Returns whether a write that names this shard has to wait, because its slot has left, and this replica has yet to apply that. After a
+     * manual recovery, the write would be executed here, and lost.
+     */
+    boolean isBehind(Request request, SlotOwners known) {
+        int slot = request.task.hashSlot();
+        return known.hasChanged()
+                && request.task.shard() != ShardTask.BY_SLOT
+                && slot != ShardTask.NO_SLOT
+                && known.shardOf(slot) != request.task.shard()
+                && !isForeign(request)
+                && !state.log()
+                        .ownership()
+                        .owners()
+                        .hasReached(
+                                new SlotRange(slot, slot, 0, known.rangeAt(slot).epoch()));
     }
 
     private @Nullable SlotRange ownerOf(Request request) {

@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.shard;
 
 import io.raftkv.config.HostPort;
+import io.raftkv.protocol.SlotOwners;
 import io.raftkv.resp.RespValue;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +15,9 @@ public interface ShardDirectory {
     /** Returns the announced address of a server, or null if it is unknown. */
     @Nullable
     HostPort addressOf(long serverId);
+
+    /** Returns the shard of each hash slot, as far as this server knows. The result stays the same object until a slot moves. */
+    SlotOwners owners();
 
     /** Returns the memory of this server. */
     ServerMemory memory();

@@ -1,12 +1,9 @@
 package io.raftkv.kvserver.shard;
 
-import io.raftkv.protocol.SlotOwners;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the replicas of this server. Threads: any. */
 public interface ShardFinder extends ShardDirectory {
-    /** Returns the shard of each hash slot, as far as this server knows. The result stays the same object until a slot moves. */
-    SlotOwners owners();
 
     /** Returns this server's replica of a shard, or null. A client may have sent the number, so it can have any value. */
     @Nullable

@@ -231,6 +231,10 @@ final class ShardService {
         if (write == null) {
             group.read(READ_MODE, () -> null, completion);
             return;
+        } else if (request.task.blocking() == null && departures.isBehind(request, directory.owners())) {
+            refusal = "its log lacks a move of slots";
+            hold(request);
+            return;
         }
         RespValue instead = writes.propose(request, write, completion);
         if (instead == ShardWrites.LATER || instead == ShardWrites.AFTER_EVICTION) {
