@@ -47,7 +47,7 @@ echo "== $engine, almost no load"
 measure --rate 10 --warmup 5 --seconds 5
 merge
 echo "== $engine, $rate writes per second"
-measure --rate $rate --warmup 10 --seconds 20
+measure --rate $rate --in-flight 64 --warmup 10 --seconds 20
 merge
 echo "== $engine, as many writes as possible"
 measure --in-flight 8 --pipeline 4 --warmup 10 --seconds 20

@@ -22,7 +22,7 @@ public final class Migrator {
      * @param slotBytes of the largest slot that a split moves
      */
     public record Sizes(long batchBytes, int batchKeys, long slotBytes, int slotKeys) {
-        public static final Sizes DEFAULT = new Sizes(1 << 20, 4_096, 64 << 20, 100_000);
+        public static final Sizes DEFAULT = new Sizes(2 << 20, 4_096, 64 << 20, 100_000);
     }
 
     private record Steps(SlotSender sender, SlotReceiver receiver) {}

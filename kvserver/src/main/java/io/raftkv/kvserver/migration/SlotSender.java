@@ -24,6 +24,8 @@ import org.slf4j.LoggerFactory;
 final class SlotSender extends Stepper {
     private static final Logger LOG = LoggerFactory.getLogger(SlotSender.class);
 
+    /** Leaves clients about 70 % of their rate on two cores (docs/benchmarks.md). */
+    private static final int PAUSE_FACTOR = 3;
     /** A batch that has taken longer has waited for something, and has not used the processor meanwhile. */
     private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
@@ -131,10 +133,12 @@ final class SlotSender extends Stepper {
         return table.memory().state() == MemoryState.EXHAUSTED ? "the memory of " + table.self() + " is exhausted" : "";
     }
 
-    /** While there are clients, a batch is followed by a pause of the same length. */
+    /** While there are clients, a pause follows each batch. */
     private long pauseLeft() {
         if (requestsBefore >= 0) {
-            long pause = shard.requests() == requestsBefore ? 0 : Math.min(MAX_PAUSE_NANOS, now() - begunNanos);
+            long pause = shard.requests() == requestsBefore
+                    ? 0
+                    : Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * (now() - begunNanos));
             pauseEndNanos = now() + pause;
             requestsBefore = -1;
         }
