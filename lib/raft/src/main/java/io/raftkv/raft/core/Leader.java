@@ -111,7 +111,7 @@ final class Leader {
     }
 
     /**
-     * Returns whether no request is pending, and all members have the whole log and have replied recently. During a shortage, the
+     * Returns whether no request is pending, and all members have the whole log, have no backlog and have replied recently. During a shortage, the
      * replies show when a member has room again.
      */
     private boolean mayHibernate() {
@@ -126,6 +126,7 @@ final class Leader {
                 && !transfer.isDue()
                 && !state.shortage.exists()
                 && replication.haveAllDiskSpace()
+                && !replication.isAnyApplying()
                 && replication.isComplete(last);
     }
 

@@ -223,6 +223,12 @@ final class Replication {
                         && state.now() - follower.lastReplyNanos < state.options.electionMinNanos());
     }
 
+    /** Returns whether a follower has reported a backlog that will shrink. */
+    boolean isAnyApplying() {
+        return followers.values().stream()
+                .anyMatch(follower -> follower.unappliedBytes > 0 && follower.unappliedBytes < Long.MAX_VALUE);
+    }
+
     /** Returns the followers that have not replied to this leader, or not within the longest election time-out. */
     SortedSet<ReplicaId> silent() {
         long sinceNanos = state.now() - TimeUnit.MILLISECONDS.toNanos(state.options.electionMaxMs);
