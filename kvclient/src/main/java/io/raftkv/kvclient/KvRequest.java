@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class KvRequest extends ClientRequest {
     private static final int MOVES_WITHOUT_PAUSE = 3;
+    private static final int SESSIONS_WITHOUT_PAUSE = 16;
     /**
      * While a failed server is still reported as the leader, every fourth attempt goes to that server, and the other
      * attempts go to other servers.
@@ -110,6 +111,9 @@ final class KvRequest extends ClientRequest {
         } else if (slot >= 0 && !isRouted) {
             turn = dispatcher.order().nextTurn();
             dispatcher.order().enter(slot, turn, this);
+            return;
+        } else if (!mayHaveHappened() && hasOvertaken()) {
+            waitForNewRoute();
             return;
         }
         HostPort server = nextServer();
@@ -214,7 +218,34 @@ final class KvRequest extends ClientRequest {
         } else if (session != null && (code.equals(KvException.REPLY_DROPPED) || code.equals("ALREADYACKED"))) {
             fail(new KvException(code, reason, true));
         } else {
-            complete(error);
+            received(error);
+        }
+    }
+
+    @Override
+    protected void received(RespValue reply) {
+        if (!isWrite && hasOvertaken()) {
+            waitForNewRoute(); // The server has sent this read on, and has returned the write before it.
+        } else {
+            complete(reply);
+        }
+    }
+
+    private boolean hasOvertaken() {
+        return isRouted && dispatcher.order().hasOvertaken(slot, turn);
+    }
+
+    private void waitForNewRoute() {
+        WriteSession old = session;
+        ShardQueue queue = dispatcher.queue(shard);
+        long unused = number;
+        session = null;
+        admitted = false;
+        isRouted = false;
+        failed = null;
+        dispatcher.order().reenter(slot, turn, this); // First, because the free number lets later requests start.
+        if (old != null) {
+            queue.ended(old, unused, false);
         }
     }
 
@@ -271,18 +302,18 @@ final class KvRequest extends ClientRequest {
 
     /** The session has stored this refusal, so no copy of the write was executed or will be. It gets a number in another session. */
     private void wrongShard(WriteSession old, SlotRange owner, String reason) {
-        session = null;
-        admitted = false;
         dispatcher.routing().moved(owner);
-        if (dispatcher.routing().owners().shardOf(slot) == shard) {
+        boolean hasMoved = dispatcher.routing().owners().shardOf(slot) != shard;
+        if (!hasMoved) {
             // The session was opened by a key that had moved, so it belongs to another shard.
             dispatcher.queue(shard).expired(old);
-            retryLater(reason);
+        }
+        if (hasMoved || ++sessionsLost <= SESSIONS_WITHOUT_PAUSE) {
+            waitForNewRoute();
         } else {
-            dispatcher.queue(shard).ended(old, number, false);
-            isRouted = false;
-            failed = null;
-            dispatcher.order().reenter(slot, turn, this);
+            session = null;
+            admitted = false;
+            retryLater(reason);
         }
     }
 

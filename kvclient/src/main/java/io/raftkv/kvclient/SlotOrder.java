@@ -48,7 +48,13 @@ final class SlotOrder {
         }
     }
 
-    /** Lets a request that was refused on the old route wait at its place. */
+    /** Returns whether an earlier request was refused, and has yet to take the new route. */
+    boolean hasOvertaken(int slot, long turn) {
+        SortedMap<Long, KvRequest> waiting = Objects.requireNonNull(lines.get(slot)).waiting;
+        return !waiting.isEmpty() && waiting.firstKey() < turn;
+    }
+
+    /** Lets a request wait at its place for the new route. It must have had no effect. */
     void reenter(int slot, long turn, KvRequest request) {
         Objects.requireNonNull(lines.get(slot)).waiting.put(turn, request);
         leave(slot);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftkv.config.HostPort;
+import io.raftkv.kvclient.KvAsync;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.SlotOwners;
@@ -13,7 +14,6 @@ import io.raftkv.testkit.Patience;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -40,6 +40,7 @@ class SplitTest {
 
     private static SplittingCluster cluster;
     private final RoutingClient client = new RoutingClient();
+    private final HostPort leader = cluster.servers.get(0);
 
     @BeforeAll
     static void start() throws Exception {
@@ -59,20 +60,7 @@ class SplitTest {
     }
 
     private RespValue call(String... args) throws Exception {
-        return client.call(cluster.servers.get(0), args);
-    }
-
-    private HostPort leaderOf(String key) throws Exception {
-        return await().until(
-                        () -> {
-                            for (HostPort server : cluster.servers) {
-                                if (!client.ask(server, "EXISTS", key).isError()) {
-                                    return server;
-                                }
-                            }
-                            return null;
-                        },
-                        Objects::nonNull);
+        return client.call(leader, args);
     }
 
     private static KvClient kvClient() {
@@ -177,7 +165,7 @@ class SplitTest {
         cluster.mergeBack();
         assertThat(cluster.shardOf("{c}")).isZero();
         assertThat(call("HSTRLEN", "{c}hash", "field").asLong()).isEqualTo(row.length());
-        assertThat(client.ask(leaderOf("{c}"), "CLUSTER", "COUNTKEYSINSLOT", String.valueOf(KeySlot.of("{c}")))
+        assertThat(client.ask(leader, "CLUSTER", "COUNTKEYSINSLOT", String.valueOf(KeySlot.of("{c}")))
                         .asLong())
                 .isEqualTo(105_001);
     }
@@ -187,11 +175,9 @@ class SplitTest {
         call("SET", "{b}cached", "1");
         try (KvClient blocked = kvClient();
                 RoutingClient watcher = new RoutingClient();
-                Jedis cache =
-                        new Jedis(leaderOf(MOVING).host(), leaderOf(MOVING).port());
-                Jedis invalidations =
-                        new Jedis(leaderOf(MOVING).host(), leaderOf(MOVING).port())) {
-            HostPort leader = leaderOf(MOVING);
+                Jedis cache = new Jedis(leader.host(), leader.port());
+                Jedis invalidations = new Jedis(leader.host(), leader.port())) {
+
             CompletableFuture<RespValue> pop = blocked.async().command("BLPOP", "{b}queue", "0");
             await().until(() -> client.ask(leader, "INFO", "clients").asText().contains("blocked_clients:1"));
             assertThat(watcher.ask(leader, "WATCH", "{b}watched")).isEqualTo(RespValue.ok());
@@ -209,9 +195,7 @@ class SplitTest {
             watcher.ask(leader, "MULTI");
             watcher.ask(leader, "SET", "{b}watched", "1");
             RespValue result = watcher.ask(leader, "EXEC");
-            assertThat(result.isNull() || result.errorMessage().startsWith("EXECABORT"))
-                    .as("%s", result)
-                    .isTrue();
+            assertThat(result).isEqualTo(RespValue.nil());
             call("RPUSH", "{b}queue", "job");
             assertThat(Patience.get(pop).asList(RespValue::asText)).containsExactly("{b}queue", "job");
         }
@@ -237,11 +221,7 @@ class SplitTest {
     }
 
     private boolean isHalfMerged() throws Exception {
-        return client.ask(cluster.servers.get(0), "RKV.STATUS")
-                        .asList(Fields::of)
-                        .get(0)
-                        .number("slots")
-                > 100;
+        return client.ask(leader, "RKV.STATUS").asList(Fields::of).get(0).number("slots") > 100;
     }
 
     @Test
@@ -256,12 +236,19 @@ class SplitTest {
                     () -> cluster.control.merge(cluster.shardOf(MOVING), 0))) {
                 change.run();
                 do {
-                    List<CompletableFuture<RespValue>> lengths = new ArrayList<>();
-                    for (int i = 0; i < 5 * lists; i++) {
-                        lengths.add(writer.async().command("RPUSH", "list" + i % lists, "x"));
-                    }
-                    for (int i = 0; i < lengths.size(); i++) {
-                        assertThat(Patience.get(lengths.get(i)).asLong()).isEqualTo(5L * rounds + i / lists + 1);
+                    try (KvClient fresh = kvClient()) { // Its map is as old as the migration.
+                        KvAsync either = (rounds % 2 == 0 ? writer : fresh).async();
+                        List<CompletableFuture<RespValue>> lengths = new ArrayList<>();
+                        for (int i = 0; i < lists; i++) {
+                            String key = "list" + (i + rounds) % lists;
+                            lengths.add(either.command("RPUSH", key, "x"));
+                            lengths.add(either.command("RPUSH", key, "x"));
+                            lengths.add(either.command("LLEN", key));
+                        }
+                        for (int i = 0; i < lengths.size(); i++) {
+                            assertThat(Patience.get(lengths.get(i)).asLong())
+                                    .isEqualTo(2L * rounds + Math.min(2, i % 3 + 1));
+                        }
                     }
                     rounds++;
                 } while (cluster.isMigrating());

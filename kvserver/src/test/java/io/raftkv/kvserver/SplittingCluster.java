@@ -11,15 +11,18 @@ import io.raftkv.config.ServerConfig;
 import io.raftkv.coordinator.Coordinator;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.SlotRange;
+import io.raftkv.resp.RespValue;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** A real coordinator and three servers with mixed engines in this process. It is created with two shards and spread databases. */
+/**
+ * A real coordinator and three servers with mixed engines in this process. It is created with two shards and spread databases.
+ * The first server leads all shards, so that no change of leader is taken for an effect of a split.
+ */
 final class SplittingCluster implements AutoCloseable {
     final Coordinator coordinator;
     final CoordinatorClient control;
@@ -53,10 +56,14 @@ final class SplittingCluster implements AutoCloseable {
                     .build()));
         }
         await().until(() -> control.servers().size() == servers.size());
+        try (RoutingClient client = new RoutingClient()) {
+            await().until(() -> client.ask(servers.get(0), "CONFIG", "SET", "leaders", "together")
+                    .equals(RespValue.ok()));
+        }
         control.join(
                 new TreeMap<>(Map.of(1, servers.stream().map(HostPort::toString).toList())));
-        await().until(() ->
-                control.slots("kv").stream().filter(Objects::nonNull).count() == 2);
+        String first = servers.get(0).toString();
+        await().until(() -> control.slots("kv").equals(List.of(first, first)));
     }
 
     ClientConfig clientConfig() {

@@ -118,7 +118,7 @@ public abstract class ClientRequest implements Runnable {
         if (reply instanceof RespValue.Error error) {
             refused(error, from);
         } else if (reply != null) {
-            complete(reply);
+            received(reply);
         } else {
             connectionLost(from);
             boolean wasSent = failure instanceof ConnectionLost lost
@@ -131,6 +131,11 @@ public abstract class ClientRequest implements Runnable {
                 retryLater(reason);
             }
         }
+    }
+
+    /** Handles a reply that is no error. */
+    protected void received(RespValue reply) {
+        complete(reply);
     }
 
     /** Repeats this request if that is safe, or else ends it. The last attempt may have been executed. */
