@@ -80,10 +80,11 @@ public final class Balancer {
     public static Decision plan(Inventory cluster, List<GroupUse> groups, long timeMs) {
         Balancer balancer = new Balancer(cluster, groups, timeMs);
         if (cluster.balancing().settings().mode() != BalanceSettings.Mode.OFF) {
+            balancer.even(Resource.SPACE, FULL); // A split frees nothing, and may lack the space.
             groups.forEach(balancer::splitLarge);
             groups.forEach(balancer::splitBusy);
-            balancer.even(Resource.SPACE);
-            balancer.even(Resource.CPU);
+            balancer.even(Resource.SPACE, HIGH);
+            balancer.even(Resource.CPU, HIGH);
         }
         return new Decision(balancer.action, List.copyOf(balancer.steps), balancer.hotKeys);
     }
@@ -142,15 +143,15 @@ public final class Balancer {
         }
     }
 
-    /** Relieves the groups that use too much of a resource, the fullest first. */
-    private void even(Resource resource) {
+    /** Relieves the groups that use more than a part of a resource, the fullest first. */
+    private void even(Resource resource, double part) {
         List<GroupUse> rising = groups.stream()
                 .sorted(Comparator.comparingDouble(resource::usedBy))
                 .toList();
         for (int i = rising.size() - 1; i >= 0; i--) {
             GroupUse source = rising.get(i);
             double used = resource.usedBy(source);
-            if (used > HIGH && isFree(source, resource)) {
+            if (used > part && isFree(source, resource)) {
                 relieve(
                         source,
                         rising.stream()
@@ -273,7 +274,10 @@ public final class Balancer {
     }
 
     private void leave(String what, String reason) {
-        steps.add(new Plan.Step(Plan.Step.NOT_PLANNED, what, reason));
+        Plan.Step step = new Plan.Step(Plan.Step.NOT_PLANNED, what, reason);
+        if (!steps.contains(step)) {
+            steps.add(step);
+        }
     }
 
     private static String size(long bytes) {

@@ -68,6 +68,16 @@ class BalanceTest {
     }
 
     @Test
+    void aNearlyFullGroupMovesAShardBeforeItSplitsOne() {
+        LoadedCluster cluster = cluster(4, 1_000);
+        cluster.join(1_000);
+        IntStream.range(0, KeySlot.SLOTS / 2).forEach(slot -> cluster.bytes[slot] = 950 * MIB / (KeySlot.SLOTS / 2));
+        cluster.set(BalanceSettings.SHARD_BYTES, Long.toString(300 * MIB));
+        cluster.runUntilQuiet(200);
+        assertThat(cluster.done().get(0)).startsWith("move shard ");
+    }
+
+    @Test
     void namesTheCauseIfNoSplitHelps() {
         LoadedCluster cluster = cluster(1, 8_000);
         cluster.fill(100);
