@@ -2,6 +2,7 @@ package io.raftkv.kvserver.cluster;
 
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.callback.CoordinatorException;
+import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.Placement;
 import io.raftkv.raft.Completion;
@@ -86,10 +87,35 @@ public final class Reconciler {
             case WAIT -> {
                 return false;
             }
-            case CHANGE -> ask(group, goal.voters(current), goal.version());
+            case CHANGE -> {
+                if (waitsForBatch(group)) {
+                    return false;
+                }
+                ask(group, goal.voters(current), goal.version());
+            }
             case ABORT -> abort(group);
         }
         return true;
+    }
+
+    /**
+     * A batch of slots arrives only while its two shards share servers. So neither moves before, unless the other one has begun to, or cannot
+     * take its next step.
+     */
+    private boolean waitsForBatch(ShardGroup group) {
+        for (ShardGroup source : table.groups()) {
+            Ownership.Batch batch = source.ownership().outgoing();
+            ShardGroup target = batch == null ? null : table.group(batch.slots().shard());
+            if (target != null && (group == source || group == target)) {
+                return stays(group == source ? target : source);
+            }
+        }
+        return false;
+    }
+
+    private static boolean stays(ShardGroup group) {
+        Configuration current = group.group().status().configuration();
+        return group.view().leader() != null && current.learners().isEmpty() && !current.isJoint();
     }
 
     private void ask(ShardGroup group, SortedSet<ReplicaId> voters, long version) {

@@ -4,10 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.apply.AnswerCodec;
+import io.raftkv.kvserver.apply.Ownership;
+import io.raftkv.kvserver.apply.SlotEntries;
 import io.raftkv.kvserver.shard.FakeGroup;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.ShardStateMachine;
 import io.raftkv.protocol.ShardMap;
+import io.raftkv.protocol.SlotLayout;
+import io.raftkv.protocol.SlotRange;
+import io.raftkv.raft.Bytes;
+import io.raftkv.raft.Completion;
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.ReplicaId;
@@ -75,6 +81,40 @@ class ReconcilerTest {
         want(3, ":7001");
         reconciler.round();
         assertThat(rounds).containsExactly("after a pause");
+    }
+
+    @Test
+    void movesNoShardWhileItsBatchIsOnItsWay() {
+        TreeMap<Integer, List<String>> groups =
+                new TreeMap<>(table.state().map().groups());
+        table.update(state -> state.withMap(new ShardMap(3, List.of(1, 1), groups, SlotLayout.founding(1))));
+        ShardStateMachine state = new ShardStateMachine(null, Ownership.first(1, 1));
+        SessionMachine sessions = new SessionMachine(state, AnswerCodec.INSTANCE);
+        FakeGroup ofTarget = new FakeGroup(1L << 32 | 1, new DirectEventLoop(), sessions);
+        ShardGroup target =
+                new ShardGroup(ofTarget, state, sessions, table, (changed, before) -> {}, SessionExpiry.DEFAULT_TTL_MS);
+        table.add(target);
+        target.start();
+        apply(SlotEntries.detach(1, new SlotRange(100, 200, 1, 3)));
+
+        assertThat(reconciler.round()).isFalse();
+        assertThat(rounds).isEmpty();
+
+        apply(SlotEntries.drop(shard.ownership().outgoing().id()));
+        reconciler.round();
+        assertThat(rounds).containsExactly("soon", "soon");
+    }
+
+    private void apply(Bytes command) {
+        group.propose(command, new Completion() {
+            @Override
+            public void succeeded(Object result) {}
+
+            @Override
+            public void failed(RaftException failure) {
+                throw new AssertionError(failure);
+            }
+        });
     }
 
     @Test
