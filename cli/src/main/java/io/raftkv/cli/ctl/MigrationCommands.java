@@ -137,7 +137,7 @@ final class MigrationCommands {
             return ExitCode.OK;
         }
         session.print("left " + slots(stayed) + " in shard " + asked.source() + ": "
-                + (wasCancelled ? "cancelled" : "too large for a split"));
+                + (wasCancelled ? "cancelled" : "too large for a split, or for the free space"));
         return asked.isCancelled() || !(wasCancelled || moved.isEmpty()) ? ExitCode.OK : ExitCode.FAILED;
     }
 

@@ -29,6 +29,10 @@ final class SlotSender extends Stepper {
     /** A batch that has taken longer has waited for something, and has not used the processor meanwhile. */
     private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+    private static final long SLOW_BATCH_MS = 1_000;
+    /** A split without space ends after this time, so that a move can make some. */
+    private static final long SPACE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
     private final Migrator.Sizes sizes;
 
     /** The migration for which {@link #nextSlot} counts. */
@@ -41,6 +45,9 @@ final class SlotSender extends Stepper {
 
     private long requestsBefore = -1;
     private long pauseEndNanos;
+    /** When the servers were last seen with space for a batch. */
+    private long spaceNanos;
+
     private @Nullable SlotOwners compared;
 
     SlotSender(ShardTable table, ShardGroup shard, Migrator.Sizes sizes) {
@@ -73,6 +80,10 @@ final class SlotSender extends Stepper {
                 || map.owners().hasReached(batch.slots())) {
             shard.propose(SlotEntries.drop(batch.id()), begin());
         } else {
+            if (shard.group().clusterTimeMs() - batch.timeMs() > SLOW_BATCH_MS) {
+                shard.setMigrationNote("slots " + batch.slots().text() + " are unavailable until shard "
+                        + batch.slots().shard() + " has received them");
+            }
             stepAfter(RETRY_NANOS);
         }
     }
@@ -97,16 +108,19 @@ final class SlotSender extends Stepper {
         if (migrationId != migration.id()) {
             migrationId = migration.id();
             nextSlot = 0;
+            spaceNanos = now();
             LOG.info("shard {}: continuing the {}", shard.shard(), migration.text());
         }
         BitSet left = migration.slotsLeft(own.owners());
         int first = left.nextSetBit(nextSlot);
-        if (first < 0 || migration.isCancelled()) {
+        String shortage = shortage();
+        spaceNanos = shortage.isEmpty() ? now() : spaceNanos;
+        if (first < 0 || migration.isCancelled() || !migration.isMerge() && now() - spaceNanos > SPACE_NANOS) {
             shard.propose(SlotEntries.close(migration.id()), begin());
         } else if (pauseLeft() > 0) {
             stepAfter(pauseLeft());
         } else {
-            String obstacle = obstacle(migration.target());
+            String obstacle = shortage.isEmpty() ? obstacle(migration.target()) : shortage;
             shard.setMigrationNote(obstacle);
             if (obstacle.isEmpty()) {
                 detach(migration, Batches.next(shard.engine(), first, left.nextClearBit(first), sizes));
@@ -127,7 +141,12 @@ final class SlotSender extends Stepper {
             return table.self() + " has yet to become the leader of shard " + number;
         } else if (!Reconciler.waitsFor(table, target).isEmpty()) {
             return "shard " + number + " has to move first";
-        } else if (shard.group().lacksDiskSpace()) {
+        }
+        return "";
+    }
+
+    private String shortage() {
+        if (shard.group().lacksDiskSpace()) {
             return "it needs a server whose disk is nearly full";
         }
         return table.memory().state() == MemoryState.EXHAUSTED ? "the memory of " + table.self() + " is exhausted" : "";
@@ -146,11 +165,16 @@ final class SlotSender extends Stepper {
     }
 
     private void detach(Migration migration, Batches.Choice batch) {
-        if (batch.isLarge() && !migration.isMerge()) {
-            LOG.warn("shard {}: slot {} stays, because it is too large for a split", shard.shard(), batch.first());
+        boolean fits =
+                batch.memory() <= 4 * sizes.batchBytes() || table.memory().hasRoomFor(batch.memory());
+        if ((batch.isLarge() || !fits) && !migration.isMerge()) {
+            LOG.warn(
+                    "shard {}: slot {} stays, because it is too large for a split, or for the free memory",
+                    shard.shard(),
+                    batch.first());
             nextSlot = batch.last() + 1;
             wake();
-        } else if (batch.memory() > 4 * sizes.batchBytes() && !table.memory().hasRoomFor(batch.memory())) {
+        } else if (!fits) {
             shard.setMigrationNote(
                     "slot " + batch.first() + " needs " + (batch.memory() >> 20) + " MiB of free memory to move");
             stepAfter(20 * RETRY_NANOS);
