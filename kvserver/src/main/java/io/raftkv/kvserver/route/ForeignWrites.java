@@ -55,7 +55,12 @@ public final class ForeignWrites {
      * where they could overtake its writes.
      */
     static boolean forwardsReads(ClientState client, SlotOwners owners, int slot) {
-        if (!client.knowsNoSplits || !owners.hasChanged()) {
+        return client.knowsNoSplits && isSplit(owners, slot);
+    }
+
+    /** Returns whether the founding shard of a slot has given any slot away. */
+    private static boolean isSplit(SlotOwners owners, int slot) {
+        if (!owners.hasChanged()) {
             return false;
         }
         int founder = KeySlot.shardOf(slot, owners.founders());
@@ -67,7 +72,12 @@ public final class ForeignWrites {
     public Delivery.Forwarding of(ShardWork.Once write, int slot, Reply reply) {
         return (redirection, result) -> {
             SlotRange next = WrongShard.parse(redirection);
-            if (next == null && table.owners().shardOf(slot) == write.session().shard()) {
+            int home = write.session().shard();
+            // The client asks only the servers of the founding shard for a new leader. Without a replica, they may not
+            // learn it.
+            if (next == null
+                    && table.owners().shardOf(slot) == home
+                    && (table.group(home) != null || !isSplit(table.owners(), slot))) {
                 result.accept(redirection);
                 return;
             }
