@@ -18,6 +18,7 @@ import io.raftkv.raft.session.SessionCommand;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -38,7 +39,7 @@ class SkipTranscriptTest {
             List<Entry> entries = List.of(
                     Entry.of(1, 2, Entry.encodeBody(Entry.Type.NO_OP, 7, 7, Bytes.EMPTY)),
                     Entry.of(2, 2, CommandBatch.encodeBody(7, 7, List.of(Bytes.utf8("good"), Bytes.utf8("poison")))),
-                    entry(3, SlotEntries.close(1), SlotEntries.reporting(OTHER)),
+                    entry(3, SlotEntries.close(1), SlotEntries.reporting(OTHER, new BitSet())),
                     entry(4, WriteParts.clear()),
                     entry(5, WriteParts.part(SlotEntries.close(1), 4, 0), WriteParts.last(SlotEntries.close(1), 4)),
                     entry(6, WriteParts.clear()),

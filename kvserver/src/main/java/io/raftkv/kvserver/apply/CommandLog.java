@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
@@ -357,8 +358,12 @@ public final class CommandLog {
 
     private RespValue slots(EntryInfo entry, byte[][] args, Engine engine, @Nullable Observer active) {
         if (args[1][0] == SlotEntries.REPORT) {
-            RespValue result = apply(entry, Bytes.wrap(args[2]), Allowance.DEFAULT, engine);
-            return new SlotEntries.Report(result, ownership.owners(), ownership.served()).toReply();
+            BitSet wanted = BitSet.valueOf(args[3]);
+            BitSet served = ownership.served();
+            RespValue result = wanted.isEmpty() || wanted.intersects(served)
+                    ? apply(entry, Bytes.wrap(args[2]), Allowance.DEFAULT, engine)
+                    : RespValue.nil();
+            return new SlotEntries.Report(result, ownership.owners(), served).toReply();
         }
         Consumer<Set<Key>> departed = active == null ? keys -> {} : active::departed;
         Ownership next = new SlotChanges(entry, engine, longWork, ownership, departed, received -> scripts = received)

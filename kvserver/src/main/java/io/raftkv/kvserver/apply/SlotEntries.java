@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * DROP   id                                  source: deletes the keys, which the target has attached
  * CLOSE  migration                           source: refuses further batches of the migration
  * LEARN  owners                              any shard: takes over later epochs, after a manual recovery has lost entries
- * REPORT, command                            any shard: executes a command, and names the slots that it has served meanwhile
+ * REPORT, command, slots                     any shard: executes a command if it serves one of the slots, and names all that it serves
  * </pre>
  *
  * <p>Threads: any; no state.
@@ -52,6 +52,7 @@ public final class SlotEntries {
     /**
      * The result of {@link #reporting}.
      *
+     * @param result null if the command was not executed
      * @param owners as the shard knows them
      * @param served the slots that the command has covered
      */
@@ -118,13 +119,18 @@ public final class SlotEntries {
         return encode(LEARN, out -> SlotCodec.write(out, owners));
     }
 
-    /** Returns a command without a session as one whose result is a {@link Report}. */
-    public static Bytes reporting(Bytes command) {
+    /**
+     * Returns a command without a session as one whose result is a {@link Report}.
+     *
+     * @param wanted if the shard serves none of these slots, it does not execute the command. Empty for no condition
+     */
+    public static Bytes reporting(Bytes command, BitSet wanted) {
         return encode(
                 REPORT,
                 out -> {},
                 command.slice(SessionCommand.payloadAt(command), command.length())
-                        .toArray());
+                        .toArray(),
+                wanted.toByteArray());
     }
 
     private interface Fields {

@@ -9,9 +9,11 @@ import io.raftkv.kvserver.shard.SessionToken;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the leader of a shard does for the clients of another server. The arguments of {@code RKV.FORWARD} behind the number of the shard are:
@@ -27,7 +29,7 @@ import java.util.concurrent.TimeUnit;
  * WAIT id session sequence repeated waited ms command   executes a command as soon as its keys have something for it
  * END id                                     ends the waiting
  * ALL argument*                              executes the part of one shard of a command for all shards
- * EVERY argument*                            the same, and names the slots that the shard has served meanwhile
+ * EVERY slots argument*                      the same, with the slots that the shard serves
  * COUNT                                      counts the keys of all databases
  * TRACK noloop prefix*                       turns on CLIENT TRACKING for the client of this connection; BCAST if there are prefixes
  *
@@ -121,10 +123,10 @@ public sealed interface ShardWork {
      * Executes a command that all shards must execute, such as FLUSHALL or SCRIPT LOAD. It must not matter how often.
      *
      * @param command with its name
-     * @param namesSlots whether the result is a {@link io.raftkv.kvserver.apply.SlotEntries.Report}
+     * @param wanted see {@link io.raftkv.kvserver.apply.SlotEntries#reporting}; null for the plain result
      */
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
-    record ForAllShards(byte[][] command, boolean namesSlots) implements ShardWork {}
+    record ForAllShards(byte[][] command, @Nullable BitSet wanted) implements ShardWork {}
 
     /** Returns for each database the number of keys, and of those with a deadline. */
     record Count() implements ShardWork {}
@@ -173,7 +175,13 @@ public sealed interface ShardWork {
         } else if (this instanceof End end) {
             out.text("END").number(end.id());
         } else if (this instanceof ForAllShards part) {
-            out.text(part.namesSlots() ? "EVERY" : "ALL").args.addAll(Arrays.asList(part.command()));
+            BitSet wanted = part.wanted();
+            if (wanted == null) {
+                out.text("ALL");
+            } else {
+                out.text("EVERY").args.add(wanted.toByteArray());
+            }
+            out.args.addAll(Arrays.asList(part.command()));
         } else if (this instanceof Count) {
             out.text("COUNT");
         } else if (this instanceof Track track) {
@@ -196,7 +204,8 @@ public sealed interface ShardWork {
                 return new Open();
             }
             case "ALL", "EVERY" -> {
-                return new ForAllShards(in.rest(), kind.equals("EVERY"));
+                BitSet wanted = kind.equals("ALL") ? null : BitSet.valueOf(in.next());
+                return new ForAllShards(in.rest(), wanted);
             }
             case "ONCE" -> {
                 return new Once(

@@ -84,7 +84,8 @@ public final class AllShards {
     }
 
     private final class Execution {
-        private final ShardWork.ForAllShards work;
+        private final byte[][] command;
+        private final boolean namesSlots = gate.level() >= Migration.LEVEL;
         private final Reply reply;
         private final Runnable done;
         private final long beginNanos = System.nanoTime();
@@ -100,7 +101,7 @@ public final class AllShards {
         private boolean hasReplied;
 
         Execution(byte[][] command, Reply reply, Runnable done) {
-            this.work = new ShardWork.ForAllShards(command, gate.level() >= Migration.LEVEL);
+            this.command = command;
             this.reply = reply;
             this.done = done;
         }
@@ -126,6 +127,8 @@ public final class AllShards {
 
         private void send(BitSet shards, boolean isRepetition) {
             EventLoop loop = reply.connection().eventLoop();
+            BitSet wanted = isRepetition ? (BitSet) missing.clone() : new BitSet();
+            ShardWork.ForAllShards work = new ShardWork.ForAllShards(command, namesSlots ? wanted : null);
             open = shards.cardinality();
             shards.stream().forEach(shard -> new ShardClient(table, shard, loop, leader)
                     .executeForAll(
@@ -137,7 +140,7 @@ public final class AllShards {
 
         /** Notes the slots that need no repetition. Returns the result of the command. */
         private RespValue covered(int shard, RespValue value) {
-            if (value.isError() || !work.namesSlots()) {
+            if (value.isError() || !namesSlots) {
                 missing.andNot(table.owners().slotsOf(shard));
                 return value;
             }
@@ -156,7 +159,7 @@ public final class AllShards {
                 failures.put(shard, error.message());
             } else if (value.isError() && !wasRepeated) {
                 finish(value); // All shards have the same scripts, so they reply with the same error.
-            } else if (!value.isError() || result == null) {
+            } else if (!value.isNull() && (!value.isError() || result == null)) {
                 // An error after a repetition can be the effect of the first attempt: the library exists already.
                 result = value;
             }

@@ -36,6 +36,7 @@ import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -284,9 +285,10 @@ public final class LocalLeader implements LeaderLink.Leader {
 
     private Bytes entry(int shard, ShardWork.ForAllShards work) throws CommandException {
         ShardGroup group = table.group(shard);
-        if (work.namesSlots()) {
+        BitSet wanted = work.wanted();
+        if (wanted != null) {
             shards.levels.check("rkv.forward", Migration.LEVEL);
-            return SlotEntries.reporting(entry(work.command()));
+            return SlotEntries.reporting(entry(work.command()), wanted);
         } else if (group != null && group.ownership().hasChanged()) {
             throw new CommandException(
                     "TRYAGAIN slots have moved, and the server of the client does not know that yet");
