@@ -31,7 +31,7 @@ public final class ClusterOptions {
     /** The default addresses of the coordinator, which FastTest/start.sh uses too. */
     public static final String DEFAULT = "127.0.0.1:50000,127.0.0.1:50001,127.0.0.1:50002";
 
-    private static final Pattern DURATION = Pattern.compile("([0-9]+(?:\\.[0-9]+)?)(ms|s|m|)");
+    private static final Pattern DURATION = Pattern.compile("([0-9]+(?:\\.[0-9]+)?)(ms|s|m|h|)");
 
     @Option(
             names = "--coordinators",
@@ -126,6 +126,7 @@ public final class ClusterOptions {
                     switch (matcher.group(2)) {
                         case "ms" -> 1;
                         case "m" -> 60_000;
+                        case "h" -> 3_600_000;
                         default -> 1_000;
                     };
             double ms = Double.parseDouble(matcher.group(1)) * unitMs;
