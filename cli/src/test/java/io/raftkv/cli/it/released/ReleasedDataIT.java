@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -56,7 +57,8 @@ class ReleasedDataIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"memory", "rocksdb"})
-    void anUpgradedClusterSplitsAndServesTheReleasedClient(String engine) throws Exception {
+    @Tag("full")
+    void anUpgradedClusterSplitsAndMerges(String engine) throws Exception {
         Kind kind = new Kind(engine, "spread");
         Path released = unpack("303bbb09", kind.toString());
         try (SmallCluster cluster = new SmallCluster(Build.PRESENT, released, kind)) {
@@ -65,20 +67,12 @@ class ReleasedDataIT {
                 assertThat(coordinator.ask("SHARD.SPLIT 0 100").errorMessage()).contains("level");
                 await().untilAsserted(() -> assertThat(coordinator.ask("UPGRADE.FINISH"))
                         .isEqualTo(RespValue.integer(FeatureLevel.NEWEST)));
+                for (String change : List.of("split 0 --at 100", "split 2 --at 4000", "merge 1 3")) {
+                    assertSucceeds(("ctl --coordinators " + cluster.coordinator() + " " + change).split(" "));
+                }
             }
-            String[] arguments = {cluster.coordinator(), "SHARD.SPLIT 0 100", "SHARD.SPLIT 2 4000", "SHARD.MERGE 1 3"};
 
-            assertThat(Jars.run("303bbb09", SplitProgram.class, arguments)
-                            .lines()
-                            .filter(line -> line.startsWith("> ")))
-                    .hasSize(3)
-                    .allMatch(line -> line.endsWith(": 100 keys"));
-
-            assertHasLines(
-                    released.resolve("data.txt"),
-                    Contents.data(cluster).stream()
-                            .filter(line -> !line.contains(" split:"))
-                            .toList());
+            assertHasLines(released.resolve("data.txt"), Contents.data(cluster));
             assertThat(Contents.state(cluster).stream().filter(line -> line.contains("RKV.ONCE")))
                     .as("the results that released sessions have kept")
                     .isNotEmpty()

@@ -57,6 +57,10 @@ class ReleasedProgramsIT {
                             "> has a leader: true");
             // A server reports that it is ready a moment after it serves.
             await().untilAsserted(() -> assertHasAll(commit, "servers.txt", Interfaces.ofServers(cluster)));
+            String[] changes = {cluster.coordinator(), "SHARD.SPLIT 0 100", "SHARD.SPLIT 2 4000", "SHARD.MERGE 1 3"};
+            assertThat(Jars.run(commit, SplitProgram.class, changes).lines().filter(line -> line.startsWith("> ")))
+                    .hasSize(3)
+                    .allMatch(line -> line.endsWith(": 100 keys"));
             cluster.assertHealthy();
         }
     }
