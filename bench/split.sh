@@ -6,7 +6,7 @@
 #   3. with clients that write as fast as they can
 #
 # Usage: bench/split.sh [memory|rocksdb] [bytes]     bytes: of a value, 1,000 by default
-# Needs a build, 10 GB of memory and 10 GB on disk. Takes about five minutes with the engine memory, and twenty with rocksdb.
+# Needs a build, 10 GB of memory and 10 GB on disk. Takes about seven minutes with the engine memory.
 # All processes listen on 127.0.0.1. The script stops them at the end.
 set -euo pipefail
 

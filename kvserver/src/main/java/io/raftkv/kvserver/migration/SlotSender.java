@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 final class SlotSender extends Stepper {
     private static final Logger LOG = LoggerFactory.getLogger(SlotSender.class);
 
-    /** Leaves clients about 70 % of their rate on two cores (docs/benchmarks.md). */
+    /** Leaves clients about two thirds of their rate on two cores (docs/benchmarks.md). */
     private static final int PAUSE_FACTOR = 3;
     /** A batch that has taken longer has waited for something, and has not used the processor meanwhile. */
     private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
