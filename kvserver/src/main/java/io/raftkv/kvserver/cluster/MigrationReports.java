@@ -17,10 +17,8 @@ final class MigrationReports {
 
     /** Returns the migration of the shard map that a replica has to report, or null. */
     static @Nullable Migration due(ShardTable table, ShardGroup source) {
-        Migration migration = table.state().map().layout().migrationOf(source.shard());
-        boolean hasEnded = migration != null
-                && migration.source() == source.shard()
-                && source.ownership().closed() >= migration.id();
+        Migration migration = table.state().map().layout().migrationFrom(source.shard());
+        boolean hasEnded = migration != null && source.ownership().closed() >= migration.id();
         return hasEnded && source.view().ready() ? migration : null;
     }
 

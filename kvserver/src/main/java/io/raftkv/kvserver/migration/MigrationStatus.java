@@ -16,18 +16,17 @@ public final class MigrationStatus {
 
     /** Returns how many slots of a shard have yet to leave. */
     public static int slotsLeft(ShardTable table, ShardGroup source) {
-        Migration migration = table.state().map().layout().migrationOf(source.shard());
+        Migration migration = table.state().map().layout().migrationFrom(source.shard());
         Ownership own = source.ownership();
-        boolean isSending = migration != null && migration.source() == source.shard() && own.closed() < migration.id();
-        return migration != null && isSending
+        return migration != null && own.closed() < migration.id()
                 ? migration.slotsLeft(own.owners()).cardinality()
                 : 0;
     }
 
     /** Returns what the migration from a shard waits for, as its leader sees it; empty if it goes on, or if there is none. */
     public static String waitsFor(ShardTable table, ShardGroup source) {
-        Migration migration = table.state().map().layout().migrationOf(source.shard());
-        if (migration == null || migration.source() != source.shard()) {
+        Migration migration = table.state().map().layout().migrationFrom(source.shard());
+        if (migration == null) {
             return "";
         } else if (source.ownership().closed() >= migration.id()) {
             return "the coordinator has yet to store the result";

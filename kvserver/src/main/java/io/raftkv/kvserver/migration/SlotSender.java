@@ -64,12 +64,12 @@ final class SlotSender extends Stepper {
     void step() {
         Ownership own = shard.ownership();
         ShardMap map = table.state().map();
-        Migration migration = map.layout().migrationOf(shard.shard());
+        Migration migration = map.layout().migrationFrom(shard.shard());
         if (own.outgoing() != null) {
             dropIfAttached(own.outgoing(), map);
         } else if (hasLostEntries(own, map.owners())) {
             shard.propose(SlotEntries.learn(map.owners()), begin());
-        } else if (migration != null && migration.source() == shard.shard() && own.closed() < migration.id()) {
+        } else if (migration != null && own.closed() < migration.id()) {
             continueWith(migration, own);
         }
     }

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 public record MigrationProgress(Migration migration, int moved, int total, String waitsFor) {
     /** Returns the progress of the migration whose source is this shard, or null if there is none. */
     public static @Nullable MigrationProgress from(ClusterView view, ClusterView.Shard source) {
-        Migration migration = view.map().layout().migrationOf(source.number());
-        if (migration == null || migration.source() != source.number()) {
+        Migration migration = view.map().layout().migrationFrom(source.number());
+        if (migration == null) {
             return null;
         }
         int total = migration.slotsLeft(view.map().owners()).cardinality();

@@ -39,6 +39,12 @@ public record SlotLayout(SlotOwners owners, List<Migration> migrations, List<Int
                 .orElse(null);
     }
 
+    /** Returns the migration whose source is this shard, or null. */
+    public @Nullable Migration migrationFrom(int shard) {
+        Migration migration = migrationOf(shard);
+        return migration != null && migration.source() == shard ? migration : null;
+    }
+
     /** Returns why a shard cannot give its slots from {@code firstSlot} on to a new shard; empty if it can. */
     public String obstacleToSplit(int shard, int firstSlot) {
         BitSet slots = owners.slotsOf(shard);
