@@ -11,7 +11,6 @@ import io.raftkv.raft.EntryInfo;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -118,15 +117,7 @@ final class SlotChanges {
 
     /** After a manual recovery, this shard may have old keys of the slots, or may have received some of the slots before. The later epoch wins. */
     private void attach(SlotRange slots, byte[] lastPart) {
-        List<SlotRange> fresh = new ArrayList<>();
-        for (int slot = slots.first();
-                slot <= slots.last();
-                slot = before.owners().rangeAt(slot).last() + 1) {
-            SlotRange known = before.owners().rangeAt(slot);
-            if (known.epoch() < slots.epoch()) {
-                fresh.add(new SlotRange(slot, Math.min(known.last(), slots.last()), slots.shard(), slots.epoch()));
-            }
-        }
+        List<SlotRange> fresh = before.owners().newPartsOf(slots);
         fresh.forEach(this::remove);
         boolean isWhole = engine.size(SlotEntries.INCOMING) == 0
                 && fresh.stream().mapToInt(SlotRange::size).sum() == slots.size();
@@ -152,17 +143,9 @@ final class SlotChanges {
                     before.shard());
         }
         List<SlotRange> changed = merged.moved().stream()
-                .filter(range -> !before.owners().hasReached(range))
+                .flatMap(range -> before.owners().newPartsOf(range).stream())
                 .toList();
-        run(engine.size(0), () -> {
-            for (SlotRange range : changed) {
-                for (int slot = range.first(); slot <= range.last(); slot++) {
-                    if (before.owners().rangeAt(slot).epoch() < range.epoch()) {
-                        remove(new SlotRange(slot, slot, range.shard(), range.epoch()));
-                    }
-                }
-            }
-        });
+        run(engine.size(0), () -> changed.forEach(this::remove));
         return before.withOwners(merged);
     }
 

@@ -128,14 +128,20 @@ public record SlotOwners(int founders, List<SlotRange> moved) {
 
     /** Returns whether all slots of a range have its epoch or a later one. */
     public boolean hasReached(SlotRange range) {
-        for (int slot = range.first();
-                slot <= range.last();
-                slot = rangeAt(slot).last() + 1) {
-            if (rangeAt(slot).epoch() < range.epoch()) {
-                return false;
+        return newPartsOf(range).isEmpty();
+    }
+
+    /** Returns the parts of a range whose slots have an earlier epoch in this table, in their order. */
+    public List<SlotRange> newPartsOf(SlotRange range) {
+        List<SlotRange> parts = new ArrayList<>();
+        for (int slot = range.first(), last; slot <= range.last(); slot = last + 1) {
+            SlotRange known = rangeAt(slot);
+            last = Math.min(known.last(), range.last());
+            if (known.epoch() < range.epoch()) {
+                parts.add(new SlotRange(slot, last, range.shard(), range.epoch()));
             }
         }
-        return true;
+        return parts;
     }
 
     /** Returns this table with a range, except where it has a later epoch. */
