@@ -208,13 +208,7 @@ public final class LocalLeader implements LeaderLink.Leader {
                 () -> CommandEncoder.pipelineOnce(level, isInOneDatabase(), commands, limits, session, sequence);
         RequestSize size =
                 commands.size() == 1 ? RequestSize.of(commands.get(0).args()) : RequestSize.of(List.of(), commands);
-        submit(
-                shard,
-                commands,
-                size,
-                () -> SessionCommand.command(session, sequence, sequence, Bytes.EMPTY),
-                encoder,
-                reply);
+        submit(shard, commands, size, header(session, sequence, sequence), encoder, reply);
     }
 
     private void write(int shard, ShardWork.Exec exec, Reply reply) throws CommandException {
@@ -231,13 +225,7 @@ public final class LocalLeader implements LeaderLink.Leader {
                 session,
                 sequence);
         RequestSize size = RequestSize.of(exec.watched(), commands);
-        submit(
-                shard,
-                commands,
-                size,
-                () -> SessionCommand.command(session, sequence, sequence, Bytes.EMPTY),
-                encoder,
-                reply);
+        submit(shard, commands, size, header(session, sequence, sequence), encoder, reply);
     }
 
     private void write(int shard, ShardWork.Once once, Reply reply) throws CommandException {
@@ -245,17 +233,19 @@ public final class LocalLeader implements LeaderLink.Leader {
         shards.levels.check("rkv.forward", Migration.LEVEL); // Entries of earlier levels may have the keys of any slot.
         int level = check(List.of(write));
         long session = sessionOf(shard, once.session());
-        if (!SessionCommand.areNumbers(once.sequence(), once.ackedBelow())) {
-            throw new CommandException("ERR the number of the command is not valid");
-        }
+        long sequence = checked(once.sequence(), once.ackedBelow());
         submit(
                 shard,
                 List.of(write),
                 RequestSize.of(write.args()),
-                () -> SessionCommand.command(session, once.sequence(), once.ackedBelow(), Bytes.EMPTY),
+                header(session, sequence, once.ackedBelow()),
                 () -> CommandEncoder.encodeOnce(
-                        write.command(), level, write.args(), limits, session, once.sequence(), once.ackedBelow()),
+                        write.command(), level, write.args(), limits, session, sequence, once.ackedBelow()),
                 reply);
+    }
+
+    private static Supplier<Bytes> header(long session, long sequence, long ackedBelow) {
+        return () -> SessionCommand.command(session, sequence, ackedBelow, Bytes.EMPTY);
     }
 
     private void submit(
@@ -330,7 +320,11 @@ public final class LocalLeader implements LeaderLink.Leader {
     }
 
     private static long checked(long sequence) throws CommandException {
-        if (!SessionCommand.areNumbers(sequence, sequence)) {
+        return checked(sequence, sequence);
+    }
+
+    private static long checked(long sequence, long ackedBelow) throws CommandException {
+        if (!SessionCommand.areNumbers(sequence, ackedBelow)) {
             throw new CommandException("ERR the number of the command is not valid");
         }
         return sequence;

@@ -79,11 +79,7 @@ final class SessionCommands {
 
     private void session(RespConnection connection, byte[][] args, Reply reply) {
         try {
-            Key key = Key.of(args[2]);
-            // Not refused above maxmemory, because a client needs a session to delete keys.
-            ShardTask task = ShardTask.write(new Key[] {key}, sessionCommand(connection, args, key), false);
-            SessionToken token = args.length > 3 ? tokenOf(connection, args[3], key) : null;
-            shards.inOrder(token == null ? task : task.inShard(token.shard()), named(connection, reply))
+            shards.inOrder(sessionTask(connection, args), named(connection, reply))
                     .submit();
         } catch (CommandException e) {
             reply.send(e.reply());
@@ -103,22 +99,32 @@ final class SessionCommands {
         };
     }
 
-    private Bytes sessionCommand(RespConnection connection, byte[][] args, Key key) throws CommandException {
+    private ShardTask sessionTask(RespConnection connection, byte[][] args) throws CommandException {
+        Key key = Key.of(args[2]);
         String subcommand = text(args[1]).toUpperCase(Locale.ROOT);
         if (subcommand.equals("OPEN") && args.length == 3) {
             // The label helps to find the client in a dump of the log.
-            return SessionCommand.register(String.valueOf(connection.remoteAddress()), SessionLimits.DEFAULT);
+            return write(
+                    key, SessionCommand.register(String.valueOf(connection.remoteAddress()), SessionLimits.DEFAULT));
         } else if (subcommand.equals("CLOSE") && args.length == 4) {
-            return SessionCommand.close(numberOf(tokenOf(connection, args[3], key)));
+            SessionToken token = tokenOf(connection, args[3], key);
+            return write(key, SessionCommand.close(numberOf(token))).inShard(token.shard());
         } else if (subcommand.equals("ACK") && args.length == 5) {
             long ackedBelow = numberOf(args[4]);
             if (!SessionCommand.areNumbers(ackedBelow, ackedBelow)) {
                 throw new CommandException("ERR ackedBelow '" + text(args[4]) + "': need 1 to 2^62");
             }
-            return SessionCommand.acknowledge(numberOf(tokenOf(connection, args[3], key)), ackedBelow);
+            SessionToken token = tokenOf(connection, args[3], key);
+            return write(key, SessionCommand.acknowledge(numberOf(token), ackedBelow))
+                    .inShard(token.shard());
         }
         throw new CommandException(
                 "ERR use RKV.SESSION OPEN key, RKV.SESSION ACK key session ackedBelow, or RKV.SESSION CLOSE key session");
+    }
+
+    /** The task is not refused above maxmemory, because a client needs a session to delete keys. */
+    private static ShardTask write(Key key, Bytes command) {
+        return ShardTask.write(new Key[] {key}, command, false);
     }
 
     private void once(RespConnection connection, byte[][] received, Reply reply) {
