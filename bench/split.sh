@@ -12,16 +12,8 @@ set -euo pipefail
 
 engine=${1:-memory}
 bytes=${2:-1000}
-raftkv=${RAFTKV:-$(cd "$(dirname "$0")/.." && pwd)/bin/raftkv}
-work=$(mktemp -d "${TMPDIR:-/tmp}/split.XXXXXX")
-pids=()
-trap 'kill "${pids[@]}" 2> /dev/null; wait; rm -rf "$work"' EXIT
-cd "$work"
-
-start() { # log, arguments of raftkv
-    "$raftkv" "${@:2}" > "$1" 2>&1 &
-    pids+=($!)
-}
+# shellcheck source=bench/processes.sh
+source "$(dirname "$0")/processes.sh"
 
 export RAFTKV_COORDINATORS=127.0.0.1:7430
 start coordinator.log coordinator --listen 127.0.0.1:7430 --cluster-size 1 --data coordinator --shards 1
