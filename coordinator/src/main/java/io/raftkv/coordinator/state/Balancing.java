@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The part of the replicated state for splits and moves by the planner. Times are cluster times, in ms since 1970.
  *
- * <p>Threads: immutable; nobody changes the maps.
+ * <p>Threads: immutable. Callers must not change the maps.
  *
  * @param pins by shard, the group to which an operator has moved it
  * @param departures by shard, the groups that the planner has lately moved it away from

@@ -228,7 +228,7 @@ final class ShardChanges implements CommandLog.Observer {
         removed(database, keys, key -> events.publish(database, 'e', "evicted", key));
     }
 
-    /** The other shard does not know who has read the keys. */
+    /** Invalidates the keys in the caches of clients now, because the target shard does not track those clients. */
     @Override
     public void departed(Set<Key> keys) {
         removed(0, keys, key -> {});

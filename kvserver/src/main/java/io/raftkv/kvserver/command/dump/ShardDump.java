@@ -66,7 +66,7 @@ public final class ShardDump implements AutoCloseable {
     /**
      * What a file contains.
      *
-     * @param slots the hash slots whose keys are written; nobody changes the set
+     * @param slots the hash slots whose keys are written. The caller must not change the set
      * @param isExact whether streams may have an encoding after Redis 7.0 to keep the times of their consumers
      */
     public record Content(Databases databases, BitSet slots, boolean hasScripts, boolean isExact) {}
