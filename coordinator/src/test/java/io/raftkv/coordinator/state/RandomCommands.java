@@ -16,9 +16,16 @@ import org.jspecify.annotations.Nullable;
 public final class RandomCommands {
     private RandomCommands() {}
 
+    /** Where the numbers of commands begin: feature levels of processes, ids of sessions, and versions of the shard map. */
+    record Base(int level, long session, long mapVersion) {}
+
     public static Command next(RandomGenerator random, int shards) {
+        return next(random, shards, new Base(1, 1, 0));
+    }
+
+    static Command next(RandomGenerator random, int shards, Base base) {
         String service = "s" + random.nextInt(3);
-        long session = 1L + random.nextInt(60);
+        long session = base.session + random.nextInt(60);
         int gid = 1 + random.nextInt(5);
         return switch (random.nextInt(43)) {
             case 0, 1 -> new Command.OpenSession(service, 200 + random.nextInt(1_000));
@@ -32,12 +39,13 @@ public final class RandomCommands {
             case 10 -> new Command.LeaveGroups(List.of(gid));
             case 11 -> new Command.MoveShard(random.nextInt(shards + 1), gid);
             case 12 ->
-                new Command.BindServer(":" + (1 + random.nextInt(20)), 1L + random.nextInt(20), 1 + random.nextInt(2));
+                new Command.BindServer(
+                        ":" + (1 + random.nextInt(20)), 1L + random.nextInt(20), base.level + random.nextInt(2));
             case 13, 14 -> new Command.Activate(random.nextInt(shards));
             case 15 -> new Command.ReplaceServer(":" + (1 + random.nextInt(20)));
-            case 16 -> changeNodes(random);
+            case 16 -> changeNodes(random, base);
             case 17 -> new Command.CompleteNodeChange(random.nextInt(40), List.of(1L + random.nextInt(4), 5L));
-            case 18 -> new Command.UpdateNode(node(random));
+            case 18 -> new Command.UpdateNode(node(random, base));
             case 19 -> new Command.RecoverNodes(List.of(1L + random.nextInt(4)));
             case 20 -> new Command.Refuse("REFUSED for reason " + random.nextInt(9));
             case 21 -> new Command.RaiseLevel();
@@ -66,15 +74,15 @@ public final class RandomCommands {
                 new Command.ReplaceDead(
                         random.nextInt(9), ":" + (1 + random.nextInt(3)), ":" + (1 + random.nextInt(3)), "dead");
             case 37 -> new Command.SetReplaceAfter(1_000L * random.nextInt(3));
-            case 38, 39, 40, 41 -> balance(random, shards, gid);
+            case 38, 39, 40, 41 -> balance(random, shards, gid, base);
             default -> placeShard(random, shards);
         };
     }
 
-    private static Command balance(RandomGenerator random, int shards, int gid) {
+    private static Command balance(RandomGenerator random, int shards, int gid, Base base) {
         int shard = random.nextInt(shards + 2);
         int slot = random.nextInt(KeySlot.SLOTS);
-        long version = random.nextInt(20);
+        long version = base.mapVersion + random.nextInt(20);
         return switch (random.nextInt(8)) {
             case 0 -> new Command.SplitShard(shard, slot);
             case 1 -> new Command.MergeShard(shard, random.nextInt(shards));
@@ -107,14 +115,17 @@ public final class RandomCommands {
         return random.nextBoolean() ? null : "on #" + random.nextInt(2);
     }
 
-    private static Command changeNodes(RandomGenerator random) {
-        Node joins = random.nextInt(3) == 0 ? null : node(random);
+    private static Command changeNodes(RandomGenerator random, Base base) {
+        Node joins = random.nextInt(3) == 0 ? null : node(random, base);
         return new Command.ChangeNodes(joins, joins == null || random.nextBoolean() ? 1 + random.nextInt(9) : 0);
     }
 
-    private static Node node(RandomGenerator random) {
+    private static Node node(RandomGenerator random, Base base) {
         return new Node(
-                1 + random.nextInt(9), "host:" + (1 + random.nextInt(9)), random.nextInt(3), 1 + random.nextInt(2));
+                1 + random.nextInt(9),
+                "host:" + (1 + random.nextInt(9)),
+                random.nextInt(3),
+                base.level + random.nextInt(2));
     }
 
     private static Command.SetSlot randomSlot(RandomGenerator random, String service, long session) {

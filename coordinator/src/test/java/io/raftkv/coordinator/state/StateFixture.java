@@ -30,7 +30,11 @@ final class StateFixture {
     }
 
     RespValue apply(Command command) {
-        return state.apply(new EntryInfo(++index, timeMs, timeMs), CommandCodec.encode(command));
+        return apply(timeMs, CommandCodec.encode(command));
+    }
+
+    RespValue apply(long atMs, Bytes command) {
+        return state.apply(new EntryInfo(++index, atMs, atMs), command);
     }
 
     void ok(Command command) {

@@ -56,6 +56,9 @@ class CommandNumbersTest {
                 "internal pipeline",
                 LoggedCommand.PARTS,
                 "internal parts"));
+        names.put(LoggedCommand.ALLOWANCE, "internal allowance");
+        names.put(LoggedCommand.EVICT, "internal evict");
+        names.put(LoggedCommand.SLOTS, "internal slots");
         for (int number = 0; number < CommandEncoder.KINDS; number++) {
             Command command = DataCommands.find(number);
             if (command != null) {

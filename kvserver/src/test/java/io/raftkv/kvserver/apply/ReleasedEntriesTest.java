@@ -7,13 +7,18 @@ import io.raftkv.kvserver.apply.CommandEncoder.Watched;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.engine.PageEngine;
 import io.raftkv.protocol.FeatureLevel;
+import io.raftkv.protocol.SlotOwners;
+import io.raftkv.protocol.SlotRange;
 import io.raftkv.raft.Bytes;
+import io.raftkv.raft.MemoryState;
 import io.raftkv.testkit.Releases;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -66,9 +71,33 @@ class ReleasedEntriesTest {
             forms.put("transaction-" + inOne, CommandEncoder.transactionOnce(level, inOne, watched, two, LIMITS, 7, 9));
             forms.put("pipeline-" + inOne, CommandEncoder.pipelineOnce(level, inOne, two, LIMITS, 7, 9));
         }
+        if (level >= 4) {
+            addFormsOfLevelFour(forms, once);
+        }
         List<String> lines = new ArrayList<>(List.of("level " + level));
         forms.forEach((name, bytes) -> lines.add(name + " " + HexFormat.of().formatHex(bytes.toArray())));
         return lines;
+    }
+
+    private static void addFormsOfLevelFour(Map<String, Bytes> forms, Bytes write) {
+        SlotRange slots = new SlotRange(100, 200, 3, 17);
+        Ownership.BatchId batch = new Ownership.BatchId(2, 300);
+        forms.put("allowance", new Allowance(MemoryState.FULL, 1_000, 2_000, 3_000).before(write));
+        forms.put("eviction", Evictions.encode(5, List.of(new Evictions.Victim(Key.of("key"), 77))));
+        forms.put("no-parts", WriteParts.clear());
+        forms.put("part", WriteParts.part(write, 11, 0));
+        forms.put("last-part", WriteParts.last(write, 11));
+        forms.put("detach", SlotEntries.detach(2, slots));
+        forms.put(
+                "attach",
+                SlotEntries.part(
+                        new Ownership.Batch(batch, slots, 9_000),
+                        SlotEntries.readPart(new PageEngine(), KeyParts.Cursor.START, 1),
+                        null));
+        forms.put("drop", SlotEntries.drop(batch));
+        forms.put("close", SlotEntries.close(17));
+        forms.put("learn", SlotEntries.learn(SlotOwners.founding(2).with(slots)));
+        forms.put("report", SlotEntries.reporting(CommandEncoder.flush(), BitSet.valueOf(new long[] {5})));
     }
 
     private static byte[][] args(String... words) {

@@ -1,6 +1,8 @@
 package io.raftkv.kvserver.shard;
 
 import io.raftkv.kvserver.apply.AnswerCodec;
+import io.raftkv.kvserver.apply.CommandLog;
+import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.StateMachine.FrozenState;
@@ -15,8 +17,17 @@ public final class LoneReplica {
     /** The log that a release has recorded with this class. */
     public static final String FILE = "shard-log.gz";
 
-    private final SessionMachine machine = new SessionMachine(new ShardStateMachine(null), AnswerCodec.INSTANCE);
+    private final ShardStateMachine shard = new ShardStateMachine(null);
+    private final SessionMachine machine = new SessionMachine(shard, AnswerCodec.INSTANCE);
     private long index;
+
+    public Engine engine() {
+        return shard.engine();
+    }
+
+    public CommandLog log() {
+        return shard.log();
+    }
 
     /** Applies a command as the next entry. Returns the reply as sessions store it; no bytes if there is none. */
     public byte[] apply(long timeMs, Bytes command) {

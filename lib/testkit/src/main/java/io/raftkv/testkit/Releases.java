@@ -15,11 +15,21 @@ public final class Releases {
     /** The release with the first format. It has records of its own kind, so {@link #commits} leaves it out. */
     public static final String FIRST = "2e5ee30";
 
+    /** The oldest first. */
+    private static final List<Release> RECORDED = List.of(new Release("303bbb09", 3), new Release("f8173ef0", 4));
+
+    private record Release(String commit, int level) {}
+
     private Releases() {}
 
     /** Returns the released commits, the oldest first. */
     public static List<String> commits() {
-        return List.of("303bbb09");
+        return RECORDED.stream().map(Release::commit).toList();
+    }
+
+    /** Returns the highest feature level of a release. */
+    public static int level(String commit) {
+        return RECORDED.get(commits().indexOf(commit)).level();
     }
 
     /** Returns the commit of the newest release. */

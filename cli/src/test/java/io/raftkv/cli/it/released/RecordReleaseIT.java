@@ -43,6 +43,7 @@ class RecordReleaseIT {
         for (Kind kind : Kind.ALL) {
             recordData(release, kind);
         }
+        recordRestore(release);
         recordLibrary();
     }
 
@@ -70,8 +71,8 @@ class RecordReleaseIT {
             deleteNativeLibrary(crashed);
 
             cluster.start();
-            Files.write(crashed.resolve("state.txt"), Contents.state(cluster));
-            Files.write(crashed.resolve("data.txt"), Contents.data(cluster));
+            Files.write(crashed.resolve("state.txt"), Contents.state(cluster, commit));
+            Files.write(crashed.resolve("data.txt"), Contents.data(cluster, commit));
             if (kind.equals(Kind.DEFAULT)) {
                 Path backup = folder.resolve("backup");
                 release.run("backup", "--coordinators", cluster.coordinator(), backup.toString());
@@ -80,6 +81,18 @@ class RecordReleaseIT {
             cluster.assertHealthy();
         }
         Zip.pack(crashed, file(kind + ".zip"));
+    }
+
+    private void recordRestore(Build release) throws Exception {
+        try (SmallCluster cluster = new SmallCluster(release, folder.resolve("restored"), Kind.DEFAULT)) {
+            cluster.start();
+            release.run(
+                    "restore",
+                    "--coordinators",
+                    cluster.coordinator(),
+                    folder.resolve("backup").toString());
+            Files.write(file("restored.txt"), Contents.restored(cluster, commit));
+        }
     }
 
     /** RocksDB unpacks its 15 MB into the data folder at each start. */

@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Converts replies of protocol 2 to the form of Redis 7.0, in which the contents of releases are recorded. The data stay the same. */
+/** Converts replies of protocol 2 to the form of Redis 7.0, in which the contents of release 0.2 are recorded. The data stay the same. */
 final class RecordedForm {
 
     private static final Set<RespValue> LATER_FIELDS = Stream.of(

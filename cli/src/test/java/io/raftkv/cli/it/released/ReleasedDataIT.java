@@ -7,6 +7,7 @@ import io.raftkv.cli.it.Build;
 import io.raftkv.cli.it.Processes;
 import io.raftkv.cli.it.released.SmallCluster.Kind;
 import io.raftkv.protocol.FeatureLevel;
+import io.raftkv.protocol.Plan;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.session.SessionReply;
 import io.raftkv.resp.RespValue;
@@ -15,6 +16,7 @@ import io.raftkv.testkit.Releases;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -41,8 +43,8 @@ class ReleasedDataIT {
         Path released = unpack(commit, kind.toString());
         try (SmallCluster cluster = new SmallCluster(Build.PRESENT, released, kind)) {
             cluster.start();
-            assertHasLines(released.resolve("state.txt"), Contents.state(cluster));
-            assertHasLines(released.resolve("data.txt"), Contents.data(cluster));
+            assertHasLines(released.resolve("state.txt"), Contents.state(cluster, commit));
+            assertHasLines(released.resolve("data.txt"), Contents.data(cluster, commit));
             try (Connection server = cluster.connect(cluster.serverPort);
                     Connection coordinator = cluster.connect(cluster.coordinatorPort)) {
                 for (String tag : SampleData.TAGS) {
@@ -50,17 +52,33 @@ class ReleasedDataIT {
                             .isEqualTo(6);
                 }
                 coordinator.call("SETSLOT early 3 next FENCE 2 6");
+                cluster.assertHealthy();
+                if (Releases.level(commit) >= 4) {
+                    assertSpareHasItsZone(coordinator, Files.readString(released.resolve("address")));
+                }
             }
-            cluster.assertHealthy();
         }
+    }
+
+    /** The coordinator lists a server that is down only if it belongs to a group. */
+    private static void assertSpareHasItsZone(Connection coordinator, String running) throws Exception {
+        List<String> others =
+                new ArrayList<>(coordinator.call("SERVER.LIST").asMap().keySet());
+        others.remove(running);
+        coordinator.call("JOIN 2 " + others.get(0) + " FORCE");
+        assertThat(Plan.of(coordinator.call("PLAN")).servers())
+                .filteredOn(server -> server.gid() == 2)
+                .extracting(Plan.Server::zone)
+                .containsExactly(SampleData.ZONE);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"memory", "rocksdb"})
     @Tag("full")
     void anUpgradedClusterSplitsAndMerges(String engine) throws Exception {
+        String commit = Releases.commits().get(0); // Its level has no splits.
         Kind kind = new Kind(engine, "spread");
-        Path released = unpack("303bbb09", kind.toString());
+        Path released = unpack(commit, kind.toString());
         try (SmallCluster cluster = new SmallCluster(Build.PRESENT, released, kind)) {
             cluster.start();
             try (Connection coordinator = cluster.connect(cluster.coordinatorPort)) {
@@ -72,8 +90,8 @@ class ReleasedDataIT {
                 }
             }
 
-            assertHasLines(released.resolve("data.txt"), Contents.data(cluster));
-            assertThat(Contents.state(cluster).stream().filter(line -> line.contains("RKV.ONCE")))
+            assertHasLines(released.resolve("data.txt"), Contents.data(cluster, commit));
+            assertThat(Contents.state(cluster, commit).stream().filter(line -> line.contains("RKV.ONCE")))
                     .as("the results that released sessions have kept")
                     .isNotEmpty()
                     .isSubsetOf(Files.readAllLines(released.resolve("state.txt")));
@@ -90,7 +108,10 @@ class ReleasedDataIT {
             cluster.start();
             assertSucceeds("backup", "verify", backup);
             assertSucceeds("restore", "--coordinators", cluster.coordinator(), backup);
-            assertHasLines(expected, Contents.data(cluster));
+            assertHasLines(expected, Contents.data(cluster, commit));
+            if (Releases.level(commit) >= 4) { // Earlier backups have only data.
+                assertHasLines(Releases.file(commit, "restored.txt"), Contents.restored(cluster, commit));
+            }
         }
     }
 

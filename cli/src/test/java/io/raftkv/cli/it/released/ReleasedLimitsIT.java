@@ -10,9 +10,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** The largest writes that a release completes still complete with the same heap, a third of which holds data. */
 @Tag("full")
@@ -23,9 +22,10 @@ class ReleasedLimitsIT {
     @TempDir
     Path folder;
 
-    @ParameterizedTest
-    @MethodSource(Releases.EACH)
-    void writesNearTheLimitsOfAReleaseComplete(String commit) throws Exception {
+    /** The newest release has passed this test beside the one before it. */
+    @Test
+    void writesNearTheLimitsOfAReleaseComplete() throws Exception {
+        String commit = Releases.newest();
         List<RespValue> released = replies(Build.of(commit), commit);
         assertThat(replies(Build.PRESENT, "present")).isEqualTo(released);
     }

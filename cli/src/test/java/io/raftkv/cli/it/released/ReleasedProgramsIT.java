@@ -55,6 +55,16 @@ class ReleasedProgramsIT {
                             "> servers: 1",
                             "> genesis records: 2",
                             "> has a leader: true");
+            if (Releases.level(commit) >= 4) {
+                assertThat(Jars.run(commit, RecipeProgram.class, cluster.coordinator())
+                                .lines()
+                                .filter(line -> line.startsWith("> ")))
+                        .containsExactly(
+                                "> a held lock is free: false",
+                                "> the token rises: true",
+                                "> the successor leads: true",
+                                "> members: [10.0.0.2:9000]");
+            }
             // A server reports that it is ready a moment after it serves.
             await().untilAsserted(() -> assertHasAll(commit, "servers.txt", Interfaces.ofServers(cluster)));
             String[] changes = {cluster.coordinator(), "SHARD.SPLIT 0 100", "SHARD.SPLIT 2 4000", "SHARD.MERGE 1 3"};

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.command.Command;
+import io.raftkv.protocol.Plan;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,12 +15,15 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
- * Fills a cluster for the record of a release. All writes are sent twice. In between, the coordinator and shard 1 take a snapshot, so their
- * folders have a snapshot and a log behind it. Shard 0 has only its log.
+ * Fills a cluster for the record of a release. All writes are sent twice. In between, the coordinator and shard 2 take a snapshot, so their
+ * folders have a snapshot and a log behind it. The other shards have only their log. One split comes before the snapshots, and one after them.
  */
 final class SampleData {
-    /** Hash tags of keys in the shards 0 and 1. */
+    /** Hash tags of keys in the shards 0 and 1. The splits move them to the shards 3 and 2. */
     static final List<String> TAGS = List.of("{b}", "{a}");
+
+    /** Of the spare server, which runs only until the record is made. */
+    static final String ZONE = "rack-2";
 
     private static final String PLAIN = "> plain";
     /** As many of these make a log that is long enough for a snapshot, and small in a ZIP file. */
@@ -58,11 +62,37 @@ final class SampleData {
             server.call("ACL SETUSER app on >secret ~* &* +@all -del");
 
             writeAll("early", coordinator, server, plain);
+            split(coordinator, "1 15000");
             coordinator.pipeline(Collections.nCopies(FILLERS, "SETSLOT filler 0 " + FILLER));
             server.pipeline(Collections.nCopies(FILLERS, "SET {a}filler " + FILLER));
-            await().until(() -> cluster.shards().get(1).get("snapshot").asLong() > 0);
+            await().until(() -> cluster.shards().get(2).get("snapshot").asLong() > 0);
             writeAll("late", coordinator, server, plain);
+            split(coordinator, "0 3000");
+            evict(plain);
+            server.call("CONFIG SET notify-keyspace-events Ex timeout 86400");
+            coordinator.pipeline(List.of("PLAN.SET replace-after-ms 7200000", "PLAN.SET shard-bytes 5000000000"));
+            cluster.startSpare(ZONE);
+            await().until(() -> Plan.of(coordinator.call("PLAN")).servers().stream()
+                    .anyMatch(spare -> spare.zone().equals(ZONE)));
         }
+    }
+
+    private void split(Connection coordinator, String shardAndSlot) throws Exception {
+        await().until(() -> !coordinator.ask("SHARD.SPLIT " + shardAndSlot).isError());
+        cluster.awaitShards();
+    }
+
+    /** Fills a cache until its first keys are evicted. */
+    private void evict(Connection plain) throws Exception {
+        String limit = kind.engine().equals("memory") ? "maxmemory " : "maxdisk-mb ";
+        plain.call("CONFIG SET maxmemory-policy-overrides 9=allkeys-lru " + limit
+                + (kind.engine().equals("memory") ? "16mb" : "4"));
+        plain.call("SELECT 9");
+        for (int keys = 0; plain.call("DBSIZE").asLong() == keys; keys++) {
+            plain.call("SET cached:" + keys + " " + FILLER);
+        }
+        plain.call("CONFIG SET " + limit + 0);
+        assertThat(plain.call("DBSIZE").asLong()).isPositive();
     }
 
     private void writeAll(String phase, Connection coordinator, Connection server, Connection plain) throws Exception {
@@ -100,6 +130,12 @@ final class SampleData {
                 "MEMBER.JOIN " + member + " 0 10.0.0.1:9000",
                 "MEMBER.JOIN " + gone + " 1 10.0.0.2:9000",
                 "ELECT " + gone + " 3",
+                "QUEUE.JOIN " + gone + " 1 LOCK report gone",
+                "QUEUE.JOIN " + member + " 1 LOCK report second",
+                "QUEUE.JOIN " + member + " 2 LOCK report waiting",
+                "QUEUE.JOIN " + member + " 3 ELECTION scheduler leader",
+                "SLOT.PUT " + service + " 4 owned OWNER " + member,
+                "SLOT.PUT " + service + " 5 emptied OWNER " + gone,
                 "SESSION.CLOSE " + gone,
                 "ELECT " + member + " 7",
                 "SETSLOT " + service + " 0 plain",

@@ -9,6 +9,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.cli.it.Build;
 import io.raftkv.cli.it.Processes;
 import io.raftkv.net.SocketIo;
+import io.raftkv.protocol.ShardMap;
 import io.raftkv.resp.RespValue;
 import io.raftkv.testkit.FreePorts;
 import java.io.IOException;
@@ -21,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.core.ThrowingRunnable;
 
 /**
- * Runs one coordinator and one KV server with two shards as processes. The folder contains their data folders, and the address that
+ * Runs one coordinator and one KV server with two founding shards as processes. The folder contains their data folders, and the address that
  * the server has announced at its first start. The cluster knows the server by this address, so a later start announces it too, and
  * listens on a free port.
  */
@@ -102,20 +103,42 @@ final class SmallCluster implements AutoCloseable {
                 coordinator.call(isNew ? "JOIN 1 " + Files.readString(address) : "QUERY");
             }
         });
-        await(() -> assertThat(shards())
-                .hasSize(SHARDS)
-                .allMatch(row -> row.get("role").asText().equals("leader")));
+        awaitShards();
+    }
+
+    /** Waits until no slots move, and all shards serve. */
+    void awaitShards() {
         await(() -> {
             try (Connection coordinator = connect(coordinatorPort)) {
+                ShardMap map = ShardMap.of(coordinator.call("QUERY"));
+                assertThat(map.layout().migrations()).isEmpty();
+                assertThat(shards())
+                        .hasSize(map.shards())
+                        .allMatch(row -> row.get("role").asText().equals("leader"));
                 assertThat(coordinator.call("SLOTS kv").asList())
-                        .hasSize(SHARDS)
+                        .hasSize(map.shards())
                         .noneMatch(RespValue::isNull);
             }
         });
     }
 
+    /** Starts a further server, which {@link #start} does not start again. */
+    void startSpare(String zone) {
+        start(
+                folder.resolveSibling(folder.getFileName() + "-spare"),
+                "server",
+                "--listen=127.0.0.1:" + FreePorts.next(),
+                "--coordinators=" + coordinator(),
+                "--zone=" + zone,
+                "--spare");
+    }
+
     private void start(String program, String... options) {
-        List<String> arguments = new ArrayList<>(List.of(program, "--data=" + folder.resolve(program)));
+        start(folder.resolve(program), program, options);
+    }
+
+    private void start(Path data, String program, String... options) {
+        List<String> arguments = new ArrayList<>(List.of(program, "--data=" + data));
         arguments.add("--peer-key=" + certificates().resolve("peers.pem")); // Users need one.
         arguments.addAll(List.of(options));
         running.add(build.start(log(), QUICK_COMPILER + javaOptions, arguments.toArray(String[]::new)));
