@@ -1,13 +1,9 @@
 package io.raftkv.cli;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.raftkv.cli.ctl.CtlModel;
-import io.raftkv.testkit.Project;
+import io.raftkv.testkit.GeneratedPage;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -33,7 +29,6 @@ class ReferencePageTest {
             CommandSpec.forAnnotatedObject(new ClusterOptions()).options();
     private final StringBuilder page = new StringBuilder(HEAD);
 
-    /** With {@code -Draftkv.rewrite=true} this test writes the page. Review the difference like code. */
     @Test
     void theReferenceIsCurrent() throws IOException {
         CommandSet commands = new Main(console).commands();
@@ -48,13 +43,7 @@ class ReferencePageTest {
                 CtlModel.commands(console).forEach(command -> section("###", "raftkv ctl " + command.name(), command));
             }
         }
-        Path file = Project.ROOT.resolve("docs/cli.md");
-        if (Boolean.getBoolean("raftkv.rewrite")) {
-            Files.writeString(file, page);
-        }
-        assertThat(Files.readString(file))
-                .as("run this test with -Draftkv.rewrite=true")
-                .isEqualTo(page.toString());
+        GeneratedPage.check("docs/cli.md", page.toString());
     }
 
     private void section(String level, String path, CommandSpec command) {

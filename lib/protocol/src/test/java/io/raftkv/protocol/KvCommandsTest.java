@@ -4,11 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftkv.resp.CommandSpec;
-import io.raftkv.testkit.Project;
+import io.raftkv.testkit.GeneratedPage;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.TreeMap;
@@ -48,7 +46,6 @@ class KvCommandsTest {
                 .hasMessageContaining("new");
     }
 
-    /** With {@code -Draftkv.rewrite=true} this test writes the page. Review the difference like code. */
     @Test
     void theListOfCommandsIsCurrent() throws IOException {
         TreeMap<String, TreeMap<String, CommandSpec>> groups = new TreeMap<>();
@@ -68,10 +65,6 @@ class KvCommandsTest {
                         explains what is different for all commands, and [coverage.md](coverage.md) lists the absent ones.
                         `KvCommandsTest` generates this page.
                         """, ""));
-        Path file = Project.ROOT.resolve("docs/commands.md");
-        if (Boolean.getBoolean("raftkv.rewrite")) {
-            Files.writeString(file, text);
-        }
-        assertThat(file).hasContent(text);
+        GeneratedPage.check("docs/commands.md", text);
     }
 }

@@ -1,4 +1,4 @@
-/** What the tests of several modules share: free ports, and how long they wait for conditions. */
+/** What the tests of several modules share: free ports, generated pages, and how long they wait for conditions. */
 @NullMarked
 package io.raftkv.testkit;
 
