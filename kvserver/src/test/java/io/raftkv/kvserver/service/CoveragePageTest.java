@@ -3,16 +3,16 @@ package io.raftkv.kvserver.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.protocol.KvCommands;
+import io.raftkv.testkit.GeneratedPage;
 import io.raftkv.testkit.Peer;
-import io.raftkv.testkit.Project;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
@@ -27,11 +27,8 @@ class CoveragePageTest {
             # The commands of Redis 8.8 and Valkey 9.1
 
             Of these %d commands, RaftKV supports %d without a difference. %d are different, and %d are absent.
-            [compatibility.md](compatibility.md) has the differences that concern all commands. The modules for JSON, search, filters and
-            time series are absent too. `CoveragePageTest` generates this page from the lists of the three servers.
-
-            | command | Redis | Valkey | RaftKV | |
-            |---|---|---|---|---|
+            [commands.md](commands.md) has the difference of each command, and [compatibility.md](compatibility.md) those of all commands. The
+            modules for JSON, search, filters and time series are absent too. `CoveragePageTest` generates this page from the lists of the three servers.
             """;
 
     private final SortedSet<String> all = new TreeSet<>();
@@ -39,7 +36,6 @@ class CoveragePageTest {
     private Set<String> ofValkey = Set.of();
     private Set<String> own = Set.of();
 
-    /** With {@code -Draftkv.rewrite=true} this test writes the page. Review the difference like code. */
     @Test
     void thePageIsCurrentAndEachAbsentCommandNamesTheDifferences(@TempDir Path folder) throws Exception {
         try (RedisProcess redis = new RedisProcess(Peer.REDIS_8, folder, false);
@@ -59,11 +55,7 @@ class CoveragePageTest {
                 }
             }
         }
-        Path file = Project.ROOT.resolve("docs/coverage.md");
-        if (Boolean.getBoolean("raftkv.rewrite")) {
-            Files.writeString(file, page());
-        }
-        assertThat(file).hasContent(page());
+        GeneratedPage.check("docs/coverage.md", page());
     }
 
     private static Set<String> commandsAt(int port) throws IOException {
@@ -75,36 +67,57 @@ class CoveragePageTest {
     }
 
     private String page() {
-        List<String> commands = all.stream().filter(name -> !name.contains("|")).toList();
-        Map<String, Long> counts =
-                commands.stream().collect(Collectors.groupingBy(this::stateOf, Collectors.counting()));
-        return commands.stream()
-                .map(name -> "| " + shown(name) + " | " + (ofRedis.contains(name) ? "yes" : "") + " | "
-                        + (ofValkey.contains(name) ? "yes" : "") + " | " + stateOf(name) + " | " + differenceOf(name)
-                        + " |\n")
-                .collect(Collectors.joining(
-                        "",
-                        HEAD.formatted(
-                                commands.size(),
-                                counts.get("supported"),
-                                counts.get("different"),
-                                counts.get("absent")),
-                        ""));
+        Map<String, List<String>> byState =
+                all.stream().filter(name -> !name.contains("|")).collect(Collectors.groupingBy(this::stateOf));
+        List<String> supported = byState.getOrDefault("supported", List.of());
+        List<String> different = byState.getOrDefault("different", List.of());
+        List<String> absent = byState.getOrDefault("absent", List.of());
+        return HEAD.formatted(
+                        supported.size() + different.size() + absent.size(),
+                        supported.size(),
+                        different.size(),
+                        absent.size())
+                + section("Absent", absent)
+                + section("Different", different)
+                + different.stream()
+                        .filter(name -> !absentSubcommands(name).isEmpty())
+                        .map(name -> "| " + shown(name) + " | " + absentSubcommands(name) + " |\n")
+                        .collect(Collectors.joining("", "\n| command | absent subcommands |\n|---|---|\n", ""))
+                + section("Supported", supported);
+    }
+
+    private String section(String heading, List<String> commands) {
+        Map<String, String> byOrigin = commands.stream()
+                .collect(Collectors.groupingBy(
+                        this::originOf,
+                        TreeMap::new,
+                        Collectors.mapping(CoveragePageTest::shown, Collectors.joining(", "))));
+        return byOrigin.entrySet().stream()
+                .map(origin -> "- **" + origin.getKey() + ":** " + origin.getValue() + "\n")
+                .collect(Collectors.joining("", "\n## " + heading + "\n\n", ""));
+    }
+
+    private String originOf(String name) {
+        return !ofValkey.contains(name)
+                ? "Only in Redis"
+                : ofRedis.contains(name) ? "In Redis and Valkey" : "Only in Valkey";
     }
 
     private String stateOf(String name) {
-        return !own.contains(name) ? "absent" : differenceOf(name).isEmpty() ? "supported" : "different";
+        if (!own.contains(name)) {
+            return "absent";
+        }
+        return KvCommands.differenceOf(name).isEmpty()
+                        && absentSubcommands(name).isEmpty()
+                ? "supported"
+                : "different";
     }
 
-    private String differenceOf(String name) {
-        if (!own.contains(name)) {
-            return "";
-        }
-        String absent = all.stream()
+    private String absentSubcommands(String name) {
+        return all.stream()
                 .filter(subcommand -> subcommand.startsWith(name + "|") && !own.contains(subcommand))
                 .map(subcommand -> shown(subcommand.substring(name.length() + 1)))
                 .collect(Collectors.joining(", "));
-        return (KvCommands.differenceOf(name) + (absent.isEmpty() ? "" : " Absent: " + absent + ".")).strip();
     }
 
     private static String shown(String name) {
