@@ -59,7 +59,7 @@ final class ClientMetrics {
         counts[LIMITS.length - 1] = times.calls() - below;
         metrics.histogram(
                 "raftkv_command_duration_seconds",
-                "Time from the receipt of a command to its reply, without commands that wait for their keys.",
+                "Time from the receipt of a read or write to its reply, without commands that wait for their keys.",
                 LIMITS,
                 counts,
                 times.micros() / 1e6,

@@ -13,12 +13,12 @@ final class DiskMetrics {
 
     static void add(Metrics metrics, DiskStatus disk) {
         metrics.gauge("raftkv_disk_shards", "Shards that this server keeps on disk.", disk.shards());
-        metrics.gauge("raftkv_disk_data_bytes", "Size of these shards on disk.", disk.dataBytes());
+        metrics.gauge("raftkv_disk_data_bytes", "Space that the data of shards take on disk.", disk.dataBytes());
         metrics.gauge(
                 "raftkv_disk_pending_compaction_bytes",
-                "How much of this data RocksDB still has to sort.",
+                "Data that RocksDB still has to compact.",
                 disk.compactionBytes());
-        metrics.gauge("raftkv_disk_cache_bytes", "Memory for pages of these shards.", disk.cacheBytes());
+        metrics.gauge("raftkv_disk_cache_bytes", "Memory for pages of shards on disk.", disk.cacheBytes());
         metrics.counter("raftkv_disk_cache_hits_total", "Pages that were found in memory.", disk.hits());
         metrics.counter("raftkv_disk_cache_misses_total", "Pages that were read from disk.", disk.misses());
         metrics.counter(
@@ -27,7 +27,7 @@ final class DiskMetrics {
                 disk.waits());
         metrics.counter(
                 "raftkv_disk_write_wait_seconds_total",
-                "The time of these waits, summed over the shards.",
+                "Time that writes waited for the disk, summed over the shards.",
                 disk.waitedNanos() / 1e9);
     }
 }

@@ -71,8 +71,12 @@ final class ShardMetrics {
 
     void addTo(Metrics metrics) {
         metrics.gauge("raftkv_shards", "Shards of the cluster. Each needs one leader.", table.shards());
-        replicas.forEach((state, number) ->
-                metrics.gauge("raftkv_replicas", "Replicas on this server, by state.", number, "state", state));
+        replicas.forEach((state, number) -> metrics.gauge(
+                "raftkv_replicas",
+                "Replicas on this server, by state: leader, follower, learner, leaderless, failed or waiting.",
+                number,
+                "state",
+                state));
         boolean hasLeaders = replicas.getOrDefault("leaderless", 0) + replicas.getOrDefault("failed", 0) == 0;
         metrics.gauge(
                 "raftkv_server_has_leader",
@@ -86,7 +90,7 @@ final class ShardMetrics {
                 waitingForDisk);
         metrics.gauge(
                 "raftkv_replication_lag_entries",
-                "Log entries that the slowest replica of the shards led here lacks.",
+                "Log entries by which the slowest replica of the shards led here is behind.",
                 lag);
         metrics.gauge(
                 "raftkv_server_unapplied_bytes", "Committed entries that this server has to apply.", unappliedBytes);

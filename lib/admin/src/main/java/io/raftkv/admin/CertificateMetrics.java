@@ -20,7 +20,7 @@ public final class CertificateMetrics {
         for (CertificateStatus status : tls.certificates()) {
             metrics.gauge(
                     "raftkv_certificate_expiry_timestamp_seconds",
-                    "When a certificate in use expires, in seconds since 1970.",
+                    "When a certificate in use expires, in seconds since 1970: server, peer, ca (the issuers in tls-cert-file) or client-ca.",
                     (double) status.expiry().getEpochSecond(),
                     "certificate",
                     status.purpose());

@@ -63,7 +63,7 @@ public final class RaftNodeMetrics {
         metrics.gauge("raftkv_disk_wal_queued_bytes", "Bytes that wait for the disk.", status.logQueuedBytes());
         metrics.gauge(
                 "raftkv_disk_free_bytes",
-                "Free space on the disk of the log.",
+                "Free space on the disk of the log, above the reserve.",
                 node.log().freeBytes());
         metrics.gauge(
                 "raftkv_server_proposals_pending_bytes",
