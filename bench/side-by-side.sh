@@ -16,7 +16,7 @@
 #   --shards N        shards of RaftKV in the part `commands` (default 1, because Valkey has one master)
 #   --value-size N    bytes of a value, except in the last three parts (default 100, at most 1,000)
 #   --short           one round of two seconds with little warm-up; without a part, only `commands`
-#   --write           writes the tables to docs/benchmarks.md
+#   --write           writes the tables to docs/benchmarks.md, and their headlines to README.md
 # Needs a build, a C compiler, npm, redis-cli, and micromamba to install the peers in target/peers.
 # All processes listen on 127.0.0.1. The script stops them at the end.
 set -euo pipefail
@@ -69,3 +69,5 @@ for part in "${parts[@]}"; do
     echo
     [ "$write" = 0 ] || write_table "$part"
 done
+[ "$write" = 0 ] || "$here/mvnw" -q -f "$here/pom.xml" -pl lib/raft -am test -Dtest=ReadmeFiguresTest -Draftkv.rewrite=true \
+    -Dsurefire.failIfNoSpecifiedTests=false

@@ -43,17 +43,21 @@ class DistributionIT {
     }
 
     @Test
-    void theArchiveHasThePagesThatMessagesAlertsAndTheReadmeName() throws IOException {
+    void theArchiveHasThePagesThatMessagesAlertsAndTheIndexName() throws IOException {
         Set<String> named = new TreeSet<>(find(PAGE, 0, Project.ROOT.resolve("packages/monitoring/alerts.yaml")));
         for (Path module : Project.modules()) {
             for (Path source : files(module.resolve("src"), "**/src/main/**.java")) {
                 named.addAll(find(PAGE, 0, source));
             }
         }
-        named.addAll(find(LINK, 1, Project.ROOT.resolve("README.md")));
+        for (String page : List.of("README.md", "docs/README.md", "docs/concepts.md")) {
+            find(LINK, 1, Project.ROOT.resolve(page))
+                    .forEach(link -> named.add(
+                            Path.of(page).resolveSibling(link).normalize().toString()));
+        }
         named.addAll(
                 List.of("FastTest/start.sh", "packages/monitoring/alerts.yaml", "packages/helm/raftkv/Chart.yaml"));
-        assertThat(named).contains("docs/recovery.md", "docs/dashboard.png");
+        assertThat(named).contains("docs/recovery.md", "docs/README.md", "docs/dashboard.png", "docs/concepts.svg");
 
         List<Path> archives = files(Project.ROOT.resolve("cli/target"), "**/cli/target/raftkv-*.zip");
         assertThat(archives).hasSize(1);

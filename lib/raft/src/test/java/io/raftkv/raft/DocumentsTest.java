@@ -70,6 +70,15 @@ class DocumentsTest {
         assertThat(broken).isEmpty();
     }
 
+    @Test
+    void theIndexNamesEachPage() throws IOException {
+        Path index = ROOT.resolve("docs/README.md");
+        assertThat(LINK.matcher(prose(index)).results().map(link -> index.resolveSibling(link.group(1))))
+                .containsAll(documents().stream()
+                        .filter(page -> ROOT.resolve("docs").equals(page.getParent()) && !page.equals(index))
+                        .toList());
+    }
+
     /** The build of the examples compiles and runs these blocks. */
     @Test
     void theCodeForSessionsAndMembersComesFromTheExamples() throws IOException {
