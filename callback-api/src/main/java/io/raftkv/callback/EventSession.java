@@ -1,5 +1,6 @@
 package io.raftkv.callback;
 
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
@@ -173,7 +174,8 @@ final class EventSession {
         } else if (keepsLists) {
             throw new CoordinatorException(
                     CoordinatorException.REFUSED,
-                    "this client needs a cluster of feature level 4; finish the upgrade first, see: raftkv ctl upgrade",
+                    "this client needs a cluster of feature level " + Feature.SERVICES.level()
+                            + "; finish the upgrade first, see: raftkv ctl upgrade",
                     false);
         }
         long restNanos = openDeadlineNanos - dispatcher.engine().nowNanos();

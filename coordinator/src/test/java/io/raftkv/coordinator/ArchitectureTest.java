@@ -1,10 +1,12 @@
 package io.raftkv.coordinator;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import io.raftkv.testkit.ReplayedCode;
 import org.junit.jupiter.api.Test;
 
 /** Checks the dependencies between packages. */
@@ -46,18 +48,19 @@ class ArchitectureTest {
                         "io.raftkv.coordinator.jgroups..",
                         "io.raftkv.raft.driver..",
                         "io.netty..",
-                        "java.time..",
                         "org.slf4j..")
-                .orShould()
-                .dependOnClassesThat()
-                .haveFullyQualifiedName("java.util.Random")
-                .orShould()
-                .dependOnClassesThat()
-                .haveFullyQualifiedName("java.util.UUID")
-                .orShould()
-                .callMethod(System.class, "currentTimeMillis")
-                .orShould()
-                .callMethod(System.class, "nanoTime")
                 .check(CLASSES);
+        assertThat(ReplayedCode.unrepeatableUses("coordinator.state.*", ""))
+                .containsExactlyInAnyOrder(
+                        "protocol.FeatureLevel: System.getProperty", // Lets tests stop a replica.
+                        // No result depends on the order of these maps and sets.
+                        "coordinator.state.CommandApplier: hash order",
+                        "coordinator.state.Inventory: hash order",
+                        "coordinator.state.Names: hash order",
+                        "coordinator.state.RoleQueues: hash order",
+                        "coordinator.state.ServiceLists: hash order",
+                        "coordinator.state.ShardRegistry: hash order",
+                        "coordinator.state.SlotArray: hash order",
+                        "coordinator.state.StateData: hash order");
     }
 }

@@ -1,7 +1,7 @@
 package io.raftkv.kvclient;
 
 import io.raftkv.config.HostPort;
-import io.raftkv.protocol.Migration;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.protocol.SlotOwners;
 import io.raftkv.protocol.SlotRange;
@@ -60,7 +60,7 @@ record ClusterMap(List<Shard> shards, SlotOwners owners, boolean isStale, boolea
             String slot = shard < routing.slots().size() ? routing.slots().get(shard) : null;
             shards.add(new Shard(slot == null ? null : address(shard, slot), members, slot != null));
         }
-        return new ClusterMap(shards, routing.map().owners(), routing.isStale(), routing.level() >= Migration.LEVEL);
+        return new ClusterMap(shards, routing.map().owners(), routing.isStale(), Feature.SPLITS.isIn(routing.level()));
     }
 
     // Anyone may write any text into a slot. A wrong text must not make the other shards unreachable.

@@ -2,6 +2,7 @@ package io.raftkv.kvserver;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
@@ -9,6 +10,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import io.raftkv.testkit.ReplayedCode;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -56,25 +58,27 @@ class ArchitectureTest {
     }
 
     @Test
-    void appliedWritesUseNoClockChanceOrHashOrder() {
-        noClasses()
-                .that()
-                .resideInAnyPackage("..command..", "..apply..", "..engine..")
-                .should()
-                .dependOnClassesThat()
-                .haveNameMatching("java\\.util\\.(Random|SplittableRandom|HashMap|HashSet|IdentityHashMap|Formatter)")
-                .orShould()
-                .callMethod(System.class, "currentTimeMillis")
-                .orShould()
-                .callMethod(System.class, "nanoTime")
-                .orShould()
-                .callMethod(Double.class, "toString", double.class) // Differs between Java 17 and 25.
-                .orShould()
-                .callMethod(String.class, "valueOf", double.class)
-                .orShould()
-                .dependOnClassesThat()
-                .resideInAnyPackage("java.time..", "java.util.concurrent.locks..")
-                .check(classes);
+    void replayedCodeUsesNoClockChanceOrHashOrder() {
+        String roots = "kvserver.(apply|command|engine).*|kvserver.firstformat.OldWrite|raft.session.SessionMachine";
+        String onlyBeforeTheProposal = "config.ServerConfig|resp.(RespConnection|\\w+Table)|kvserver.apply.RightsEncoder";
+        assertThat(ReplayedCode.unrepeatableUses(roots, onlyBeforeTheProposal))
+                .containsExactlyInAnyOrder(
+                        "kvserver.command.Args: ThreadLocalRandom", // For reads outside the log.
+                        "lua.LuaString: ThreadLocalRandom", // Seeds hashes. Tables keep the order of insertion.
+                        "protocol.FeatureLevel: System.getProperty", // Lets tests stop a replica.
+                        // No result depends on the order of these maps.
+                        "access.AllowedCommands: hash order",
+                        "access.CommandCatalog: hash order",
+                        "kvserver.engine.PageWriter: hash order",
+                        "lua.Addresses: hash order",
+                        "lua.Code: hash order",
+                        "lua.JsonDecoder: hash order",
+                        "lua.Lexer: hash order",
+                        "lua.Operations: hash order",
+                        "lua.Syntax: hash order",
+                        "protocol.KvCommands: hash order",
+                        "raft.session.SessionMachine: hash order",
+                        "raft.session.SessionTable: hash order");
     }
 
     @Test
@@ -91,7 +95,7 @@ class ArchitectureTest {
     /** A request goes from the socket to the log without a call back into an earlier layer. */
     @Test
     void layersOfTheRequestPathOnlyUseLaterOnes() {
-        List<String> layers = List.of("service", "tools", "route", "plain", "shard", "apply");
+        List<String> layers = List.of("service", "tools", "route", "plain", "shard", "apply", "command..", "engine");
         for (int i = 1; i < layers.size(); i++) {
             noClasses()
                     .that()

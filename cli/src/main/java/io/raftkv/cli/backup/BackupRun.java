@@ -2,7 +2,6 @@ package io.raftkv.cli.backup;
 
 import io.raftkv.cli.Console;
 import io.raftkv.cli.Units;
-import io.raftkv.cli.transfer.Capacity;
 import io.raftkv.cli.transfer.ClusterServers;
 import io.raftkv.cli.transfer.Destination;
 import io.raftkv.cli.transfer.ServerLink;
@@ -11,6 +10,7 @@ import io.raftkv.cli.transfer.SlotWalk;
 import io.raftkv.cli.transfer.TransferProgress;
 import io.raftkv.cli.transfer.Uploader;
 import io.raftkv.cli.transfer.WholeFile;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -90,7 +90,8 @@ final class BackupRun {
     /** Returns one line about the complete backup. */
     String run(boolean hasOnlyKeys) throws IOException {
         // Servers of an earlier level know only the format of Redis 7.0, and have no more than it holds.
-        List<String> options = cluster.level() < Capacity.LEVEL ? List.of("SCRIPTS") : List.of("SCRIPTS", "EXACT");
+        List<String> options =
+                Feature.TRANSFERS.isIn(cluster.level()) ? List.of("SCRIPTS", "EXACT") : List.of("SCRIPTS");
         try (TransferProgress progress = new TransferProgress(console, "backup")) {
             SlotWalk.run(
                     cluster,

@@ -5,6 +5,7 @@ import static io.raftkv.cli.transfer.ServerLink.word;
 import io.raftkv.cli.transfer.Capacity;
 import io.raftkv.cli.transfer.ClusterServers;
 import io.raftkv.cli.transfer.Uploader;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.Fence;
 import io.raftkv.resp.RespValue;
 import java.io.IOException;
@@ -38,7 +39,7 @@ final class CoordinatorRestore implements AutoCloseable {
         this.cluster = cluster;
         this.replaces = replaces;
         Capacity capacity = Capacity.of(cluster);
-        if (capacity.level() < Capacity.LEVEL) {
+        if (!Feature.TRANSFERS.isIn(capacity.level())) {
             throw refusal("restoring them " + capacity.needsLevel());
         } else if (!backup.users().isEmpty() && "".equals(cluster.setting("peerKey"))) {
             throw refusal("users need a cluster with a peer key");

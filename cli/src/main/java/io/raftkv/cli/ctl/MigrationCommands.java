@@ -4,6 +4,7 @@ import io.raftkv.cli.ClusterOptions;
 import io.raftkv.cli.ExitCode;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.MigrationProgress;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.Migration;
 import io.raftkv.protocol.ShardMap;
 import io.raftkv.protocol.SlotSets;
@@ -80,10 +81,9 @@ final class MigrationCommands {
     private int run(int shard, Waiting waiting, LongSupplier change) {
         Duration longest = ClusterOptions.duration("--for", waiting.longest);
         int level = session.coordinator().levels().cluster();
-        if (level < Migration.LEVEL) {
+        if (!Feature.SPLITS.isIn(level)) {
             // A coordinator of an earlier release would only say that it knows no such command.
-            throw new IllegalStateException("splits and merges need feature level " + Migration.LEVEL
-                    + ", and the cluster has level " + level + "; upgrade all servers, then run: ctl upgrade finish");
+            throw new IllegalStateException("a split or merge " + Feature.SPLITS.missingAt(level));
         }
         ShardMap map = session.coordinator().query(change.getAsLong());
         Migration migration = Objects.requireNonNull(map.layout().migrationOf(shard));

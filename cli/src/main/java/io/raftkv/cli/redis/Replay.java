@@ -8,6 +8,7 @@ import io.raftkv.cli.transfer.OwnKeys;
 import io.raftkv.cli.transfer.ServerLink;
 import io.raftkv.cli.transfer.Uploader;
 import io.raftkv.config.DatabaseLayout;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.RespValue;
@@ -59,7 +60,7 @@ final class Replay {
 
     /** Throws if the cluster is too old, or if it might evict keys between two writes. */
     static void requireFit(Keyspace target, Capacity capacity) throws IOException {
-        if (capacity.level() < Capacity.LEVEL) {
+        if (!Feature.TRANSFERS.isIn(capacity.level())) {
             throw new IOException("this import " + capacity.needsLevel());
         } else if (target.mayEvict()) {
             throw new IOException(

@@ -1,5 +1,6 @@
 package io.raftkv.cli.transfer;
 
+import io.raftkv.protocol.Feature;
 import java.io.IOException;
 
 /**
@@ -9,10 +10,8 @@ import java.io.IOException;
  * @param level the feature level
  */
 public record Capacity(int maxKeyBytes, int maxValueBytes, int level) {
-    /** The feature level that added values in parts, the types after Redis 7.2, and the replay of writes. */
-    public static final int LEVEL = 4;
     /** What the largest cluster accepts. */
-    public static final Capacity LARGEST = new Capacity(Integer.MAX_VALUE, 512 << 20, LEVEL);
+    public static final Capacity LARGEST = new Capacity(Integer.MAX_VALUE, 512 << 20, Feature.TRANSFERS.level());
     /** A command may be so much longer than its longest argument, besides its name and a key. */
     private static final int HEADROOM_BYTES = 100 << 10;
 
@@ -36,9 +35,8 @@ public record Capacity(int maxKeyBytes, int maxValueBytes, int level) {
         return commandBytes <= (long) maxValueBytes + HEADROOM_BYTES;
     }
 
-    /** Returns the end of the message about something that needs {@link #LEVEL}. */
+    /** Returns the end of the message about something that needs {@link Feature#TRANSFERS}. */
     public String needsLevel() {
-        return "needs feature level " + LEVEL + ", and the cluster has level " + level
-                + "; upgrade all servers, then run: raftkv ctl upgrade finish";
+        return Feature.TRANSFERS.missingAt(level);
     }
 }

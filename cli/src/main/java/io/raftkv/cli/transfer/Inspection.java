@@ -2,6 +2,7 @@ package io.raftkv.cli.transfer;
 
 import io.raftkv.cli.Console;
 import io.raftkv.config.DatabaseLayout;
+import io.raftkv.protocol.Feature;
 import io.raftkv.rdb.BadDumpException;
 import io.raftkv.rdb.RdbCode;
 import io.raftkv.rdb.RdbRecord;
@@ -131,7 +132,7 @@ public final class Inspection implements Visitor {
         } else if (!capacity.allows((long) value.key().length + value.payload().length)) {
             return "has an element of about " + value.payload().length + " bytes, and the servers accept "
                     + capacity.maxValueBytes() + " (maxValueBytes, at most 1/32 of their heap)";
-        } else if (capacity.level() < Capacity.LEVEL && (!value.isWhole() || code > RdbCode.STREAM_NEW)) {
+        } else if (!Feature.TRANSFERS.isIn(capacity.level()) && (!value.isWhole() || code > RdbCode.STREAM_NEW)) {
             return capacity.needsLevel();
         }
         return RdbCode.isStream(code) && decode(value) instanceof RdbValue.Stream stream && hasLongName(stream.stream())

@@ -1,7 +1,7 @@
 package io.raftkv.cli.transfer;
 
 import io.raftkv.config.HostPort;
-import io.raftkv.protocol.Migration;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.protocol.SlotSets;
 import io.raftkv.rdb.RdbReader;
@@ -71,7 +71,7 @@ public record ShardCopy(
         ShardRouting routing = cluster.routing();
         for (HostPort server : ClusterServers.serversOf(routing, shard)) {
             visitor.mark();
-            try (Records records = new Records(server, routing.level() >= Migration.LEVEL, listener)) {
+            try (Records records = new Records(server, Feature.SPLITS.isIn(routing.level()), listener)) {
                 RdbReader.read(records, Source.PART_BYTES, visitor.from(0));
                 return Objects.requireNonNull(records.facts);
             } catch (ServerFailure e) {

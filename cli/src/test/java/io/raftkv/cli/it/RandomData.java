@@ -2,6 +2,7 @@ package io.raftkv.cli.it;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.raftkv.protocol.Feature;
 import io.raftkv.testkit.Peer;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,6 +3,7 @@ package io.raftkv.coordinator.service;
 import io.raftkv.coordinator.state.Command;
 import io.raftkv.coordinator.state.CommandCodec;
 import io.raftkv.coordinator.state.CoordinatorState;
+import io.raftkv.protocol.Feature;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.EventLoop;
@@ -93,17 +94,17 @@ final class ClientRequests {
     private void forward(RaftGroup opened, RequestId id, Command wanted, Completion attempt) {
         int level = openedState().level();
         Command command = wanted.forLevel(level);
-        if (command.level() > level) {
-            attempt.succeeded(needsLevel(command.level(), level));
+        if (!command.feature().isIn(level)) {
+            attempt.succeeded(needsLevel(command.feature(), level));
         } else {
             Bytes bytes = CommandCodec.encode(command);
             opened.forward(SessionCommand.openingCommand(id.client(), id.sequence(), id.ackedBelow(), bytes), attempt);
         }
     }
 
-    static RespValue needsLevel(int needed, int level) {
-        return RespValue.error("REFUSED this command needs feature level " + needed + ", and the cluster has " + level
-                + "; finish the upgrade first, see: raftkv ctl upgrade");
+    static RespValue needsLevel(Feature needed, int level) {
+        return RespValue.error("REFUSED this command needs feature level " + needed.level() + ", and the cluster has "
+                + level + "; finish the upgrade first, see: raftkv ctl upgrade");
     }
 
     private RequestId nextOwnId() {

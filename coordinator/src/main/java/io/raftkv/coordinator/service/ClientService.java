@@ -4,6 +4,7 @@ import io.raftkv.coordinator.state.Command;
 import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.coordinator.state.Refusal;
 import io.raftkv.coordinator.state.ServiceSession;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.ServerReport;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.raft.Completion;
@@ -322,8 +323,8 @@ public final class ClientService implements AutoCloseable {
         requests.read(state -> RespValue.integer(state.level()), level -> {
             if (level.isError()) {
                 done.accept(level);
-            } else if (level.asInt() < ServerReport.LEVEL) {
-                done.accept(ClientRequests.needsLevel(ServerReport.LEVEL, level.asInt()));
+            } else if (!Feature.ZONES.isIn(level.asInt())) {
+                done.accept(ClientRequests.needsLevel(Feature.ZONES, level.asInt()));
             } else {
                 requests.ask(request, done);
             }

@@ -9,6 +9,7 @@ import io.raftkv.coordinator.state.Command;
 import io.raftkv.coordinator.state.CommandCodec;
 import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.coordinator.state.Inventory;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.Plan;
 import io.raftkv.protocol.ServerReport;
 import io.raftkv.raft.Completion;
@@ -115,7 +116,7 @@ final class PlanExecutor {
 
     /** To be called often. */
     void tick() {
-        if (state.level() < ServerReport.LEVEL || nowMs() - lastCheckMs < INTERVAL_MS) {
+        if (!Feature.ZONES.isIn(state.level()) || nowMs() - lastCheckMs < INTERVAL_MS) {
             return;
         }
         lastCheckMs = nowMs();

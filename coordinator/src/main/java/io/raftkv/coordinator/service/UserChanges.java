@@ -6,7 +6,7 @@ import io.raftkv.access.UserStore;
 import io.raftkv.access.Users;
 import io.raftkv.coordinator.state.Command;
 import io.raftkv.coordinator.state.Refusal;
-import io.raftkv.protocol.UserLines;
+import io.raftkv.protocol.Feature;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.resp.RespValue;
 import java.util.List;
@@ -100,7 +100,8 @@ final class UserChanges implements UserStore {
                 if (changed.level()
                         > Math.max(
                                 level,
-                                UserLines.LEVEL)) { // Servers of earlier releases could not read the users any more.
+                                Feature.USERS
+                                        .level())) { // Servers of earlier releases could not read the users any more.
                     return new Command.Refuse("REFUSED these rules need feature level " + changed.level()
                             + ", and the cluster has " + level + "; finish the upgrade first, see: raftkv ctl upgrade");
                 }

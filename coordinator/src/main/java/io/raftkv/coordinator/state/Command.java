@@ -2,11 +2,11 @@ package io.raftkv.coordinator.state;
 
 import io.raftkv.config.PlacementSettings;
 import io.raftkv.protocol.BalanceSettings;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.Fence;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.Placement;
-import io.raftkv.protocol.UserLines;
 import io.raftkv.raft.Bytes;
 import io.raftkv.resp.Credentials;
 import java.nio.charset.StandardCharsets;
@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
 public sealed interface Command {
     <T> T dispatch(Handler<T> handler);
 
-    /** Returns the {@link FeatureLevel} that added this command. Only clusters with this level may write it to the log. */
-    default int level() {
-        return FeatureLevel.FIRST;
+    /** Returns the feature that has added this command. Only clusters with it may write the command to the log. */
+    default Feature feature() {
+        return Feature.STRINGS;
     }
 
     /** Returns what takes the place of this command in a cluster of a level. Most commands have no older form. */
@@ -384,8 +384,8 @@ public sealed interface Command {
         }
 
         @Override
-        public int level() {
-            return UserLines.LEVEL;
+        public Feature feature() {
+            return Feature.USERS;
         }
 
         @Override
@@ -410,8 +410,8 @@ public sealed interface Command {
         }
 
         @Override
-        public int level() {
-            return UserLines.LEVEL;
+        public Feature feature() {
+            return Feature.USERS;
         }
 
         @Override
@@ -420,11 +420,31 @@ public sealed interface Command {
         }
     }
 
-    /** A command that needs {@link Service#LEVEL}. */
-    sealed interface OfLevelFour extends Command {
+    sealed interface OfServices extends Command {
         @Override
-        default int level() {
-            return Service.LEVEL;
+        default Feature feature() {
+            return Feature.SERVICES;
+        }
+    }
+
+    sealed interface OfTransfers extends Command {
+        @Override
+        default Feature feature() {
+            return Feature.TRANSFERS;
+        }
+    }
+
+    sealed interface OfZones extends Command {
+        @Override
+        default Feature feature() {
+            return Feature.ZONES;
+        }
+    }
+
+    sealed interface OfSplits extends Command {
+        @Override
+        default Feature feature() {
+            return Feature.SPLITS;
         }
     }
 
@@ -434,7 +454,7 @@ public sealed interface Command {
      * @param firstId random. The ids of sessions continue here unless they are random already. So a client of an earlier cluster at the
      *     same addresses finds no session with its id.
      */
-    record StartSession(OpenSession open, long firstId) implements OfLevelFour {
+    record StartSession(OpenSession open, long firstId) implements OfServices {
         /** Counted ids stay below this. */
         public static final long MIN_ID = 1L << 40;
         /** Programs that read JSON keep such numbers exactly, also after many further sessions. */
@@ -442,7 +462,7 @@ public sealed interface Command {
 
         @Override
         public Command forLevel(int clusterLevel) {
-            return clusterLevel < level() ? open : this;
+            return feature().isIn(clusterLevel) ? this : open;
         }
 
         @Override
@@ -452,7 +472,7 @@ public sealed interface Command {
     }
 
     /** Writes a slot unless the session of the writer has ended. */
-    record SetSlotInSession(long session, SetSlot write) implements OfLevelFour {
+    record SetSlotInSession(long session, SetSlot write) implements OfServices {
         @Override
         public <T> T dispatch(Handler<T> handler) {
             return handler.setSlotInSession(this);
@@ -471,7 +491,7 @@ public sealed interface Command {
      */
     record ChangeSlot(
             String service, int index, @Nullable Bytes text, long version, long owner, long token, boolean force)
-            implements OfLevelFour {
+            implements OfServices {
         public static final int FIRST_FREE = -1;
         public static final long ANY_VERSION = -1;
 
@@ -487,7 +507,7 @@ public sealed interface Command {
     }
 
     /** Ends the membership of a session, which stays open. */
-    record LeaveMember(long session) implements OfLevelFour {
+    record LeaveMember(long session) implements OfServices {
         @Override
         public <T> T dispatch(Handler<T> handler) {
             return handler.leaveMember(this);
@@ -500,7 +520,7 @@ public sealed interface Command {
      * @param claim names the claim within its session
      * @param label describes the claimant to others
      */
-    record JoinQueue(long session, long claim, Role role, Bytes label) implements OfLevelFour {
+    record JoinQueue(long session, long claim, Role role, Bytes label) implements OfServices {
         public JoinQueue {
             if (label.length() > Limits.MAX_ROLE_BYTES) {
                 throw Refusal.error("a label has up to " + Limits.MAX_ROLE_BYTES + " bytes, not " + label.length());
@@ -514,7 +534,7 @@ public sealed interface Command {
     }
 
     /** Removes a claim from its queue, if it is there. */
-    record LeaveQueue(long session, long claim) implements OfLevelFour {
+    record LeaveQueue(long session, long claim) implements OfServices {
         @Override
         public <T> T dispatch(Handler<T> handler) {
             return handler.leaveQueue(this);
@@ -522,7 +542,7 @@ public sealed interface Command {
     }
 
     /** Removes a service without sessions, with its slots and its epoch. */
-    record RemoveService(String service) implements OfLevelFour {
+    record RemoveService(String service) implements OfServices {
         public RemoveService {
             Names.checkService(service);
         }
@@ -534,9 +554,14 @@ public sealed interface Command {
     }
 
     /** Changes or adds settings of the KV servers. */
-    record ChangeSettings(SortedMap<String, String> values) implements OfLevelFour {
+    record ChangeSettings(SortedMap<String, String> values) implements Command {
         public ChangeSettings {
             values = Collections.unmodifiableSortedMap(new TreeMap<>(values));
+        }
+
+        @Override
+        public Feature feature() {
+            return Feature.CLUSTER_SETTINGS;
         }
 
         @Override
@@ -546,7 +571,7 @@ public sealed interface Command {
     }
 
     /** Notes a complete backup that began at this time, in ms since 1970. */
-    record NoteBackup(long timeMs) implements OfLevelFour {
+    record NoteBackup(long timeMs) implements OfTransfers {
         @Override
         public <T> T dispatch(Handler<T> handler) {
             return handler.noteBackup(this);
@@ -559,7 +584,7 @@ public sealed interface Command {
      * @param event for the services that this cluster does not have yet
      * @param epochs by service
      */
-    record RaiseCounters(long token, long event, SortedMap<String, Integer> epochs) implements OfLevelFour {
+    record RaiseCounters(long token, long event, SortedMap<String, Integer> epochs) implements OfTransfers {
         /** Leaves room for all later numbers. */
         private static final long MAX = 1L << 60;
 
@@ -578,7 +603,7 @@ public sealed interface Command {
     }
 
     /** Stores the zone of a bound server, and whether it is a spare server. */
-    record DescribeServer(long server, PlacementSettings placement) implements OfLevelFour {
+    record DescribeServer(long server, PlacementSettings placement) implements OfZones {
         public DescribeServer {
             if (!PlacementSettings.isZone(placement.zone())) {
                 throw Refusal.error("a zone is named by 1..64 letters, digits, dots, underscores or dashes");
@@ -592,10 +617,10 @@ public sealed interface Command {
     }
 
     /** Does the same as {@link JoinGroups}, also for groups that lose their majority with one zone. */
-    record ForceJoin(JoinGroups join) implements OfLevelFour {
+    record ForceJoin(JoinGroups join) implements OfZones {
         @Override
         public Command forLevel(int clusterLevel) {
-            return clusterLevel < level() ? join : this;
+            return feature().isIn(clusterLevel) ? this : join;
         }
 
         @Override
@@ -605,7 +630,7 @@ public sealed interface Command {
     }
 
     /** An action of the planner. Only the leader proposes it. */
-    sealed interface Planned extends OfLevelFour {
+    sealed interface Planned extends Command {
         /** Returns the version of the map on which the decision rests. The command is refused on any other. */
         long mapVersion();
 
@@ -620,7 +645,7 @@ public sealed interface Command {
      *
      * @param successor the address of a spare server. If it is that of the dead server, the next server there takes the place
      */
-    record ReplaceDead(long mapVersion, String address, String successor, String reason) implements Planned {
+    record ReplaceDead(long mapVersion, String address, String successor, String reason) implements Planned, OfZones {
         public ReplaceDead {
             address = Names.normalAddress(address);
             successor = Names.normalAddress(successor);
@@ -639,7 +664,7 @@ public sealed interface Command {
     }
 
     /** Sets how long a server must be dead before it is replaced; 0 for never. */
-    record SetReplaceAfter(long ms) implements OfLevelFour {
+    record SetReplaceAfter(long ms) implements OfZones {
         public SetReplaceAfter {
             if (ms != 0 && ms < 1_000) {
                 throw Refusal.error(
@@ -654,7 +679,7 @@ public sealed interface Command {
     }
 
     /** Begins or ends a {@link Migration}. The result is the version of the shard map. */
-    sealed interface LayoutChange extends OfLevelFour {
+    sealed interface LayoutChange extends OfSplits {
         @Override
         default <T> T dispatch(Handler<T> handler) {
             return handler.changeLayout(this);
@@ -689,7 +714,7 @@ public sealed interface Command {
     }
 
     /** Changes one of the {@link BalanceSettings}. */
-    record SetBalance(String name, String value) implements OfLevelFour {
+    record SetBalance(String name, String value) implements OfSplits {
         public SetBalance {
             try {
                 BalanceSettings.DEFAULT.with(name, value);
@@ -705,7 +730,7 @@ public sealed interface Command {
     }
 
     /** Lets the planner move a shard that {@link MoveShard} has pinned. */
-    record UnpinShard(int shard) implements OfLevelFour {
+    record UnpinShard(int shard) implements OfSplits {
         @Override
         public <T> T dispatch(Handler<T> handler) {
             return handler.unpinShard(this);
@@ -713,7 +738,7 @@ public sealed interface Command {
     }
 
     /** Does the same as {@link SplitShard}. */
-    record PlannedSplit(long mapVersion, int shard, int firstSlot, String reason) implements Planned {
+    record PlannedSplit(long mapVersion, int shard, int firstSlot, String reason) implements Planned, OfSplits {
         @Override
         public String action() {
             return "split shard " + shard + " at slot " + firstSlot;
@@ -726,7 +751,7 @@ public sealed interface Command {
     }
 
     /** Does the same as {@link MoveShard}. The shard rests afterwards, and is not pinned. */
-    record PlannedMove(long mapVersion, int shard, int gid, String reason) implements Planned {
+    record PlannedMove(long mapVersion, int shard, int gid, String reason) implements Planned, OfSplits {
         @Override
         public String action() {
             return "move shard " + shard + " to group " + gid;

@@ -1,6 +1,7 @@
 package io.raftkv.coordinator.state;
 
 import io.raftkv.protocol.BalanceSettings;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.FeatureLevels;
 import io.raftkv.protocol.Migration;
@@ -44,7 +45,7 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
 
     /** Ends the command, and reports what it has changed. */
     void finish(CoordinatorState.Observer observer) {
-        if (data.level < Service.LEVEL) {
+        if (!Feature.SERVICES.isIn(data.level)) {
             changedServices.values().forEach(service -> service.events().trim());
         }
         changedServices.keySet().forEach(observer::eventsAdded);
@@ -74,7 +75,7 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
 
     /** Returns whether there may be a further service. Frees the names that are not in use if that is necessary. */
     boolean hasRoomFor(String name) {
-        if (data.services.size() >= Limits.MAX_SERVICES && data.level >= Service.LEVEL) {
+        if (data.services.size() >= Limits.MAX_SERVICES && Feature.SERVICES.isIn(data.level)) {
             Set<String> inUse = new HashSet<>();
             data.sessions.values().forEach(session -> inUse.add(session.service()));
             data.services.entrySet().stream()
@@ -175,7 +176,7 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
             return;
         }
         boolean isShared = data.removeAddress(session.service(), member.address());
-        if (!isShared || data.level < Service.LEVEL) {
+        if (!isShared || !Feature.SERVICES.isIn(data.level)) {
             service(session.service()).memberLeft(session.id(), member.address());
         }
     }
@@ -209,7 +210,7 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
     private void replace(ServiceSession changed) {
         data.sessions.put(changed.id(), changed);
         data.addAddress(changed);
-        if (data.level >= Service.LEVEL) {
+        if (Feature.SERVICES.isIn(data.level)) {
             service(changed.service()).addressChanged(changed);
         }
     }
@@ -294,7 +295,7 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
     @Override
     public RespValue moveShard(Command.MoveShard command) {
         data.shards.move(command);
-        if (data.level >= Migration.LEVEL) {
+        if (Feature.SPLITS.isIn(data.level)) {
             data.planner.balancing = data.planner.balancing.pinned(command.shard(), command.gid());
         }
         return mapChanged();
@@ -492,7 +493,7 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         List.copyOf(data.sessions.keySet()).forEach(this::end);
         data.nextSession += Limits.RECOVERY_GAP;
         List.copyOf(data.services.keySet()).forEach(name -> service(name).skipEpochs());
-        if (data.level >= Service.LEVEL) {
+        if (Feature.SERVICES.isIn(data.level)) {
             data.services.values().forEach(service -> service.events().skip());
             data.lastRemovedEvent += Limits.RECOVERY_GAP;
             data.lastToken += Limits.RECOVERY_GAP;
@@ -500,7 +501,7 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         }
         data.shards.skipVersions();
         mapChanged();
-        if (data.level >= UserLines.LEVEL) {
+        if (Feature.USERS.isIn(data.level)) {
             changeUsers(data.users.skipVersions(Limits.RECOVERY_GAP));
         }
         return RespValue.ok();

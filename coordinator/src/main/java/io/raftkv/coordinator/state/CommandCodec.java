@@ -64,7 +64,7 @@ public final class CommandCodec {
     private CommandCodec() {}
 
     public static Bytes encode(Command command) {
-        WireWriter out = new WireWriter().u8(command.level());
+        WireWriter out = new WireWriter().u8(command.feature().level());
         command.dispatch(new Encoder(out));
         return out.toBytes();
     }

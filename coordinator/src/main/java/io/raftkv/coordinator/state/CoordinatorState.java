@@ -1,6 +1,7 @@
 package io.raftkv.coordinator.state;
 
 import io.raftkv.coordinator.wire.WireException;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.FeatureLevels;
 import io.raftkv.protocol.Plan;
@@ -117,7 +118,7 @@ public final class CoordinatorState implements StateMachine {
     @Override
     public boolean canApply(Bytes command) {
         try {
-            return CommandCodec.decode(command, ownLevel).level() <= data.level;
+            return CommandCodec.decode(command, ownLevel).feature().isIn(data.level);
         } catch (WireException | Refusal e) {
             return false;
         }
@@ -216,7 +217,8 @@ public final class CoordinatorState implements StateMachine {
         List<RespValue> addresses =
                 members(service, session -> RespValue.bulk(session.address().toArray()));
         // After a quick restart, the old and the new session of a member have the same address.
-        return RespValue.array(data.level < Service.LEVEL ? addresses : List.copyOf(new LinkedHashSet<>(addresses)));
+        return RespValue.array(
+                Feature.SERVICES.isIn(data.level) ? List.copyOf(new LinkedHashSet<>(addresses)) : addresses);
     }
 
     /** Returns a row for each member of a service. */

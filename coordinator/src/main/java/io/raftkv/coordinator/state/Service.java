@@ -2,6 +2,7 @@ package io.raftkv.coordinator.state;
 
 import io.raftkv.coordinator.wire.WireReader;
 import io.raftkv.coordinator.wire.WireWriter;
+import io.raftkv.protocol.Feature;
 import io.raftkv.raft.Bytes;
 import io.raftkv.resp.RespValue;
 import java.util.List;
@@ -14,9 +15,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the group's event loop.
  */
 final class Service {
-    /** The feature level that added versions, owners, elections and locks. From it on, a win is an event, and unused names are freed. */
-    static final int LEVEL = 4;
-
     private final EventHistory events;
     final SlotArray slots;
     final RoleQueues roles;
@@ -66,7 +64,7 @@ final class Service {
                 throw Refusal.refused("epoch " + claimed + " is more than " + Limits.MAX_EPOCH_RISE + " above " + epoch
                         + ", the current epoch; claim " + (epoch + 1));
             }
-            if (level >= LEVEL) {
+            if (Feature.SERVICES.isIn(level)) {
                 events.add(
                         Event.Kind.ELECTED, List.of(number(claimed), number(session), claimant.address()), 0, session);
             }
@@ -164,7 +162,7 @@ final class Service {
     void write(WireWriter out, int level) {
         slots.write(out.i32(epoch).i64(leader), level);
         events.write(out);
-        if (level >= LEVEL) {
+        if (Feature.SERVICES.isIn(level)) {
             roles.write(out);
         }
     }
@@ -175,7 +173,7 @@ final class Service {
         service.leader = in.i64();
         service.slots.read(in, level);
         service.events.read(in);
-        if (level >= LEVEL) {
+        if (Feature.SERVICES.isIn(level)) {
             service.roles.read(in);
         }
         return service;

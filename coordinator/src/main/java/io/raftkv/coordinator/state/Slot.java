@@ -2,6 +2,7 @@ package io.raftkv.coordinator.state;
 
 import io.raftkv.coordinator.wire.WireReader;
 import io.raftkv.coordinator.wire.WireWriter;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.Fence;
 import org.jspecify.annotations.Nullable;
 
@@ -15,12 +16,12 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 record Slot(byte[] text, @Nullable Fence fence, long version, long owner) {
-    /** The version of all slots that were written below {@link Service#LEVEL}, whose snapshots have no versions. */
+    /** The version of all slots that were written below {@link Feature#SERVICES}, whose snapshots have no versions. */
     static final long OLD_VERSION = 1;
 
     void write(WireWriter out, int level) {
         out.bytes(text).optional(fence, RecordCodec::write);
-        if (level >= Service.LEVEL) {
+        if (Feature.SERVICES.isIn(level)) {
             out.i64(version).i64(owner);
         }
     }
@@ -28,8 +29,8 @@ record Slot(byte[] text, @Nullable Fence fence, long version, long owner) {
     static Slot read(WireReader in, int level) {
         byte[] text = in.bytes().toArray();
         Fence fence = in.optional(RecordCodec::fence);
-        return level < Service.LEVEL
-                ? new Slot(text, fence, OLD_VERSION, 0)
-                : new Slot(text, fence, in.i64(), in.i64());
+        return Feature.SERVICES.isIn(level)
+                ? new Slot(text, fence, in.i64(), in.i64())
+                : new Slot(text, fence, OLD_VERSION, 0);
     }
 }

@@ -2,6 +2,7 @@ package io.raftkv.coordinator.state;
 
 import io.raftkv.coordinator.wire.WireReader;
 import io.raftkv.coordinator.wire.WireWriter;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.Fence;
 import io.raftkv.raft.Bytes;
 import io.raftkv.resp.RespValue;
@@ -68,7 +69,7 @@ final class SlotArray {
         long version = before != null && Arrays.equals(before.text(), text)
                 ? before.version()
                 : events.add(Event.Kind.SLOT, eventArgs(index, text, ownerOf(before)), 0, 0);
-        put(index, new Slot(text, fence, level < Service.LEVEL ? Slot.OLD_VERSION : version, ownerOf(before)));
+        put(index, new Slot(text, fence, Feature.SERVICES.isIn(level) ? version : Slot.OLD_VERSION, ownerOf(before)));
     }
 
     /** Executes {@code SLOT.PUT} or {@code SLOT.DEL}. Each text gets a new version. The result has no text, because results are kept for repeated requests. */

@@ -4,8 +4,8 @@ import io.raftkv.config.PlacementSettings;
 import io.raftkv.coordinator.wire.WireException;
 import io.raftkv.coordinator.wire.WireReader;
 import io.raftkv.coordinator.wire.WireWriter;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeatureLevels;
-import io.raftkv.protocol.Migration;
 import io.raftkv.protocol.SettingValues;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.protocol.UserLines;
@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
  * | members | users, if they were ever changed
  * </pre>
  *
- * <p>Clusters write version 2 from {@link Service#LEVEL} on, and version 3 once they have split, merged or pinned a shard, or changed a
+ * <p>Clusters write version 2 from {@link Feature#SERVICES} on, and version 3 once they have split, merged or pinned a shard, or changed a
  * setting of the balance.
  *
  * <p>Threads: the group's event loop; a copy belongs to its creator.
@@ -136,14 +136,14 @@ final class StateData {
     }
 
     private static int versionAt(int level) {
-        return level < Service.LEVEL ? 1 : 2;
+        return Feature.SERVICES.isIn(level) ? 2 : 1;
     }
 
     byte[] encode() {
         WireWriter out = new WireWriter();
         int version = shards.hasLayouts() || planner.hasBalancing() ? WITH_LAYOUTS : versionAt(level);
         out.i32(MAGIC).u8(version).u8(level).i64(levelChangedMs).i64(nextSession);
-        if (level >= Service.LEVEL) {
+        if (Feature.SERVICES.isIn(level)) {
             out.i64(lastToken).i64(lastRemovedEvent).i64(lastBackupMs).i64(settings.version());
             RecordCodec.write(out, settings.values());
             planner.write(out);
@@ -167,7 +167,7 @@ final class StateData {
         int magic = in.i32();
         int version = in.u8();
         int level = in.u8();
-        if (magic != MAGIC || version != versionAt(level) && (version != WITH_LAYOUTS || level < Migration.LEVEL)) {
+        if (magic != MAGIC || version != versionAt(level) && (version != WITH_LAYOUTS || !Feature.SPLITS.isIn(level))) {
             throw new WireException("no coordinator state of version " + versionAt(level) + ": it begins with "
                     + Integer.toHexString(magic) + ", version " + version);
         }

@@ -59,7 +59,7 @@ class ClientRequestsTest {
 
     @Test
     void aCommandAboveTheLevelOfTheClusterIsRefused() {
-        Node old = new Node(1, ":1", 0, OPEN.level() - 1);
+        Node old = new Node(1, ":1", 0, OPEN.feature().level() - 1);
         CoordinatorState lower = new CoordinatorState(4, 0, List.of(old), CoordinatorState.Observer.NONE);
         requests.open(new FakeGroup(loop, lower), lower);
         requests.write(null, OPEN, replies::add);

@@ -2,6 +2,7 @@ package io.raftkv.coordinator.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftkv.protocol.Feature;
 import io.raftkv.raft.Bytes;
 import io.raftkv.resp.RespValue;
 import java.util.List;
@@ -11,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class ServicesOfLevelFourTest {
     private static final long RANDOM = Command.StartSession.MIN_ID + 12_345;
 
-    private final StateFixture fixture = new StateFixture(4, new Node(1, ":101", 0, Service.LEVEL));
+    private final StateFixture fixture = new StateFixture(4, new Node(1, ":101", 0, Feature.SERVICES.level()));
 
     private List<Long> start(String service, long firstId) {
         return fixture.apply(new Command.StartSession(new Command.OpenSession(service, 2_000), firstId))
@@ -125,7 +126,7 @@ class ServicesOfLevelFourTest {
         long first = token(lock(session, 1, "l"));
         fixture.load(fixture.snapshot());
         long second = token(lock(session, 2, "m"));
-        StateFixture later = new StateFixture(4, new Node(1, ":101", 0, Service.LEVEL));
+        StateFixture later = new StateFixture(4, new Node(1, ":101", 0, Feature.SERVICES.level()));
         later.timeMs = fixture.timeMs + 1;
         long third = later.apply(lock(later.open("s"), 1, "l")).asList().get(0).asLong();
         assertThat(List.of(first, second, third)).isSorted().doesNotHaveDuplicates();
@@ -164,14 +165,14 @@ class ServicesOfLevelFourTest {
 
     @Test
     void slotsOfAnEarlierLevelHaveOneVersionOnAllReplicas() {
-        StateFixture applied = new StateFixture(4, new Node(1, ":101", 0, Service.LEVEL - 1));
+        StateFixture applied = new StateFixture(4, new Node(1, ":101", 0, Feature.SERVICES.level() - 1));
         applied.setSlot("s", 0, "a");
         applied.setSlot("s", 0, "b");
-        StateFixture loaded = new StateFixture(4, new Node(1, ":101", 0, Service.LEVEL - 1));
+        StateFixture loaded = new StateFixture(4, new Node(1, ":101", 0, Feature.SERVICES.level() - 1));
         loaded.load(applied.snapshot());
         for (StateFixture replica : List.of(applied, loaded)) {
-            replica.ok(new Command.UpdateNode(new Node(1, ":101", 0, Service.LEVEL)));
-            assertThat(replica.apply(new Command.RaiseLevel()).asInt()).isEqualTo(Service.LEVEL);
+            replica.ok(new Command.UpdateNode(new Node(1, ":101", 0, Feature.SERVICES.level())));
+            assertThat(replica.apply(new Command.RaiseLevel()).asInt()).isEqualTo(Feature.SERVICES.level());
             assertThat(replica.apply(new Command.ChangeSlot("s", 0, Bytes.utf8("c"), 1, 0, 0, false)))
                     .isEqualTo(StateFixture.row(0, 4, 0));
         }

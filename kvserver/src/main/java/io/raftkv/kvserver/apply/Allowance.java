@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.apply;
 
 import io.raftkv.kvserver.command.script.ScriptRun;
+import io.raftkv.protocol.Feature;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.MemoryState;
 import io.raftkv.raft.session.SessionCommand;
@@ -20,9 +21,6 @@ import java.util.List;
  *     then counts against {@code kib}. Negative if it is not known
  */
 public record Allowance(MemoryState memory, int steps, int kib, int addedKib) {
-    /** The feature level from which writes run to their end, or change nothing. */
-    public static final int LEVEL = 4;
-
     /** The most bytes that an allowance adds to a write. */
     public static final int MAX_BYTES = 19;
 
@@ -70,9 +68,9 @@ public record Allowance(MemoryState memory, int steps, int kib, int addedKib) {
     public Bytes before(Bytes write) {
         int at = SessionCommand.payloadAt(write);
         int level = at < 0 ? 0 : write.byteAt(at) & 0xff;
-        return level < LEVEL
-                ? write
-                : LoggedCommand.insert(
-                        write, at, level, LoggedCommand.ALLOWANCE, STATES.indexOf(memory), steps, kib, addedKib);
+        return Feature.WHOLE_WRITES.isIn(level)
+                ? LoggedCommand.insert(
+                        write, at, level, LoggedCommand.ALLOWANCE, STATES.indexOf(memory), steps, kib, addedKib)
+                : write;
     }
 }

@@ -4,8 +4,9 @@ import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.command.Queued;
+import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.command.script.ScriptRights;
-import io.raftkv.kvserver.engine.Key;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.session.SessionCommand;
@@ -121,13 +122,6 @@ public final class CommandEncoder {
         int script = command.spec().name().equals(ScriptRights.NAME) ? ScriptRights.ADDED : 0;
         return FIRST_SCRIPT + Math.floorMod(in.hashOf(script), KINDS - FIRST_SCRIPT);
     }
-
-    /** A command of a transaction or a pipeline. */
-    @SuppressWarnings("ArrayRecordComponent") // Never compared.
-    public record Queued(int database, Command command, byte[][] args) {}
-
-    /** A key that must not have changed when a transaction is executed. */
-    public record Watched(int database, Key key, long version) {}
 
     /** Encodes a transaction: all its commands are executed together, or none if a watched key has changed. */
     public static Bytes transaction(int level, List<Watched> watched, List<Queued> commands, Limits limits)

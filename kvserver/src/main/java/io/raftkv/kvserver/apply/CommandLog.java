@@ -4,13 +4,13 @@ import io.raftkv.access.MissingRight;
 import io.raftkv.access.User;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.Decimal;
-import io.raftkv.kvserver.command.EarlyLimits;
+import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.hash.Hash;
 import io.raftkv.kvserver.command.script.ScriptCommands;
-import io.raftkv.kvserver.command.script.ScriptRun;
 import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.EntryInfo;
@@ -36,11 +36,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loop of the shard, except where said otherwise.
  */
 public final class CommandLog {
-
-    public static final RespValue NO_MEMORY_REPLY = RespValue.error(ScriptRun.NO_MEMORY);
-
-    /** The feature level that added marks. */
-    public static final int MARK_LEVEL = 2;
     /** The most keys and fields that one entry removes because they have expired. */
     public static final int MAX_EXPIRED = 1_000;
 
@@ -288,14 +283,16 @@ public final class CommandLog {
         int database = in.varint();
         if (level > FeatureLevel.own()) {
             throw unknown(level, number);
-        } else if (number == LoggedCommand.ALLOWANCE && level >= Allowance.LEVEL) {
+        } else if (number == LoggedCommand.ALLOWANCE && Feature.WHOLE_WRITES.isIn(level)) {
             Allowance own = Allowance.read(database, in);
             return apply(entry, in.rest(), own, engine);
         }
-        growth.allow(level >= Allowance.LEVEL ? allowance.bytes() : EarlyLimits.ENTRY_BYTES);
         Observer active = observer != null && observer.isNeeded() ? observer : null;
         engine.listen(active == null ? null : changes);
-        Execution execution = new Execution(this, entry, level, allowance, engine, active);
+        Execution execution = Feature.WHOLE_WRITES.isIn(level)
+                ? new Execution(this, entry, level, allowance, engine, active)
+                : new EarlyExecution(this, entry, level, engine, active);
+        growth.allow(execution.maxGrowth());
         if (number < LoggedCommand.FIRST_INTERNAL || number > LoggedCommand.LAST_INTERNAL) {
             return execution.command(number, database, in.args(), bytes.length());
         }
@@ -304,7 +301,7 @@ public final class CommandLog {
                 engine.begin(database, entry.index(), entry.clusterTimeMs());
                 yield RespValue.ok();
             }
-            case LoggedCommand.NO_MEMORY -> NO_MEMORY_REPLY;
+            case LoggedCommand.NO_MEMORY -> Errors.NO_MEMORY_REPLY;
             case LoggedCommand.EXPIRE -> expire(entry, engine, active);
             case LoggedCommand.EVICT -> {
                 int removed = Evictions.apply(
@@ -438,8 +435,8 @@ public final class CommandLog {
     /** Returns a command that lets all replicas compare their data with that of the leader, which creates it. */
     public Bytes mark() {
         byte[][] args = {NAME, Decimal.bytesOf(checksum.markIndex()), Decimal.bytesOf(checksum.markSum())};
-        return SessionCommand.plainAround(
-                LoggedCommand.encode(MARK_LEVEL, LoggedCommand.MARK, 0, args, SessionCommand.ROOM_BYTES));
+        return SessionCommand.plainAround(LoggedCommand.encode(
+                Feature.REPLICA_COMPARISON.level(), LoggedCommand.MARK, 0, args, SessionCommand.ROOM_BYTES));
     }
 
     /** Returns how the data of this replica differs from that of the leader, or null. Threads: any. */

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.apply;
 
+import io.raftkv.kvserver.command.Callee;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.dump.DumpCommands;
 import io.raftkv.kvserver.command.geo.GeoCommands;
@@ -22,6 +23,9 @@ import io.raftkv.kvserver.command.zset.SortedSetCombinations;
 import io.raftkv.kvserver.command.zset.SortedSetCommands;
 import io.raftkv.kvserver.command.zset.SortedSetPops;
 import io.raftkv.kvserver.command.zset.SortedSetRanges;
+import io.raftkv.protocol.KvCommands;
+import io.raftkv.resp.CommandNameMap;
+import io.raftkv.resp.CommandSpec;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -33,7 +37,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All commands on keys. Their descriptions are rows of {@link io.raftkv.protocol.KvCommands}. Those on databases are only for clients
+ * All commands on keys. Their descriptions are rows of {@link KvCommands}. Those on databases are only for clients
  * without cluster support, whose databases are in one shard.
  *
  * <p>The numbers of commands are part of the log format. A number is never used for another command.
@@ -42,11 +46,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DataCommands {
     private static final int MAX_NUMBERS = 384;
+    private static final int MAX_NAME_BYTES = 32;
     private static final DataCommands INSTANCE = new DataCommands();
 
     private final List<Command> all = new ArrayList<>();
     private final Map<String, Command> byName = new LinkedHashMap<>();
     private final Map<String, Command> onDatabases = new TreeMap<>();
+    private final CommandNameMap<Callee> callees = new CommandNameMap<>();
     /** By number; null for an unused number. */
     private final @Nullable Command[] byNumber = new Command[MAX_NUMBERS];
 
@@ -77,6 +83,11 @@ public final class DataCommands {
         for (Command command : DatabaseCommands.rows()) { // from 256 on
             number(command);
             onDatabases.put(command.spec().name(), command);
+        }
+        for (CommandSpec spec : KvCommands.all()) {
+            Command inCluster = byName.get(spec.name());
+            Command onDatabase = onDatabases.getOrDefault(spec.name(), inCluster);
+            callees.put(spec.name(), new Callee(spec, !spec.flags().contains("noscript"), inCluster, onDatabase));
         }
     }
 
@@ -124,6 +135,11 @@ public final class DataCommands {
     /** Returns the command with a name in lower case, or null. */
     public static @Nullable Command find(String name) {
         return INSTANCE.byName.get(name);
+    }
+
+    /** See {@link io.raftkv.kvserver.command.Calls#find}. */
+    static @Nullable Callee callee(byte[] name) {
+        return name.length > MAX_NAME_BYTES ? null : INSTANCE.callees.get(name);
     }
 
     /** Returns the command with a number, or null. */

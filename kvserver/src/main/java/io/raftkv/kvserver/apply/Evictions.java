@@ -3,6 +3,7 @@ package io.raftkv.kvserver.apply;
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Tx;
+import io.raftkv.protocol.Feature;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.session.SessionCommand;
 import java.util.List;
@@ -18,9 +19,6 @@ import java.util.List;
  * <p>Threads: any; no state.
  */
 public final class Evictions {
-    /** The feature level that added this entry. */
-    public static final int LEVEL = 4;
-
     private Evictions() {}
 
     /** A key that may be removed. */
@@ -34,8 +32,8 @@ public final class Evictions {
             args[1 + 2 * i] = victims.get(i).key.bytes();
             args[2 + 2 * i] = Decimal.bytesOf(victims.get(i).version);
         }
-        return SessionCommand.plainAround(
-                LoggedCommand.encode(LEVEL, LoggedCommand.EVICT, database, args, SessionCommand.ROOM_BYTES));
+        return SessionCommand.plainAround(LoggedCommand.encode(
+                Feature.EVICTION.level(), LoggedCommand.EVICT, database, args, SessionCommand.ROOM_BYTES));
     }
 
     /** Returns the number of removed keys. */

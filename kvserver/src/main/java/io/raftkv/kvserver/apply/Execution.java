@@ -5,12 +5,14 @@ import io.raftkv.access.User;
 import io.raftkv.kvserver.apply.CommandLog.Observer;
 import io.raftkv.kvserver.apply.CommandLog.ScriptListener;
 import io.raftkv.kvserver.command.Args;
+import io.raftkv.kvserver.command.Callee;
 import io.raftkv.kvserver.command.Calls;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
-import io.raftkv.kvserver.command.EarlyLimits;
+import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.command.key.KeylessCommands;
 import io.raftkv.kvserver.command.key.MessageCommands;
@@ -22,6 +24,7 @@ import io.raftkv.kvserver.engine.LimitException;
 import io.raftkv.kvserver.engine.Meter;
 import io.raftkv.kvserver.engine.TooManyStepsException;
 import io.raftkv.kvserver.engine.Tx;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.SlotRange;
 import io.raftkv.protocol.WrongShard;
@@ -37,11 +40,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes the commands of one write in the log: a single one, those of a transaction or a pipeline, and those that scripts call.
+ * Executes the commands of one write in the log: a single one, those of a transaction or a pipeline, and those that scripts call. Each
+ * write runs to its end or changes nothing. {@link EarlyExecution} takes the entries before {@link Feature#WHOLE_WRITES}.
  *
  * <p>Threads: the loop of the shard.
  */
-final class Execution {
+sealed class Execution permits EarlyExecution {
     /** Replies of a pipeline after which it ends early. All replicas keep the replies in the session of the client. */
     private static final long PIPELINE_REPLY_BYTES = 256 << 10;
 
@@ -53,11 +57,11 @@ final class Execution {
 
     private static final int[] NO_KEYS = {};
 
-    private final CommandLog log;
+    final CommandLog log;
+    final Engine engine;
     private final EntryInfo entry;
     private final int level;
     private final Allowance allowance;
-    private final Engine engine;
 
     /** Null if no observer needs the changes. */
     private final @Nullable Observer observer;
@@ -83,39 +87,56 @@ final class Execution {
         this.observer = observer;
     }
 
-    /** A command with its arguments. */
-    @SuppressWarnings("ArrayRecordComponent") // Never compared.
-    private record Call(Command command, int database, byte[][] args) {}
-
-    private Call call(int number, int database, byte[][] args) {
+    private Queued call(int number, int database, byte[][] args) {
         Command command = DataCommands.find(number);
         if (command == null) {
             throw CommandLog.unknown(level, number);
         }
-        return new Call(command, database, args);
+        return new Queued(database, command, args);
     }
 
-    private Call decode(byte[] encoded) {
+    final Queued decode(byte[] encoded) {
         LoggedCommand.Reader in = new LoggedCommand.Reader(Bytes.wrap(encoded));
         in.u8();
         return call(in.varint(), in.varint(), in.args());
     }
 
-    private boolean isWhole() {
-        return level >= Allowance.LEVEL;
+    /** Returns how much the writes of the entry may add together, see {@link EntryGrowth}. */
+    long maxGrowth() {
+        return allowance.bytes();
+    }
+
+    /** Returns the memory that a command may take, see {@link Args#maxBytes}. */
+    long maxBytes() {
+        return allowance.bytes();
+    }
+
+    /** Returns what limits the whole write, see {@link Calls#meter}. */
+    @Nullable
+    Meter meter() {
+        return log.writes.meter();
+    }
+
+    /** Returns a sum that grows with each step of the write. */
+    long steps() {
+        return log.writes.meter().steps();
+    }
+
+    void step(long count) {
+        log.writes.meter().step(count);
     }
 
     /** @param length the bytes of the command in the log */
     RespValue command(int number, int database, byte[][] args, int length) {
-        Call call = call(number, database, args);
+        Queued call = call(number, database, args);
         RespValue refusal = gate(slotOf(call));
         return refusal != null ? refusal : unmistakable(Objects.requireNonNull(alone(call, length, true)));
     }
 
     /** Returns the hash slot of a command of a cluster client, or -1. */
-    private static int slotOf(Call call) {
-        int[] keys = call.database == 0 ? call.command.spec().keys(call.args) : NO_KEYS;
-        return keys.length == 0 ? -1 : KeySlot.of(call.args[keys[0]]);
+    private static int slotOf(Queued call) {
+        int[] keys = call.database() == 0 ? call.command().spec().keys(call.args()) : NO_KEYS;
+        return keys.length == 0 ? -1 : KeySlot.of(call.args()[keys[0]]);
     }
 
     /** Returns the refusal of a hash slot that the shard does not serve, or null. */
@@ -133,13 +154,11 @@ final class Execution {
     }
 
     /** Executes a command that is no part of a unit. Returns null if it takes long and may not. */
-    private @Nullable RespValue alone(Call call, int length, boolean mayBeLong) {
-        if (!isWhole()) {
-            return execute(call, Engine.MAX_STEPS);
-        }
-        Command command = call.command;
+    @Nullable
+    RespValue alone(Queued call, int length, boolean mayBeLong) {
+        Command command = call.command();
         if (command.needsMemory() && log.growth.isTooFast()) {
-            return CommandLog.NO_MEMORY_REPLY;
+            return Errors.NO_MEMORY_REPLY;
         }
         return whole(command.spec().name(), command.isScript(), length, mayBeLong, () -> execute(call));
     }
@@ -162,7 +181,7 @@ final class Execution {
     }
 
     /** Executes a command under the meter. */
-    private RespValue execute(Call call) {
+    RespValue execute(Queued call) {
         try {
             return execute(call, Long.MAX_VALUE);
         } catch (LimitException e) {
@@ -172,22 +191,29 @@ final class Execution {
         }
     }
 
-    private RespValue execute(Call call, long maxSteps) {
-        Command command = call.command;
-        byte[][] args = call.args;
-        if (!isWhole() && log.growth.isTooFast() && command.needsMemory()) {
-            return CommandLog.NO_MEMORY_REPLY;
-        }
-        CommandException refusal = isInOneDatabase ? PlainDatabases.refusal(command, args) : null;
+    /** Executes a command, and reports its effects. */
+    RespValue execute(Queued call, long maxSteps) {
+        CommandException refusal = isInOneDatabase ? PlainDatabases.refusal(call.command(), call.args()) : null;
         if (refusal != null) {
             return refusal.reply();
         }
-        long bytesBefore = engine.bytes();
+        RespValue reply = run(call, maxSteps);
+        publish(call);
+        log.checksum().add(reply, engine.size(), engine.bytes());
+        if (observer != null) {
+            log.changes.report(observer, call.database(), call.command(), call.args());
+        }
+        return reply;
+    }
+
+    /** Runs the function of a command in a transaction of the engine. */
+    RespValue run(Queued call, long maxSteps) {
+        Command command = call.command();
         engine.listen(observer == null ? null : log.changes);
         if (observer != null && command.isWrite()) {
-            observer.executing(call.database, command, args, entry.clusterTimeMs());
+            observer.executing(call.database(), command, call.args(), entry.clusterTimeMs());
         }
-        Tx tx = engine.begin(call.database, entry.index(), entry.clusterTimeMs(), maxSteps);
+        Tx tx = engine.begin(call.database(), entry.index(), entry.clusterTimeMs(), maxSteps);
         long lookups = tx.lookups();
         long hits = tx.hits();
         RespValue reply = command.run(tx, argsOf(call));
@@ -197,38 +223,25 @@ final class Execution {
             log.counts.scriptEnded(reply);
         }
         engine.end();
-        if (!isWhole()) {
-            log.steps += engine.lastSteps();
-            log.growth.add(EarlyLimits.growth(command, engine.bytes() - bytesBefore));
-        }
-        publish(call);
-        log.checksum().add(reply, engine.size(), engine.bytes());
-        if (observer != null) {
-            log.changes.report(observer, call.database, command, args);
-        }
         return reply;
     }
 
-    private Args argsOf(Call call) {
+    private Args argsOf(Queued call) {
         long seed = entry.index() * 0x9E3779B97F4A7C15L + log.place;
-        boolean hasCalls = call.command.isScript() || call.command.number() == KeylessCommands.TIME;
-        return new Args(
-                call.args,
-                level,
-                seed,
-                hasCalls ? new ScriptCalls(call.database) : null,
-                isWhole() ? allowance.bytes() : 0);
+        boolean hasCalls = call.command().isScript() || call.command().number() == KeylessCommands.TIME;
+        return new Args(call.args(), level, seed, hasCalls ? new ScriptCalls(call.database()) : null, maxBytes());
     }
 
-    private void publish(Call call) {
-        int number = call.command.number();
+    private void publish(Queued call) {
+        int number = call.command().number();
         ScriptListener listener = log.scriptListener();
         if (listener != null && (number == MessageCommands.PUBLISH || number == MessageCommands.SHARD_PUBLISH)) {
-            byte[] channel = call.args[1];
-            byte[] message = call.args[2];
+            byte[] channel = call.args()[1];
+            byte[] message = call.args()[2];
             log.whenKept(
                     (long) channel.length + message.length,
-                    () -> listener.published(call.database, number == MessageCommands.SHARD_PUBLISH, channel, message));
+                    () -> listener.published(
+                            call.database(), number == MessageCommands.SHARD_PUBLISH, channel, message));
         }
     }
 
@@ -248,10 +261,12 @@ final class Execution {
                 return RespValue.nullArray();
             }
         }
-        List<byte[]> commands = Arrays.asList(args).subList(at, args.length);
-        return isWhole()
-                ? Objects.requireNonNull(whole("exec", true, length, true, () -> executeAll(commands)))
-                : executeEarly(commands);
+        return unit(Arrays.asList(args).subList(at, args.length), length);
+    }
+
+    /** Executes the commands of a transaction whose watched keys are unchanged. */
+    RespValue unit(List<byte[]> commands, int length) {
+        return Objects.requireNonNull(whole("exec", true, length, true, () -> executeAll(commands)));
     }
 
     /** All keys of a cluster client's transaction have one hash slot. Returns -1 without any. */
@@ -280,25 +295,7 @@ final class Execution {
             RespValue reply = execute(decode(command));
             replies.add(reply);
             meter.step(1);
-            meter.hold(reply == RespValue.ok() ? Long.BYTES : REPLY_COPIES * reply.heapBytes());
-            log.place++;
-        }
-        return RespValue.array(replies);
-    }
-
-    /** Executes a transaction within the {@link EarlyLimits}. */
-    private RespValue executeEarly(List<byte[]> commands) {
-        List<RespValue> replies = new ArrayList<>(commands.size());
-        long left = EarlyLimits.TRANSACTION_STEPS;
-        for (byte[] command : commands) {
-            if (left <= 0) {
-                replies.add(EarlyLimits.TOO_MANY_STEPS_REPLY);
-                continue;
-            }
-            long before = log.steps;
-            RespValue reply = execute(decode(command), Math.min(left, Engine.MAX_STEPS));
-            replies.add(reply);
-            left -= log.steps - before + reply.heapBytes() / EarlyLimits.REPLY_BYTES_PER_STEP;
+            meter.hold(reply == RespValue.ok() ? Long.BYTES : REPLY_COPIES * ReplySize.of(reply));
             log.place++;
         }
         return RespValue.array(replies);
@@ -311,7 +308,7 @@ final class Execution {
         long before = log.steps;
         long replyBytes = 0;
         for (int at = 1; at < args.length; at++) {
-            Call call = decode(args[at]);
+            Queued call = decode(args[at]);
             RespValue refusal = gate(slotOf(call));
             if (refusal != null) {
                 return at == 1 ? refusal : RespValue.array(replies);
@@ -324,20 +321,22 @@ final class Execution {
                 break;
             }
             replies.add(reply);
-            replyBytes += reply.heapBytes();
+            replyBytes += ReplySize.of(reply);
             log.place++;
         }
         return RespValue.array(replies);
     }
 
     /** Returns an upper limit for the reply to a read, before it is executed. The reply to a write is not known. */
-    private long knownReplyBytes(Call call) {
-        if (call.command.isWrite()) {
+    private long knownReplyBytes(Queued call) {
+        if (call.command().isWrite()) {
             return 0;
         }
         try {
-            return call.command.replyBytes(
-                    engine.begin(call.database, entry.index(), entry.clusterTimeMs()), new Args(call.args, level, 0));
+            return call.command()
+                    .replyBytes(
+                            engine.begin(call.database(), entry.index(), entry.clusterTimeMs()),
+                            new Args(call.args(), level, 0));
         } catch (TooManyStepsException e) {
             return Long.MAX_VALUE / 2;
         }
@@ -352,14 +351,19 @@ final class Execution {
         }
 
         @Override
+        public @Nullable Callee find(byte[] name) {
+            return DataCommands.callee(name);
+        }
+
+        @Override
         public RespValue call(Command command, byte[][] args) {
             log.place++;
-            Call call = new Call(command, database, args);
+            Queued call = new Queued(database, command, args);
             ScriptListener listener = log.scriptListener();
             if (listener != null && listener.isMonitored()) {
-                log.whenKept(RequestSize.of(args).heapBytes(), () -> listener.called(call.database, args));
+                log.whenKept(RequestSize.of(args).heapBytes(), () -> listener.called(call.database(), args));
             }
-            RespValue reply = isWhole() ? execute(call) : execute(call, Engine.MAX_STEPS);
+            RespValue reply = execute(call);
             if (listener != null) {
                 log.counts.called(ScriptRights.nameOf(command, args), reply);
             }
@@ -378,21 +382,17 @@ final class Execution {
 
         @Override
         public long steps() {
-            return isWhole() ? log.writes.meter().steps() : log.steps;
+            return Execution.this.steps();
         }
 
         @Override
         public void step(long count) {
-            if (isWhole()) {
-                log.writes.meter().step(count);
-            } else {
-                log.steps += count;
-            }
+            Execution.this.step(count);
         }
 
         @Override
         public @Nullable Meter meter() {
-            return isWhole() ? log.writes.meter() : null;
+            return Execution.this.meter();
         }
 
         @Override

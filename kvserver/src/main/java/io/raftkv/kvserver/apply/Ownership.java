@@ -1,6 +1,6 @@
 package io.raftkv.kvserver.apply;
 
-import io.raftkv.protocol.Migration;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.SlotOwners;
 import io.raftkv.protocol.SlotRange;
 import java.util.BitSet;
@@ -52,7 +52,7 @@ public record Ownership(
 
     /** Returns whether the slots of entries with this feature level are checked. Released builds checked none. */
     public boolean hasGate(int level) {
-        return level >= Migration.LEVEL || shard >= owners.founders() || hasChanged();
+        return Feature.SPLITS.isIn(level) || shard >= owners.founders() || hasChanged();
     }
 
     /** Returns where a slot is, or where it is going; null if this shard serves it. */

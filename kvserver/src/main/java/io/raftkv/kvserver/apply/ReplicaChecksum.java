@@ -55,7 +55,7 @@ final class ReplicaChecksum {
             mix(v.items().size());
             v.items().forEach(this::mix);
         } else {
-            mix(reply.heapBytes());
+            mix(ReplySize.of(reply));
         }
     }
 

@@ -3,7 +3,7 @@ package io.raftkv.kvserver.apply;
 import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.View;
-import io.raftkv.protocol.Migration;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.SlotOwners;
 import io.raftkv.protocol.SlotRange;
 import io.raftkv.raft.Bytes;
@@ -146,7 +146,7 @@ public final class SlotEntries {
         });
         System.arraycopy(more, 0, args, 2, more.length);
         return SessionCommand.plainAround(
-                LoggedCommand.encode(Migration.LEVEL, LoggedCommand.SLOTS, 0, args, SessionCommand.ROOM_BYTES));
+                LoggedCommand.encode(Feature.SPLITS.level(), LoggedCommand.SLOTS, 0, args, SessionCommand.ROOM_BYTES));
     }
 
     private static byte[] bytesOf(Fields fields) {

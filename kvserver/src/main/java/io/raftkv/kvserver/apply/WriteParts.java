@@ -5,6 +5,7 @@ import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Tx;
+import io.raftkv.protocol.Feature;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.session.SessionCommand;
@@ -25,9 +26,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loop of the shard for the methods with an engine; otherwise any.
  */
 public final class WriteParts {
-    /** The feature level that added parts. */
-    public static final int LEVEL = 4;
-
     /** The database of the parts in the engine. */
     public static final int DATABASE = Engine.FIRST_SYSTEM_DATABASE;
 
@@ -95,7 +93,7 @@ public final class WriteParts {
     }
 
     private static byte[] encode(int roomBytes, byte[]... args) {
-        return LoggedCommand.encode(LEVEL, LoggedCommand.PARTS, 0, args, roomBytes);
+        return LoggedCommand.encode(Feature.LARGE_REQUESTS.level(), LoggedCommand.PARTS, 0, args, roomBytes);
     }
 
     /** Returns whether the arguments are those of a last entry. For the others, see {@link #apply}. */

@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.cluster;
 
 import io.raftkv.callback.CoordinatorClient;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.SettingValues;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -51,7 +52,7 @@ public final class ClusterSettings implements SharedSettings {
     public CompletableFuture<?> store(Map<String, String> values) {
         if (!hasLevel()) {
             return CompletableFuture.failedFuture(
-                    new IllegalStateException("that needs feature level " + SettingValues.LEVEL));
+                    new IllegalStateException("that needs feature level " + Feature.CLUSTER_SETTINGS.level()));
         }
         unstored.putAll(values);
         return send(values);
@@ -72,7 +73,7 @@ public final class ClusterSettings implements SharedSettings {
     }
 
     private boolean hasLevel() {
-        return table.state().level() >= SettingValues.LEVEL;
+        return Feature.CLUSTER_SETTINGS.isIn(table.state().level());
     }
 
     private CompletableFuture<Void> read() {

@@ -5,6 +5,7 @@ import io.raftkv.access.UserStore;
 import io.raftkv.access.Users;
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.callback.CoordinatorException;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.UserLines;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
@@ -72,7 +73,7 @@ public final class ClusterUsers implements UserStore, AutoCloseable {
      */
     void learn(CoordinatorClient session, int level) throws IOException {
         Optional<UserLines> changed =
-                level < UserLines.LEVEL ? Optional.of(UserLines.NONE) : session.users(users.version());
+                Feature.USERS.isIn(level) ? session.users(users.version()) : Optional.of(UserLines.NONE);
         if (changed.isPresent()) {
             received(changed.get());
         }

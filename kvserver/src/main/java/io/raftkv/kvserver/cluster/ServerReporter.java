@@ -3,6 +3,7 @@ package io.raftkv.kvserver.cluster;
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.config.PlacementSettings;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.ServerLoad;
 import io.raftkv.protocol.ServerReport;
 import io.raftkv.protocol.ShardLoad;
@@ -63,7 +64,7 @@ public final class ServerReporter {
 
     /** Sends the zone as soon as the level of the cluster allows it. Blocks. */
     void describe(CoordinatorClient session, int level) {
-        if (!isDescribed && level >= ServerReport.LEVEL) {
+        if (!isDescribed && Feature.ZONES.isIn(level)) {
             session.describe(table.serverId(), placement);
             isDescribed = true;
         }

@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.command;
 
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.protocol.Feature;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Locale;
@@ -15,15 +16,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Args {
 
-    /** The feature level from which commands behave as in Redis 8 and Valkey 9. */
-    public static final int CURRENT_LEVEL = 4;
-
     private final byte[][] args;
     private final int level;
     private final long seed;
     private final @Nullable Calls calls;
 
-    /** The memory that the command may take; 0 if it has no {@link Allowance}. */
+    /** The memory that the command may take; 0 if it has no allowance. */
     private final long maxBytes;
 
     /**
@@ -57,9 +55,9 @@ public final class Args {
         return level;
     }
 
-    /** Returns whether the command must have the result that it had before {@link #CURRENT_LEVEL}, which is that of Redis 7.0. */
-    public boolean isEarly() {
-        return level < CURRENT_LEVEL;
+    /** Returns whether the entry of the command has a feature. Without it, the command must have its earlier result. */
+    public boolean has(Feature feature) {
+        return feature.isIn(level);
     }
 
     /** Returns the arguments of a read whose reply may take so much memory. */
@@ -67,7 +65,7 @@ public final class Args {
         return new Args(args, level, seed, calls, bytes);
     }
 
-    /** Returns the memory that the command may take, or {@code early} before {@link Allowance#LEVEL}. */
+    /** Returns the memory that the command may take, or {@code early} before {@link Feature#WHOLE_WRITES}. */
     public long maxBytes(long early) {
         return isWhole() ? maxBytes : early;
     }

@@ -4,6 +4,7 @@ import io.raftkv.access.MissingRight;
 import io.raftkv.access.User;
 import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.engine.Meter;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +14,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loop of the shard.
  */
 public interface Calls {
+    /** Returns the command with a name in any case, or null if this build has none. It may be later than the entry. */
+    @Nullable
+    Callee find(byte[] name);
+
     /** Executes a command in the selected database. */
     RespValue call(Command command, byte[][] args);
 
@@ -28,7 +33,7 @@ public interface Calls {
     /** Counts steps of the caller itself, for the limit of a transaction. */
     void step(long count);
 
-    /** Returns what limits the whole write; null before {@link Allowance#LEVEL}. */
+    /** Returns what limits the whole write; null before {@link Feature#WHOLE_WRITES}. */
     @Nullable
     Meter meter();
 

@@ -7,6 +7,7 @@ import io.raftkv.kvserver.engine.TooManyStepsException;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.engine.WrongTypeException;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.CommandSpec;
@@ -118,7 +119,7 @@ public final class Command {
 
     private final CommandSpec spec;
     private final int number;
-    private final int level;
+    private final Feature feature;
     private final @Nullable Read read;
     private final Write write;
     private final ReplyBytes replyBytes;
@@ -131,7 +132,7 @@ public final class Command {
     private Command(
             CommandSpec spec,
             int number,
-            int level,
+            Feature feature,
             @Nullable Read read,
             Write write,
             ReplyBytes replyBytes,
@@ -140,7 +141,7 @@ public final class Command {
             KeyEvents.Reporter events) {
         this.spec = spec;
         this.number = number;
-        this.level = level;
+        this.feature = feature;
         this.read = read;
         this.write = write;
         this.replyBytes = replyBytes;
@@ -162,7 +163,7 @@ public final class Command {
         return new Command(
                 KvCommands.get(name),
                 number,
-                1,
+                Feature.STRINGS,
                 read,
                 read::run,
                 (view, args) -> 0,
@@ -188,7 +189,7 @@ public final class Command {
         return new Command(
                 KvCommands.get(name),
                 number,
-                1,
+                Feature.STRINGS,
                 null,
                 write,
                 (view, args) -> 0,
@@ -200,17 +201,25 @@ public final class Command {
     /** Creates a write that only servers create, so that no client needs its description. */
     public static Command internal(int number, CommandSpec spec, Write write) {
         return new Command(
-                spec, number, 1, null, write, (view, args) -> 0, args -> false, null, KeyEvents.ofRow(spec.name()));
+                spec,
+                number,
+                Feature.STRINGS,
+                null,
+                write,
+                (view, args) -> 0,
+                args -> false,
+                null,
+                KeyEvents.ofRow(spec.name()));
     }
 
     /** Returns this command with another limit for its reply. */
     public Command replyBytes(ReplyBytes limit) {
-        return new Command(spec, number, level, read, write, limit, returnsValue, blocking, events);
+        return new Command(spec, number, feature, read, write, limit, returnsValue, blocking, events);
     }
 
     /** Returns this write with a condition for a reply that contains a value of unknown size. */
     public Command returnsValue(Predicate<byte[][]> condition) {
-        return new Command(spec, number, level, read, write, replyBytes, condition, blocking, events);
+        return new Command(spec, number, feature, read, write, replyBytes, condition, blocking, events);
     }
 
     /** Returns this command as one that waits until {@code ready}, for as long as {@code timeout} says. It waits for all its keys. */
@@ -220,12 +229,12 @@ public final class Command {
 
     /** Returns this command as one that waits. */
     public Command waits(Blocking how) {
-        return new Command(spec, number, level, read, write, replyBytes, returnsValue, how, events);
+        return new Command(spec, number, feature, read, write, replyBytes, returnsValue, how, events);
     }
 
     /** Returns this write with events that depend on its arguments. */
     public Command events(KeyEvents.Reporter reporter) {
-        return new Command(spec, number, level, read, write, replyBytes, returnsValue, blocking, reporter);
+        return new Command(spec, number, feature, read, write, replyBytes, returnsValue, blocking, reporter);
     }
 
     /** Returns what names the keyspace events of this command. */
@@ -233,8 +242,8 @@ public final class Command {
         return events;
     }
 
-    /** Returns this command with the feature level that the cluster needs for it. */
-    public Command since(int needed) {
+    /** Returns this command with the feature that has added it. */
+    public Command since(Feature needed) {
         return new Command(spec, number, needed, read, write, replyBytes, returnsValue, blocking, events);
     }
 
@@ -247,9 +256,14 @@ public final class Command {
         return number;
     }
 
+    /** Returns the feature that has added this command. */
+    public Feature feature() {
+        return feature;
+    }
+
     /** Returns the feature level that the cluster needs for this command. */
     public int level() {
-        return level;
+        return feature.level();
     }
 
     /** Returns how the command waits, or null if it never does. */

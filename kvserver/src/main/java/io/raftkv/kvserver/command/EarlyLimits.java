@@ -1,11 +1,12 @@
 package io.raftkv.kvserver.command;
 
 import io.raftkv.kvserver.engine.Engine;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.util.Set;
 
 /**
- * The limits of entries before {@link Allowance#LEVEL}. They refuse single commands, also within a transaction or a script. Old entries
+ * The limits of entries before {@link Feature#WHOLE_WRITES}. They refuse single commands, also within a transaction or a script. Old entries
  * must have their old results, so nothing here may change.
  */
 public final class EarlyLimits {
@@ -15,7 +16,7 @@ public final class EarlyLimits {
     /** The replies of a transaction count as steps too. */
     public static final int REPLY_BYTES_PER_STEP = 64;
 
-    /** See {@link EntryGrowth}. */
+    /** See {@code EntryGrowth}. */
     public static final long ENTRY_BYTES = 128 << 20;
 
     /** The reply to KEYS. */
@@ -33,7 +34,7 @@ public final class EarlyLimits {
 
     private EarlyLimits() {}
 
-    /** Returns what counts for {@link EntryGrowth}. The commands that a script has called were counted before. */
+    /** Returns what counts for {@code EntryGrowth}. The commands that a script has called were counted before. */
     public static long growth(Command command, long bytes) {
         return bytes == 0
                         || command.isScript()

@@ -13,6 +13,8 @@ public final class Errors {
 
     static final RespValue WRONG_TYPE_REPLY =
             RespValue.error("WRONGTYPE Operation against a key holding the wrong kind of value");
+    public static final String NO_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
+    public static final RespValue NO_MEMORY_REPLY = RespValue.error(NO_MEMORY);
 
     private Errors() {}
 

@@ -1,8 +1,8 @@
 package io.raftkv.kvserver.command;
 
 import io.raftkv.config.ServerConfig;
-import io.raftkv.kvserver.apply.WriteParts;
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespLimits;
 
 /**
@@ -18,7 +18,7 @@ public record Limits(int maxKeyBytes, int maxValueBytes) {
     /** The longest value that fits into one entry. Every heap allows it. */
     private static final int ENTRY_VALUE_BYTES = 8 << 20;
 
-    /** The longest write that is one command of the log. A longer one travels as {@link WriteParts}. */
+    /** The longest write that is one command of the log. A longer one travels in parts. */
     public static final int ENTRY_BYTES = ENTRY_VALUE_BYTES + 2 * HEADROOM_BYTES;
 
     /**
@@ -65,17 +65,16 @@ public record Limits(int maxKeyBytes, int maxValueBytes) {
 
     /** Fails if a command or a transaction is too large for the feature level of the cluster. */
     public static void checkLevel(RequestSize size, int level) throws CommandException {
-        if (level < WriteParts.LEVEL && size.isAboveFirstLimits()) {
+        if (!Feature.LARGE_REQUESTS.isIn(level) && size.isAboveFirstLimits()) {
             throw needsParts(level);
         }
     }
 
-    /** Returns the error of a request that is too large for a level below {@link WriteParts#LEVEL}. */
+    /** Returns the error of a request that is too large for a level below {@link Feature#LARGE_REQUESTS}. */
     public static CommandException needsParts(int level) {
         return new CommandException("ERR a request with more than " + ENTRY_VALUE_BYTES + " bytes, "
                 + RespLimits.DEFAULT.maxArguments() + " arguments or " + RequestSize.ENTRY_COMMANDS
-                + " commands needs feature level " + WriteParts.LEVEL + ", and the cluster has level " + level
-                + "; upgrade all servers, then run: raftkv ctl upgrade finish");
+                + " commands " + Feature.LARGE_REQUESTS.missingAt(level));
     }
 
     /** Fails if a transaction is too large. */
@@ -105,7 +104,7 @@ public record Limits(int maxKeyBytes, int maxValueBytes) {
         if (bytes > maxCommandBytes()) {
             throw new CommandException("ERR command of " + bytes + " encoded bytes is larger than the limit of "
                     + maxCommandBytes() + " bytes; send fewer keys at once" + SETTING);
-        } else if (bytes > ENTRY_BYTES && level < WriteParts.LEVEL) {
+        } else if (bytes > ENTRY_BYTES && !Feature.LARGE_REQUESTS.isIn(level)) {
             throw needsParts(level);
         }
     }

@@ -1,7 +1,6 @@
 package io.raftkv.kvserver.command;
 
-import io.raftkv.kvserver.apply.CommandEncoder.Queued;
-import io.raftkv.kvserver.apply.CommandEncoder.Watched;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespLimits;
 import java.util.List;
 
@@ -16,7 +15,7 @@ public record RequestSize(long bytes, long arguments, int commands) {
     /** A transaction without commands. */
     public static final RequestSize EMPTY = new RequestSize(0, 0, 0);
 
-    /** The most commands of a transaction below {@link WriteParts#LEVEL}. */
+    /** The most commands of a transaction below {@link Feature#LARGE_REQUESTS}. */
     static final int ENTRY_COMMANDS = 100_000;
 
     public static RequestSize of(byte[][] args) {
@@ -59,7 +58,7 @@ public record RequestSize(long bytes, long arguments, int commands) {
         return heapBytes() > Limits.ENTRY_BYTES;
     }
 
-    /** Returns whether the request needs {@link WriteParts#LEVEL}. */
+    /** Returns whether the request needs {@link Feature#LARGE_REQUESTS}. */
     public boolean isAboveFirstLimits() {
         return bytes > Limits.ENTRY_BYTES
                 || (commands == 0 ? arguments > RespLimits.DEFAULT.maxArguments() : commands > ENTRY_COMMANDS);

@@ -4,6 +4,7 @@ import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Position;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.Glob;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
@@ -59,7 +60,7 @@ public final class ScanRequest implements KeyWalk {
     /**
      * Reads {@code SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]}.
      *
-     * @param hasWholePositions whether the cursors are those of RKV.SCAN, which SCAN has before {@link Args#CURRENT_LEVEL} too
+     * @param hasWholePositions whether the cursors are those of RKV.SCAN, which SCAN has before {@link Feature#REDIS_8} too
      */
     public static ScanRequest parse(byte[][] args, boolean hasWholePositions) throws CommandException {
         long cursor = cursor(args[1], Position.END);

@@ -1,9 +1,9 @@
 package io.raftkv.kvserver.plain;
 
-import io.raftkv.kvserver.apply.CommandEncoder.Queued;
-import io.raftkv.kvserver.apply.CommandEncoder.Watched;
-import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Errors;
+import io.raftkv.kvserver.command.Queued;
+import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.pubsub.PlainCache;
 import io.raftkv.kvserver.shard.PipelineOrder;
 import io.raftkv.resp.Reply;
@@ -185,7 +185,7 @@ public final class PlainClient {
         private void ended(int count, RespValue result) {
             if (result instanceof RespValue.Array array) {
                 array.items().forEach(value -> replies.get(ended++).send(value));
-            } else if (count > 1 && result.equals(CommandLog.NO_MEMORY_REPLY)) {
+            } else if (count > 1 && result.equals(Errors.NO_MEMORY_REPLY)) {
                 aloneUntil = ended + count; // Some of the commands may need no memory.
             } else {
                 for (int i = 0; i < count; i++) {

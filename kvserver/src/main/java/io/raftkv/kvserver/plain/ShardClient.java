@@ -1,9 +1,9 @@
 package io.raftkv.kvserver.plain;
 
 import io.netty.channel.EventLoop;
-import io.raftkv.kvserver.apply.CommandEncoder.Queued;
-import io.raftkv.kvserver.apply.CommandEncoder.Watched;
 import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.command.Queued;
+import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.plain.Sessions.Session;
 import io.raftkv.kvserver.pubsub.PlainCache;
 import io.raftkv.kvserver.shard.PipelineOrder;

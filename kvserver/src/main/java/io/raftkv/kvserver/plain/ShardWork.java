@@ -1,9 +1,9 @@
 package io.raftkv.kvserver.plain;
 
-import io.raftkv.kvserver.apply.CommandEncoder.Queued;
-import io.raftkv.kvserver.apply.CommandEncoder.Watched;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.command.Queued;
+import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.pubsub.TrackedClient;
 import io.raftkv.kvserver.shard.SessionToken;
 import io.raftkv.resp.RespValue;
@@ -42,9 +42,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: immutable.
  */
 public sealed interface ShardWork {
-    /** The first {@link io.raftkv.protocol.FeatureLevel} whose servers read this form. */
-    int LEVEL = 3;
-
     /** Opens a session. */
     record Open() implements ShardWork {}
 

@@ -1,7 +1,7 @@
 package io.raftkv.kvserver.plain;
 
-import io.raftkv.kvserver.apply.CommandEncoder.Queued;
 import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.plain.Sessions.Session;
 import io.raftkv.kvserver.shard.BlockingCall;
 import io.raftkv.raft.EventLoop;

@@ -1,13 +1,13 @@
 package io.raftkv.kvserver.plain;
 
-import io.raftkv.kvserver.apply.CommandEncoder.Queued;
-import io.raftkv.kvserver.apply.CommandEncoder.Watched;
 import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.kvserver.command.Queued;
+import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.command.script.ScriptRights;
 import io.raftkv.kvserver.shard.SessionToken;
 import io.raftkv.resp.CommandSpec;

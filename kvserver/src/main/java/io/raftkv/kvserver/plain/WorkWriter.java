@@ -1,7 +1,7 @@
 package io.raftkv.kvserver.plain;
 
-import io.raftkv.kvserver.apply.CommandEncoder.Queued;
-import io.raftkv.kvserver.apply.CommandEncoder.Watched;
+import io.raftkv.kvserver.command.Queued;
+import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.shard.SessionToken;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

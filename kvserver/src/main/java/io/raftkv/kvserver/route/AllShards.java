@@ -6,8 +6,8 @@ import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.plain.ShardClient;
 import io.raftkv.kvserver.plain.ShardWork;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.KeySlot;
-import io.raftkv.protocol.Migration;
 import io.raftkv.protocol.SlotOwners;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.Reply;
@@ -64,7 +64,7 @@ public final class AllShards {
             return;
         }
         try {
-            gate.check(CommandSpec.lowerCase(command[0]), ShardWork.LEVEL);
+            gate.check(CommandSpec.lowerCase(command[0]), Feature.FORWARDING);
         } catch (CommandException e) {
             reply.send(e.reply());
             return;
@@ -85,7 +85,7 @@ public final class AllShards {
 
     private final class Execution {
         private final byte[][] command;
-        private final boolean namesSlots = gate.level() >= Migration.LEVEL;
+        private final boolean namesSlots = Feature.SPLITS.isIn(gate.level());
         private final Reply reply;
         private final Runnable done;
         private final long beginNanos = System.nanoTime();

@@ -1,9 +1,9 @@
 package io.raftkv.kvserver.route;
 
 import io.raftkv.access.User;
-import io.raftkv.kvserver.apply.CommandEncoder;
-import io.raftkv.kvserver.apply.CommandEncoder.Queued;
 import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.Queued;
+import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.command.script.ScriptRights;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.metrics.LoopStatistics;
@@ -69,7 +69,7 @@ public final class ClientState implements MeasuredClient {
 
     public final Subscriptions subscriptions;
     /** The keys of WATCH. */
-    public final List<CommandEncoder.Watched> watched = new ArrayList<>();
+    public final List<Watched> watched = new ArrayList<>();
     /** Approximate memory of {@link #watched}. */
     public long watchedBytes;
     /** The shard whose versions {@link #watched} has. Negative if they are of several shards. */

@@ -2,8 +2,6 @@ package io.raftkv.kvserver.route;
 
 import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.apply.CommandEncoder;
-import io.raftkv.kvserver.apply.CommandEncoder.Queued;
-import io.raftkv.kvserver.apply.CommandEncoder.Watched;
 import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.cluster.ShardTable;
@@ -11,7 +9,9 @@ import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.RequestSize;
+import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.PageEngine;
 import io.raftkv.kvserver.engine.View;
@@ -24,6 +24,7 @@ import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.ShardRead;
 import io.raftkv.kvserver.shard.ShardTask;
 import io.raftkv.kvserver.shard.ShardWrite;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.WrongShard;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.ReplicaId;
@@ -45,7 +46,6 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterRoute implements Route {
     static final String CROSSSLOT = "CROSSSLOT Keys in request don't hash to the same slot";
 
-    private static final int FEATURE_LEVEL = 2;
     private static final int SEVERAL_SHARDS = -2;
 
     private final LocalShards shards;
@@ -204,7 +204,7 @@ public final class ClusterRoute implements Route {
             reply.inOrder(() -> messages.reply(transaction.messages, reply, runWithoutKeys(commands)));
             return;
         }
-        int level = shards.levels.check("exec", FEATURE_LEVEL);
+        int level = shards.levels.check("exec", Feature.REDIS_7);
         reply.expect(LocalShards.UNKNOWN_REPLY_BYTES);
         Reply result = results(client, transaction, reply);
         int slot = hasKeys ? transaction.hashSlot : table.ledSlot();
@@ -266,7 +266,7 @@ public final class ClusterRoute implements Route {
     private static RespValue runWithoutKeys(List<Queued> commands) {
         View empty = new PageEngine().read(0, Clock.systemUTC().millis());
         return RespValue.array(commands.stream()
-                .map(queued -> queued.command().run(empty, new Args(queued.args(), FEATURE_LEVEL)))
+                .map(queued -> queued.command().run(empty, new Args(queued.args(), Feature.REDIS_7.level())))
                 .toList());
     }
 }

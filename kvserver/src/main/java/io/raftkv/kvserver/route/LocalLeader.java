@@ -2,7 +2,6 @@ package io.raftkv.kvserver.route;
 
 import io.raftkv.config.DatabaseLayout;
 import io.raftkv.kvserver.apply.CommandEncoder;
-import io.raftkv.kvserver.apply.CommandEncoder.Queued;
 import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.apply.SlotEntries;
 import io.raftkv.kvserver.cluster.ShardTable;
@@ -11,6 +10,7 @@ import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.View;
@@ -26,7 +26,7 @@ import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.ShardRead;
 import io.raftkv.kvserver.shard.ShardTask;
 import io.raftkv.kvserver.shard.ShardWrite;
-import io.raftkv.protocol.Migration;
+import io.raftkv.protocol.Feature;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.session.SessionCommand;
 import io.raftkv.raft.session.SessionLimits;
@@ -230,7 +230,7 @@ public final class LocalLeader implements LeaderLink.Leader {
 
     private void write(int shard, ShardWork.Once once, Reply reply) throws CommandException {
         Queued write = once.command();
-        shards.levels.check("rkv.forward", Migration.LEVEL); // Entries of earlier levels may have the keys of any slot.
+        shards.levels.check("rkv.forward", Feature.SPLITS); // Entries of earlier levels may have the keys of any slot.
         int level = check(List.of(write));
         long session = sessionOf(shard, once.session());
         long sequence = checked(once.sequence(), once.ackedBelow());
@@ -277,7 +277,7 @@ public final class LocalLeader implements LeaderLink.Leader {
         ShardGroup group = table.group(shard);
         BitSet wanted = work.wanted();
         if (wanted != null) {
-            shards.levels.check("rkv.forward", Migration.LEVEL);
+            shards.levels.check("rkv.forward", Feature.SPLITS);
             return SlotEntries.reporting(entry(work.command()), wanted);
         } else if (group != null && group.ownership().hasChanged()) {
             throw new CommandException(
@@ -291,7 +291,7 @@ public final class LocalLeader implements LeaderLink.Leader {
         return switch (name) {
             case "flushall" -> CommandEncoder.flush();
             case "script", "function" ->
-                CommandEncoder.scripts(shards.levels.check(name, ShardWork.LEVEL), command, limits);
+                CommandEncoder.scripts(shards.levels.check(name, Feature.FORWARDING), command, limits);
             default -> throw new CommandException("ERR '" + name + "' is not a command for all shards");
         };
     }
@@ -308,7 +308,7 @@ public final class LocalLeader implements LeaderLink.Leader {
 
     /** Returns the level for the entry. */
     private int check(List<Queued> commands) throws CommandException {
-        int level = shards.levels.check("rkv.forward", ShardWork.LEVEL);
+        int level = shards.levels.check("rkv.forward", Feature.FORWARDING);
         for (Queued queued : commands) {
             shards.levels.check(queued.command());
         }

@@ -1,10 +1,10 @@
 package io.raftkv.kvserver.route;
 
-import io.raftkv.kvserver.apply.CommandEncoder.Watched;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.shard.AbsentKeys;
 import io.raftkv.kvserver.shard.Delivery;
 import io.raftkv.kvserver.shard.LargeWrites;

@@ -2,19 +2,19 @@ package io.raftkv.kvserver.route;
 
 import io.netty.channel.EventLoop;
 import io.raftkv.config.DatabaseLayout;
-import io.raftkv.kvserver.apply.CommandEncoder.Queued;
-import io.raftkv.kvserver.apply.CommandEncoder.Watched;
 import io.raftkv.kvserver.apply.DataCommands;
-import io.raftkv.kvserver.apply.WriteParts;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.kvserver.command.Queued;
+import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.plain.DatabaseShards;
 import io.raftkv.kvserver.plain.PlainClient;
 import io.raftkv.kvserver.plain.ShardWork;
 import io.raftkv.kvserver.pubsub.TrackedClient;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.ForwardedReply;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
@@ -80,7 +80,8 @@ public final class PlainRoute implements Route {
     public void execute(ClientState client, Queued queued, Reply reply) throws CommandException {
         Command command = queued.command();
         client.statistics().used(queued.database(), command.anyKeys(queued.args(), shards.limits), queued.args());
-        int level = shards.levels.check(command.spec().name(), Math.max(command.level(), ShardWork.LEVEL));
+        Feature needed = Feature.FORWARDING.isIn(command.level()) ? command.feature() : Feature.FORWARDING;
+        int level = shards.levels.check(command.spec().name(), needed);
         LocalShards.expectValue(command, queued.args(), reply);
         long timeoutMs = command.timeoutMs(queued.args(), level);
         if (timeoutMs == Command.Timeout.NO_WAIT) {
@@ -174,7 +175,7 @@ public final class PlainRoute implements Route {
     /** Another server may have to execute the transaction. It receives all commands as the arguments of one. */
     public static void checkArguments(Transaction transaction, List<Watched> watched, int level)
             throws CommandException {
-        if (level < WriteParts.LEVEL
+        if (!Feature.LARGE_REQUESTS.isIn(level)
                 && ShardWork.Exec.arguments(watched, transaction.commands) > RespLimits.DEFAULT.maxArguments()) {
             throw Limits.needsParts(level);
         }

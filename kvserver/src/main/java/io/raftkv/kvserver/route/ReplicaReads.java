@@ -1,8 +1,8 @@
 package io.raftkv.kvserver.route;
 
 import io.netty.channel.EventLoop;
-import io.raftkv.kvserver.apply.CommandEncoder.Queued;
 import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.script.ScriptRights;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.plain.DatabaseShards;
@@ -10,6 +10,7 @@ import io.raftkv.kvserver.plain.ShardClient;
 import io.raftkv.kvserver.shard.Delivery;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.ShardTask;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.SlotRange;
 import io.raftkv.protocol.WrongShard;
@@ -29,9 +30,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loops of the connections.
  */
 final class ReplicaReads {
-    /** The first feature level whose leaders accept forwarded reads of cluster clients. */
-    private static final int LEVEL = 4;
-
     private final LocalShards shards;
     private final Function<EventLoop, DatabaseShards> leaders;
 
@@ -50,7 +48,11 @@ final class ReplicaReads {
             return null;
         }
         ShardGroup group = shards.table.groupOf(keys[0].hashSlot());
-        return group != null && shards.levels.level() >= LEVEL && ScriptRights.onlyReads(command, args) ? group : null;
+        return group != null
+                        && Feature.FOLLOWER_READS.isIn(shards.levels.level())
+                        && ScriptRights.onlyReads(command, args)
+                ? group
+                : null;
     }
 
     /** Executes a read at this server if that is possible, and otherwise at the leader. */

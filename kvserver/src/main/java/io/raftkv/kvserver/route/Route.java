@@ -1,9 +1,9 @@
 package io.raftkv.kvserver.route;
 
-import io.raftkv.kvserver.apply.CommandEncoder.Queued;
-import io.raftkv.kvserver.apply.CommandEncoder.Watched;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Queued;
+import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.resp.Reply;
 import java.util.List;

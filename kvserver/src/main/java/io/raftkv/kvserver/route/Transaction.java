@@ -1,8 +1,7 @@
 package io.raftkv.kvserver.route;
 
 import io.raftkv.kvserver.apply.CallCounts;
-import io.raftkv.kvserver.apply.CommandEncoder;
-import io.raftkv.kvserver.apply.CommandEncoder.Queued;
+import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.command.script.ScriptRights;
 import io.raftkv.kvserver.engine.Key;
@@ -88,7 +87,7 @@ public final class Transaction {
      */
     List<Key> keysRead() {
         List<Key> keys = new ArrayList<>();
-        for (CommandEncoder.Queued queued : commands) {
+        for (Queued queued : commands) {
             if (!queued.command().isWrite() || queued.command().isScript()) {
                 for (int place : queued.command().spec().keys(queued.args())) {
                     keys.add(Key.of(queued.args()[place]));

@@ -3,6 +3,7 @@ package io.raftkv.kvserver.route;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeatureLevel;
 
 /**
@@ -23,7 +24,7 @@ public final class UpgradeGate {
      * @throws CommandException if the cluster does not have the command yet
      */
     public int check(Command command) throws CommandException {
-        return check(command.spec().name(), command.level());
+        return check(command.spec().name(), command.feature());
     }
 
     /** Returns the feature level for a log entry. */
@@ -32,14 +33,12 @@ public final class UpgradeGate {
     }
 
     /** Like {@link #check(Command)}, for a command that needs {@code needed}. */
-    public int check(String name, int needed) throws CommandException {
+    public int check(String name, Feature needed) throws CommandException {
         int level = level();
-        if (needed > level && table.shards() == 0) {
+        if (!needed.isIn(level) && table.shards() == 0) {
             throw new CommandException(table.redirect(0).errorMessage()); // The level is not known yet either.
-        } else if (needed > level) {
-            throw new CommandException("ERR '" + name + "' needs feature level " + needed
-                    + ", and the cluster has level " + level
-                    + "; upgrade all servers, then run: raftkv ctl upgrade finish");
+        } else if (!needed.isIn(level)) {
+            throw new CommandException("ERR '" + name + "' " + needed.missingAt(level));
         }
         return level;
     }

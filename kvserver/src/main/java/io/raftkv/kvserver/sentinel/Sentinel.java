@@ -9,6 +9,7 @@ import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.pubsub.PubSub;
 import io.raftkv.kvserver.pubsub.Subscriptions;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.protocol.Feature;
 import io.raftkv.raft.Bytes;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
@@ -42,9 +43,6 @@ public final class Sentinel {
 
     /** Longer than an election, which clients see only as a pause. */
     private static final int CUT_OFF_TICKS = 13;
-
-    /** The first feature level whose servers have RKV.SENTINEL. Below it, each server names itself. */
-    private static final int LEVEL = 4;
 
     private static final int MAX_NAMES = 16;
     private static final Bytes CHANNEL = Bytes.utf8("+switch-master");
@@ -171,7 +169,7 @@ public final class Sentinel {
     /** Returns whether the leader has replied lately. */
     private boolean report(RosterLink link) {
         long self = table.serverId();
-        if (table.state().level() < LEVEL) {
+        if (!Feature.SENTINEL.isIn(table.state().level())) {
             Roster alone = new Roster(0, self, false, List.of(new Roster.Server(self, address(), true)));
             return link.send(new String[] {"RKV.VERSION"}, reply -> received(alone));
         }

@@ -2,8 +2,8 @@ package io.raftkv.kvserver.service;
 
 import io.raftkv.access.UserGate;
 import io.raftkv.kvserver.apply.DataCommands;
+import io.raftkv.kvserver.apply.RightsEncoder;
 import io.raftkv.kvserver.command.Command;
-import io.raftkv.kvserver.command.script.ScriptRights;
 import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.metrics.Monitors;
 import io.raftkv.kvserver.route.AllShards;
@@ -97,12 +97,12 @@ final class CommandTables {
     }
 
     /** Adds the commands that execute scripts, with the rights of their users. */
-    private static void addScripts(CommandTable rows, Route route) {
-        CommandHandler restricted = on(route, ScriptRights.command());
-        for (Command script : ScriptRights.scripts()) {
+    private void addScripts(CommandTable rows, Route route) {
+        CommandHandler restricted = on(route, RightsEncoder.command());
+        for (Command script : RightsEncoder.scripts()) {
             CommandHandler unrestricted = on(route, script);
             rows.register(script.spec(), (connection, args, reply) -> {
-                byte[][] logged = ScriptRights.addTo(args, ClientState.userOf(connection));
+                byte[][] logged = RightsEncoder.addTo(args, ClientState.userOf(connection), shards.levels.level());
                 Reply result = ClientState.of(connection).uncached(script, args, reply);
                 (logged == args ? unrestricted : restricted).command(connection, logged, result);
             });

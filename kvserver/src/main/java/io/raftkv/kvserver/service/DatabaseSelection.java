@@ -1,10 +1,10 @@
 package io.raftkv.kvserver.service;
 
-import io.raftkv.kvserver.apply.CommandEncoder.Queued;
 import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.metrics.Monitors;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.PlainRoute;

@@ -8,6 +8,7 @@ import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.Handlers;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;
 import io.raftkv.resp.CommandTable;
@@ -67,7 +68,7 @@ final class DurabilityCommands {
     }
 
     private void waitForDisks(RespConnection connection, byte[][] args, Reply reply) throws CommandException {
-        new Args(args, Args.CURRENT_LEVEL).integer(1, 0, 1);
+        new Args(args, FeatureLevel.NEWEST).integer(1, 0, 1);
         String negative = "ERR value is out of range, must be positive";
         if (Decimal.parse(args[2], negative) < 0) {
             throw new CommandException(negative);

@@ -2,7 +2,6 @@ package io.raftkv.kvserver.service;
 
 import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.cluster.ShardTable;
-import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.KeyWalk;
 import io.raftkv.kvserver.command.ScanRequest;
@@ -17,6 +16,7 @@ import io.raftkv.kvserver.shard.Delivery;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.ShardRead;
 import io.raftkv.kvserver.shard.ShardTask;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.SlotOwners;
 import io.raftkv.protocol.SlotRange;
 import io.raftkv.raft.Completion;
@@ -53,7 +53,7 @@ final class ScanCommands {
 
     void scan(RespConnection connection, byte[][] args, Reply reply) {
         try {
-            ScanRequest request = ScanRequest.parse(args, levels.level() < Args.CURRENT_LEVEL);
+            ScanRequest request = ScanRequest.parse(args, !Feature.REDIS_8.isIn(levels.level()));
             ClientState.orderOf(connection)
                     .barrier(reply::nil, done -> new Scan(request, reply, done).from(request.cursor()));
         } catch (CommandException e) {

@@ -1,14 +1,14 @@
 package io.raftkv.kvserver.service;
 
 import io.raftkv.kvserver.apply.CommandEncoder;
-import io.raftkv.kvserver.apply.CommandEncoder.Queued;
 import io.raftkv.kvserver.apply.DataCommands;
+import io.raftkv.kvserver.apply.RightsEncoder;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.RequestSize;
-import io.raftkv.kvserver.command.script.ScriptRights;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.plain.ShardWork;
 import io.raftkv.kvserver.route.ClientState;
@@ -132,8 +132,8 @@ final class SessionCommands {
         try {
             byte[][] sent = Arrays.copyOfRange(args, COMMAND_AT, args.length);
             Command named = writeOf(connection, sent);
-            byte[][] inner = ScriptRights.addTo(sent, ClientState.userOf(connection));
-            Command command = inner == sent ? named : ScriptRights.command();
+            byte[][] inner = RightsEncoder.addTo(sent, ClientState.userOf(connection), shards.levels.level());
+            Command command = inner == sent ? named : RightsEncoder.command();
             Key[] own = command.keys(inner, limits);
             Key[] keys = own.length == 0 ? new Key[] {limits.key(args[1])} : own; // A script may have no keys.
             if (KeySlot.of(args[1]) != keys[0].hashSlot()) {

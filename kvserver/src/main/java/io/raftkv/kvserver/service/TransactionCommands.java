@@ -1,12 +1,13 @@
 package io.raftkv.kvserver.service;
 
 import io.raftkv.access.User;
-import io.raftkv.kvserver.apply.CommandEncoder.Queued;
-import io.raftkv.kvserver.apply.CommandEncoder.Watched;
-import io.raftkv.kvserver.apply.CommandLog;
+import io.raftkv.kvserver.apply.RightsEncoder;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.command.Queued;
+import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.command.script.ScriptRights;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.metrics.CommandStatistics;
@@ -150,7 +151,7 @@ final class TransactionCommands {
                     client.queueLocal(transaction, args);
                 }
             } else {
-                byte[][] logged = ScriptRights.addTo(args, ClientState.userOf(connection));
+                byte[][] logged = RightsEncoder.addTo(args, ClientState.userOf(connection), shards.levels.level());
                 Queued queued = check(logged == args ? name : CommandSpec.lowerCase(logged[0]), logged, transaction);
                 if (!transaction.isBroken) {
                     client.queue(transaction, queued);
@@ -191,8 +192,7 @@ final class TransactionCommands {
             throw new CommandException("ERR '" + subcommand(args).name()
                     + "' cannot be used in a transaction; docs/compatibility.md lists the differences from Redis");
         } else if (shards.table.memory().state() != MemoryState.FREE) {
-            throw new CommandException(
-                    CommandLog.NO_MEMORY_REPLY.errorMessage()); // As in Redis, also if it needs none.
+            throw new CommandException(Errors.NO_MEMORY_REPLY.errorMessage()); // As in Redis, also if it needs none.
         }
         shards.levels.check(command);
         Queued queued = route.queue(transaction, command, args);

@@ -1,8 +1,8 @@
 package io.raftkv.kvserver.shard;
 
-import io.raftkv.kvserver.apply.CommandEncoder.Watched;
 import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.engine.Key;
 import java.util.Iterator;
 import java.util.LinkedHashMap;

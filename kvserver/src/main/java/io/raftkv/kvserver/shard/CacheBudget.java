@@ -2,8 +2,8 @@ package io.raftkv.kvserver.shard;
 
 import io.raftkv.config.EvictionPolicy;
 import io.raftkv.config.EvictionSettings;
-import io.raftkv.kvserver.apply.Evictions;
 import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeatureLevel;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -112,7 +112,7 @@ public final class CacheBudget {
 
     /** Returns whether there are keys that may be evicted. */
     boolean hasCandidates() {
-        return isOn() && level.getAsInt() >= Evictions.LEVEL && sum(Share::evictableBytes) > 0;
+        return isOn() && Feature.EVICTION.isIn(level.getAsInt()) && sum(Share::evictableBytes) > 0;
     }
 
     /** Returns whether a policy keeps the memory of this server below its limit. */

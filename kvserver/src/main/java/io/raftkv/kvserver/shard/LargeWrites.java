@@ -1,8 +1,8 @@
 package io.raftkv.kvserver.shard;
 
 import io.raftkv.kvserver.apply.CommandEncoder;
-import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.raft.Bytes;
 import io.raftkv.resp.ForwardedReply;
@@ -79,7 +79,7 @@ public final class LargeWrites {
                     ? write.encoder().encode()
                     : CommandEncoder.noMemoryInPlaceOf(write.header().get());
             if (command == null) {
-                return () -> reply.send(CommandLog.NO_MEMORY_REPLY);
+                return () -> reply.send(Errors.NO_MEMORY_REPLY);
             }
             ShardTask task = ShardTask.writeShard(write.hashSlot(), command, write.takesMemory());
             return new Delivery(directory, task.inShard(write.shard()), reply)::submit;

@@ -1,6 +1,6 @@
 package io.raftkv.kvserver.shard;
 
-import io.raftkv.kvserver.apply.CommandLog;
+import io.raftkv.protocol.Feature;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
@@ -54,7 +54,7 @@ final class ReplicaComparison {
         }
         isReported = difference != null;
         if (group.isLeader()
-                && state.featureLevel() >= CommandLog.MARK_LEVEL
+                && Feature.REPLICA_COMPARISON.isIn(state.featureLevel())
                 && state.log().lastIndex() > lastIndex) {
             group.propose(state.mark(), new Completion() {
                 @Override

@@ -2,8 +2,8 @@ package io.raftkv.kvserver.shard;
 
 import io.raftkv.kvserver.apply.Allowance;
 import io.raftkv.kvserver.apply.CommandEncoder;
-import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.apply.WriteParts;
+import io.raftkv.kvserver.command.Errors;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.MemoryState;
@@ -64,7 +64,7 @@ final class ShardWrites {
         } else if (takesMemory && room != MemoryState.FREE) {
             Bytes refused = CommandEncoder.noMemoryInPlaceOf(write);
             if (refused == null) {
-                return CommandLog.NO_MEMORY_REPLY;
+                return Errors.NO_MEMORY_REPLY;
             }
             group.propose(refused, completion);
         } else if (WriteParts.isNeeded(write)) {

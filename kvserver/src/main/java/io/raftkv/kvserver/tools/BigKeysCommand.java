@@ -1,10 +1,10 @@
 package io.raftkv.kvserver.tools;
 
-import io.raftkv.kvserver.apply.CommandEncoder.Queued;
 import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.key.BigKeysRequest;
 import io.raftkv.kvserver.plain.PlainClient;
 import io.raftkv.kvserver.route.ClientState;

@@ -2,6 +2,7 @@ package io.raftkv.kvserver.tools;
 
 import io.raftkv.kvserver.pubsub.PeerMessages;
 import io.raftkv.kvserver.route.UpgradeGate;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.ConnectionCommands;
@@ -25,9 +26,6 @@ import java.util.stream.Collectors;
 final class PlainClientList {
     private static final byte[] FOR_PEER = "RKV.CLIENTS".getBytes(StandardCharsets.US_ASCII);
 
-    /** The first feature level whose servers have RKV.CLIENTS. */
-    private static final int LEVEL = 4;
-
     private final UpgradeGate levels;
     private final PeerMessages peers;
     /** The subcommands on the plain clients of this server. Filled before the server starts. */
@@ -50,7 +48,7 @@ final class PlainClientList {
         client.wrap(name, here -> {
             local.put(name, here);
             return (connection, args, reply) -> {
-                if (levels.level() < LEVEL) {
+                if (!Feature.SHARED_CLIENT_LIST.isIn(levels.level())) {
                     here.command(connection, args, reply);
                     return;
                 }

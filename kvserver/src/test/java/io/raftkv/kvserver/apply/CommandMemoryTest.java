@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.engine.PageEngine;
+import io.raftkv.protocol.Feature;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.MemoryState;
@@ -48,11 +50,11 @@ class CommandMemoryTest {
         assertThat(run(MUCH, "eval", FILL, "0", "" + SIZE).isError()).isFalse();
     }
 
-    private static CommandEncoder.Queued command(String... words) {
+    private static Queued command(String... words) {
         byte[][] args = Stream.of(words)
                 .map(word -> word.getBytes(StandardCharsets.UTF_8))
                 .toArray(byte[][]::new);
-        return new CommandEncoder.Queued(1, DataCommands.get(words[0]), args);
+        return new Queued(1, DataCommands.get(words[0]), args);
     }
 
     private RespValue apply(long bytes, Bytes write) {
@@ -65,7 +67,7 @@ class CommandMemoryTest {
     }
 
     private RespValue run(long bytes, String... words) throws CommandException {
-        return apply(bytes, CommandEncoder.encodeOnce(command(words), Allowance.LEVEL, LIMITS, 1, 1));
+        return apply(bytes, CommandEncoder.encodeOnce(command(words), Feature.WHOLE_WRITES.level(), LIMITS, 1, 1));
     }
 
     /** The script drops the reply, so that only the command can count it. */

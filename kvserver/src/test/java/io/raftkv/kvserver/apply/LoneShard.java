@@ -2,6 +2,7 @@ package io.raftkv.kvserver.apply;
 
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.engine.CacheMemory;
 import io.raftkv.kvserver.engine.CrashingStore;
 import io.raftkv.kvserver.engine.Engine;
@@ -41,16 +42,16 @@ final class LoneShard {
 
     /** Applies a command, whose words are separated by spaces. */
     RespValue run(String words) throws CommandException {
-        CommandEncoder.Queued command = parse(words);
+        Queued command = parse(words);
         return apply(CommandEncoder.encode(command.command(), FeatureLevel.NEWEST, command.args(), LIMITS));
     }
 
-    static CommandEncoder.Queued parse(String words) {
+    static Queued parse(String words) {
         String[] all = words.split(" ", -1);
         byte[][] args = Stream.of(all)
                 .map(word -> word.getBytes(StandardCharsets.ISO_8859_1))
                 .toArray(byte[][]::new);
-        return new CommandEncoder.Queued(0, DataCommands.get(all[0]), args);
+        return new Queued(0, DataCommands.get(all[0]), args);
     }
 
     /** Applies the next part of the batch that another shard has detached. */

@@ -2,10 +2,10 @@ package io.raftkv.kvserver.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.kvserver.apply.CommandEncoder.Queued;
-import io.raftkv.kvserver.apply.CommandEncoder.Watched;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.command.Queued;
+import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.PageEngine;
 import io.raftkv.protocol.FeatureLevel;

@@ -2,6 +2,7 @@ package io.raftkv.kvserver.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftkv.kvserver.command.Queued;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.SlotRange;
@@ -19,7 +20,7 @@ class SlotChangesTest {
         LoneShard source = new LoneShard(0, false);
         source.apply(SlotEntries.detach(1, new SlotRange(8_192, KeySlot.SLOTS - 1, 1, 1)));
 
-        List<CommandEncoder.Queued> commands =
+        List<Queued> commands =
                 Stream.of("incr b", "incr a", "incr c").map(LoneShard::parse).toList();
         RespValue reply =
                 source.apply(CommandEncoder.pipelineOnce(FeatureLevel.NEWEST, false, commands, LoneShard.LIMITS, 1, 1));

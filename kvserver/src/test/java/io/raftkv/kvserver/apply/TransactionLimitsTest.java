@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.command.Queued;
+import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.PageEngine;
 import io.raftkv.raft.Bytes;
@@ -26,8 +29,8 @@ class TransactionLimitsTest {
     private final CommandLog log = new CommandLog();
     private long index;
 
-    private static CommandEncoder.Queued command(String... words) {
-        return new CommandEncoder.Queued(
+    private static Queued command(String... words) {
+        return new Queued(
                 0,
                 DataCommands.get(words[0]),
                 Stream.of(words)
@@ -35,22 +38,20 @@ class TransactionLimitsTest {
                         .toArray(byte[][]::new));
     }
 
-    private static List<CommandEncoder.Watched> watched(int count) {
+    private static List<Watched> watched(int count) {
         Key key = Key.of(new byte[] {'w'});
-        return Collections.nCopies(count, new CommandEncoder.Watched(0, key, 0));
+        return Collections.nCopies(count, new Watched(0, key, 0));
     }
 
-    private List<RespValue> execute(List<CommandEncoder.Watched> watched, int times, CommandEncoder.Queued command)
-            throws CommandException {
+    private List<RespValue> execute(List<Watched> watched, int times, Queued command) throws CommandException {
         return execute(watched, Collections.nCopies(times, command));
     }
 
-    private List<RespValue> execute(List<CommandEncoder.Queued> commands) throws CommandException {
+    private List<RespValue> execute(List<Queued> commands) throws CommandException {
         return execute(List.of(), commands);
     }
 
-    private List<RespValue> execute(List<CommandEncoder.Watched> watched, List<CommandEncoder.Queued> commands)
-            throws CommandException {
+    private List<RespValue> execute(List<Watched> watched, List<Queued> commands) throws CommandException {
         Bytes entry = CommandEncoder.transaction(2, watched, commands, LIMITS);
         int header = SessionCommand.plain(entry).length() - entry.length();
         return log.apply(new EntryInfo(++index, 0, 1_000), entry.slice(header, entry.length()), engine)
@@ -95,13 +96,13 @@ class TransactionLimitsTest {
     @Test
     void limitsTheMemoryThatOneEntryTakes() throws Exception {
         execute(List.of(), 1, command("set", "{k}", "v".repeat(1 << 20)));
-        List<CommandEncoder.Queued> copies = new ArrayList<>();
+        List<Queued> copies = new ArrayList<>();
         for (int i = 0; i < 300; i++) {
             copies.add(command("copy", "{k}", "{k}" + i));
         }
         List<RespValue> replies = execute(copies);
         assertThat(replies.get(100)).isEqualTo(RespValue.integer(1));
-        assertThat(replies.get(299)).isEqualTo(CommandLog.NO_MEMORY_REPLY);
+        assertThat(replies.get(299)).isEqualTo(Errors.NO_MEMORY_REPLY);
         assertThat(engine.bytes()).isBetween(100L << 20, 150L << 20);
         assertThat(execute(List.of(), 1, command("copy", "{k}", "{k}299"))).containsExactly(RespValue.integer(1));
         assertThat(execute(List.of(command("setbit", "{k}b", "4000000000", "1"), command("set", "{k}c", "v"))))

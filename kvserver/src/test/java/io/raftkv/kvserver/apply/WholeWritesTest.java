@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.access.MissingRight;
 import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.engine.PageEngine;
+import io.raftkv.protocol.Feature;
 import io.raftkv.raft.ApplyElsewhere;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.EntryInfo;
@@ -105,11 +108,11 @@ class WholeWritesTest {
         assertThat(moving.messages).isEqualTo(inPlace.messages);
     }
 
-    private static CommandEncoder.Queued command(String... words) {
+    private static Queued command(String... words) {
         byte[][] args = Stream.of(words)
                 .map(word -> word.getBytes(StandardCharsets.UTF_8))
                 .toArray(byte[][]::new);
-        return new CommandEncoder.Queued(1, DataCommands.findOnDatabase(words[0]), args);
+        return new Queued(1, DataCommands.findOnDatabase(words[0]), args);
     }
 
     private RespValue apply(Bytes write) {
@@ -122,11 +125,11 @@ class WholeWritesTest {
     }
 
     private RespValue run(String... words) throws CommandException {
-        return apply(CommandEncoder.encodeOnce(command(words), Allowance.LEVEL, LIMITS, 1, 1));
+        return apply(CommandEncoder.encodeOnce(command(words), Feature.WHOLE_WRITES.level(), LIMITS, 1, 1));
     }
 
-    private RespValue exec(CommandEncoder.Queued... commands) throws CommandException {
-        return apply(CommandEncoder.transaction(Allowance.LEVEL, List.of(), List.of(commands), LIMITS));
+    private RespValue exec(Queued... commands) throws CommandException {
+        return apply(CommandEncoder.transaction(Feature.WHOLE_WRITES.level(), List.of(), List.of(commands), LIMITS));
     }
 
     private RespValue eval(String script) throws CommandException {
@@ -162,7 +165,7 @@ class WholeWritesTest {
     void aTransactionAtALimitChangesNothing() throws Exception {
         run("eval", FILL, "1", "q", "30000");
         run("sadd", "s", "a", "b", "c");
-        CommandEncoder.Queued[] commands = {
+        Queued[] commands = {
             command("spop", "s"),
             command("eval", "return redis.call('time')", "0"),
             command("lrange", "q", "0", "-1"),
@@ -277,11 +280,11 @@ class WholeWritesTest {
     @Test
     void aPipelineEndsBeforeALongCommand() throws Exception {
         run("eval", FILL, "1", "q", "30000");
-        List<CommandEncoder.Queued> commands =
-                List.of(command("incr", "n"), command("lrem", "q", "0", "x"), command("incr", "n"));
-        assertThat(apply(CommandEncoder.pipelineOnce(Allowance.LEVEL, false, commands, LIMITS, 1, 1)))
+        List<Queued> commands = List.of(command("incr", "n"), command("lrem", "q", "0", "x"), command("incr", "n"));
+        assertThat(apply(CommandEncoder.pipelineOnce(Feature.WHOLE_WRITES.level(), false, commands, LIMITS, 1, 1)))
                 .isEqualTo(RespValue.array(RespValue.integer(1)));
-        assertThat(apply(CommandEncoder.pipelineOnce(Allowance.LEVEL, false, commands.subList(1, 3), LIMITS, 1, 2)))
+        assertThat(apply(CommandEncoder.pipelineOnce(
+                        Feature.WHOLE_WRITES.level(), false, commands.subList(1, 3), LIMITS, 1, 2)))
                 .isEqualTo(RespValue.array(RespValue.integer(0), RespValue.integer(2)));
     }
 
@@ -290,7 +293,7 @@ class WholeWritesTest {
         run("mset", "a", "1", "b", "2");
         memory = MemoryState.FULL;
         assertThat(eval("return redis.call('set', 'k', 'v')").errorMessage()).startsWith("OOM ");
-        assertThat(eval("#!lua\nreturn 1")).isEqualTo(CommandLog.NO_MEMORY_REPLY);
+        assertThat(eval("#!lua\nreturn 1")).isEqualTo(Errors.NO_MEMORY_REPLY);
         assertThat(eval("#!lua flags=no-writes\nreturn 1")).isEqualTo(RespValue.integer(1));
         assertThat(eval("#!lua flags=allow-oom\nreturn redis.call('set', 'k', 'v')"))
                 .isEqualTo(RespValue.ok());

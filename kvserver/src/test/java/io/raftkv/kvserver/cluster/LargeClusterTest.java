@@ -3,9 +3,9 @@ package io.raftkv.kvserver.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.config.HostPort;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.Genesis;
 import io.raftkv.protocol.KeySlot;
-import io.raftkv.protocol.Migration;
 import io.raftkv.protocol.ShardMap;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.protocol.SlotLayout;
@@ -65,7 +65,7 @@ class LargeClusterTest {
                 "bytes: QUERY {}, SLOTS {}, ROUTING {}",
                 map.toReply().toBytes().length,
                 slots.toBytes().length,
-                ShardRouting.reply(false, map, slots, Migration.LEVEL).toBytes().length);
+                ShardRouting.reply(false, map, slots, Feature.SPLITS.level()).toBytes().length);
         time("topology", () -> Topology.of(table, 0));
         time("preferred leaders", () -> LeaderBalancer.preferred(map));
         time("slots of a shard", () -> map.owners().slotsOf(7));

@@ -7,9 +7,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftkv.config.ServerConfig;
 import io.raftkv.kvserver.apply.CommandEncoder;
-import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.apply.WriteParts;
+import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.raft.MemoryState;
@@ -112,7 +112,7 @@ class LargeRequestsTest {
         assertThat(get(client.send(once))).isEqualTo(RespValue.integer(VALUE.length()));
         leader.table.memory().count(() -> (1 << 30) - 5L * VALUE.length());
         assertThat(get(client.send(once))).isEqualTo(RespValue.integer(VALUE.length()));
-        assertThat(get(client.send("APPEND", "k", VALUE))).isEqualTo(CommandLog.NO_MEMORY_REPLY);
+        assertThat(get(client.send("APPEND", "k", VALUE))).isEqualTo(Errors.NO_MEMORY_REPLY);
     }
 
     @Test

@@ -11,6 +11,7 @@ import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.route.UpgradeGate;
 import io.raftkv.kvserver.shard.FakeGroup;
 import io.raftkv.kvserver.shard.ServerMemory;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.raft.RaftException;
@@ -70,7 +71,8 @@ class RoutingTest {
     void doesNotKnowTheFeatureLevelBeforeTheShards() {
         UpgradeGate gate = new UpgradeGate(new ShardTable(
                 FakeGroup.SELF.server(), FakeServer.OTHER, new ServerMemory(1 << 20, 1 << 30), PeerConnector.PLAIN));
-        assertThatThrownBy(() -> gate.check("sadd", 2)).hasMessageStartingWith("CLUSTERDOWN this server does not know");
+        assertThatThrownBy(() -> gate.check("sadd", Feature.REDIS_7))
+                .hasMessageStartingWith("CLUSTERDOWN this server does not know");
     }
 
     @Test

@@ -5,19 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftkv.access.User;
 import io.raftkv.kvserver.apply.Allowance;
 import io.raftkv.kvserver.apply.CommandEncoder;
-import io.raftkv.kvserver.apply.CommandEncoder.Queued;
-import io.raftkv.kvserver.apply.CommandEncoder.Watched;
 import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.apply.Evictions;
 import io.raftkv.kvserver.apply.KeyParts;
 import io.raftkv.kvserver.apply.Ownership;
+import io.raftkv.kvserver.apply.RightsEncoder;
 import io.raftkv.kvserver.apply.SlotEntries;
 import io.raftkv.kvserver.apply.WriteParts;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.PlainDatabases;
-import io.raftkv.kvserver.command.script.ScriptRights;
+import io.raftkv.kvserver.command.Queued;
+import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Position;
 import io.raftkv.kvserver.engine.View;
@@ -169,7 +169,7 @@ class ShardLogRecorderTest {
 
     /** Returns null for a command that a server would refuse, and for one on stored scripts, which is added at once. */
     private @Nullable Queued queue(int database, Generated generated, @Nullable User user) {
-        byte[][] args = ScriptRights.addTo(generated.args(), user);
+        byte[][] args = RightsEncoder.addTo(generated.args(), user, LEVEL);
         String name = CommandSpec.lowerCase(args[0]);
         Command command = database == 0 ? DataCommands.find(name) : DataCommands.findOnDatabase(name);
         try {

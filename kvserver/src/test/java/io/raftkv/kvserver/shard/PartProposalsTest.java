@@ -10,6 +10,7 @@ import io.raftkv.kvserver.apply.WriteParts;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.protocol.Feature;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.EntryInfo;
@@ -75,7 +76,7 @@ class PartProposalsTest {
         apply(SessionCommand.register("", SessionLimits.DEFAULT));
         byte[][] args = {{}, {'k'}, VALUE};
         write = CommandEncoder.encodeOnce(
-                DataCommands.get("append"), WriteParts.LEVEL, args, new Limits(10, 8 << 20), index, 1, 1);
+                DataCommands.get("append"), Feature.LARGE_REQUESTS.level(), args, new Limits(10, 8 << 20), index, 1, 1);
     }
 
     private Object apply(Bytes command) {

@@ -10,6 +10,8 @@ import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.command.Queued;
+import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.protocol.FeatureLevel;
@@ -60,7 +62,7 @@ final class SimulatedShard implements Service<SimulatedShard.Sent> {
     static final String MARK = "mark";
 
     /** The commands between MULTI and EXEC, and the keys that must not have changed. */
-    record Transaction(List<CommandEncoder.Watched> watched, List<List<String>> commands) {}
+    record Transaction(List<Watched> watched, List<List<String>> commands) {}
 
     /**
      * A reply, and the limits of the cluster time at which the command was executed.
@@ -95,8 +97,8 @@ final class SimulatedShard implements Service<SimulatedShard.Sent> {
     static Bytes write(Sent sent) {
         try {
             if (sent.transaction() != null) {
-                List<CommandEncoder.Queued> queued = sent.transaction().commands().stream()
-                        .map(words -> new CommandEncoder.Queued(0, COMMANDS.get(words.get(0)), bytes(words)))
+                List<Queued> queued = sent.transaction().commands().stream()
+                        .map(words -> new Queued(0, COMMANDS.get(words.get(0)), bytes(words)))
                         .toList();
                 return CommandEncoder.transaction(LEVEL, sent.transaction().watched(), queued, LIMITS);
             }

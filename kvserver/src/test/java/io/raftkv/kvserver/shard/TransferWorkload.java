@@ -1,6 +1,6 @@
 package io.raftkv.kvserver.shard;
 
-import io.raftkv.kvserver.apply.CommandEncoder.Watched;
+import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Position;

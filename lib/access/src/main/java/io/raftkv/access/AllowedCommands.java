@@ -91,10 +91,10 @@ final class AllowedCommands {
     }
 
     /** Returns rules with the same effect for some commands, which name each command. */
-    String rulesFor(List<GuardedCommand> some) {
+    String rulesFor(List<GuardedCommand> some, boolean forbidsOthers) {
         long allowedOnes =
                 some.stream().filter(command -> allowed.get(command.number)).count();
-        boolean beginsWithAll = 2 * allowedOnes > some.size();
+        boolean beginsWithAll = !forbidsOthers && 2 * allowedOnes > some.size();
         List<String> words = new ArrayList<>(List.of(beginsWithAll ? "+@all" : "-@all"));
         for (GuardedCommand command : some) {
             boolean isAllowed = allowed.get(command.number);

@@ -133,8 +133,8 @@ final class Selector {
     }
 
     /** Returns the rules for some commands, see {@link User#line(java.util.Collection)}. */
-    String line(List<GuardedCommand> some) {
-        return line(commands.rulesFor(some));
+    String line(List<GuardedCommand> some, boolean forbidsOthers) {
+        return line(commands.rulesFor(some, forbidsOthers));
     }
 
     private String line(String commandRules) {

@@ -1,5 +1,6 @@
 package io.raftkv.access;
 
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.UserLines;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.ConnectionUser;
@@ -34,9 +35,6 @@ public final class User implements ConnectionUser {
 
     /** In place of the selected database, if the request does not come from a connection that has one. */
     public static final int NO_DATABASE = -1;
-
-    /** The first feature level whose servers read rules for databases. */
-    private static final int DATABASES_LEVEL = 4;
 
     /** The rules of all users are in the memory of each server. */
     private static final int MAX_LINE_CHARS = 64 * 1024;
@@ -177,13 +175,15 @@ public final class User implements ConnectionUser {
     /**
      * Returns a line with the same rights to some commands. It names each command instead of its category, so that it has the same effect in
      * all releases. It contains no passwords.
+     *
+     * @param forbidsOthers whether the line must forbid all other commands. Otherwise it has the shorter form
      */
-    public String line(Collection<CommandSpec> commands) {
+    public String line(Collection<CommandSpec> commands, boolean forbidsOthers) {
         List<GuardedCommand> guarded = CommandCatalog.instance().all(commands);
         StringBuilder line = new StringBuilder(name);
-        line.append(' ').append(selectors.get(0).line(guarded));
+        line.append(' ').append(selectors.get(0).line(guarded, forbidsOthers));
         for (Selector selector : selectors.subList(1, selectors.size())) {
-            line.append(" (").append(selector.line(guarded)).append(')');
+            line.append(" (").append(selector.line(guarded, forbidsOthers)).append(')');
         }
         return line.toString();
     }
@@ -191,8 +191,8 @@ public final class User implements ConnectionUser {
     /** Returns the feature level that all servers need to read {@link #line}. */
     public int level() {
         return selectors.stream().allMatch(selector -> selector.databaseRules().isEmpty())
-                ? UserLines.LEVEL
-                : DATABASES_LEVEL;
+                ? Feature.USERS.level()
+                : Feature.DATABASE_RIGHTS.level();
     }
 
     /** Returns this user as ACL LIST and GETUSER show it. Redis names the default for payloads there. */

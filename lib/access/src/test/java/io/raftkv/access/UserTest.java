@@ -86,10 +86,10 @@ class UserTest {
     void aLineForSomeCommandsNamesNoCategories() {
         List<CommandSpec> some = List.of(KvCommands.get("get"), KvCommands.get("set"), KvCommands.get("object"));
         assertThat(user("on", ">x", "~a", "+@all", "-@write", "-object|freq", "(+@read &c)")
-                        .line(some))
+                        .line(some, false))
                 .isEqualTo("u ~a resetchannels +@all -set -object|freq (resetchannels &c +@all -set -object|help)");
-        assertThat(user("+@string").line(some)).isEqualTo("u resetchannels -@all +get +set");
-        assertThat(user("+set|a").line(some)).isEqualTo("u resetchannels -@all +set|a");
+        assertThat(user("+@string").line(some, false)).isEqualTo("u resetchannels -@all +get +set");
+        assertThat(user("+set|a").line(some, false)).isEqualTo("u resetchannels -@all +set|a");
     }
 
     /** A coordinator of the next release may allow a command that this release does not have. */

@@ -6,14 +6,7 @@ import io.raftkv.config.ConfigException;
  * Numbers the releases that added commands, types or formats. The servers of a cluster can run two releases during an upgrade. So the
  * cluster has a level too: its servers write only what this level allows, and every build can read all levels up to its own.
  *
- * <table>
- *   <caption>Levels</caption>
- *   <tr><th>1</th><td>strings, expiry, exactly-once writes, moves of shards</td></tr>
- *   <tr><th>2</th><td>further types, transactions, scripts</td></tr>
- *   <tr><th>3</th><td>users, databases in different shards, {@code RKV.FORWARD} in its present form</td></tr>
- *   <tr><th>4</th><td>services: random ids of sessions, writes that need their session, the event {@code elected}; long writes;
- *       settings of the cluster; the commands of Redis 8, deadlines of fields, eviction, the commands of restore and import, zones and spare servers, splits and merges</td></tr>
- * </table>
+ * <p>{@link Feature} lists what each level has added.
  *
  * <p>The system property {@value #PROPERTY} makes a process behave as an earlier build, for tests of upgrades.
  *
@@ -21,10 +14,10 @@ import io.raftkv.config.ConfigException;
  */
 public final class FeatureLevel {
     /** The lowest level. A cluster whose level is not known counts as having this one. */
-    public static final int FIRST = 1;
+    public static final int FIRST = Feature.LEVEL_OF_0_1;
 
     /** The highest level that this source code implements. */
-    public static final int NEWEST = 4;
+    public static final int NEWEST = Feature.NEWEST_LEVEL;
 
     /** The highest level that a format can express. */
     public static final int MAX = 255;

@@ -16,8 +16,8 @@ import java.util.stream.LongStream;
  * @param isCancelled whether the slots stay that have not moved yet
  */
 public record Migration(long id, int source, int target, int firstSlot, boolean isMerge, boolean isCancelled) {
-    /** The first {@link FeatureLevel} of clusters whose slots can move. */
-    public static final int LEVEL = 4;
+    /** The level of {@link Feature#SPLITS}. */
+    public static final int LEVEL = Feature.LEVEL_OF_0_3;
 
     /** Returns whether a shard is the source or the target. */
     public boolean concerns(int shard) {

@@ -15,6 +15,7 @@ import java.util.stream.LongStream;
  * @param cores how many cores can serve requests
  * @param busyMs the CPU time that they take in a second
  */
+@Internal
 public record ServerLoad(long capacityBytes, long usedBytes, long dataBytes, boolean isOnDisk, int cores, int busyMs) {
     /** The overhead of less data says nothing about that of more. */
     public static final long LEAST_DATA_BYTES = 1 << 20;

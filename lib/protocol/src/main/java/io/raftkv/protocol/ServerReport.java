@@ -17,14 +17,15 @@ import org.jspecify.annotations.Nullable;
  * @param led the shards that the server leads
  * @param load null if the server has not measured it
  */
+@Internal
 public record ServerReport(
         long server,
         HostPort address,
         String zone,
         List<Shard> led,
         @Nullable ServerLoad load) {
-    /** The first {@link FeatureLevel} of clusters with reports, zones and spare servers. */
-    public static final int LEVEL = 4;
+    /** The level of {@link Feature#ZONES}. */
+    public static final int LEVEL = Feature.LEVEL_OF_0_3;
 
     /** The time between two reports of a server. */
     public static final int INTERVAL_MS = 2_000;

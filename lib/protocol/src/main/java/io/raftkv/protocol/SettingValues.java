@@ -16,8 +16,8 @@ import java.util.TreeMap;
  * @param values by name; only those that a client has set
  */
 public record SettingValues(long version, SortedMap<String, String> values) {
-    /** The first {@link FeatureLevel} of clusters with settings. */
-    public static final int LEVEL = 4;
+    /** The level of {@link Feature#CLUSTER_SETTINGS}. */
+    public static final int LEVEL = Feature.LEVEL_OF_0_3;
 
     /** The settings of a new cluster. */
     public static final SettingValues NONE = new SettingValues(0, new TreeMap<>());

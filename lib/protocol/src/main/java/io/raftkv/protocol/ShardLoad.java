@@ -12,6 +12,7 @@ import java.util.List;
  * @param requests per second
  * @param hotKey a key with most of the requests, as printable ASCII; empty for none
  */
+@Internal
 public record ShardLoad(long bytes, long requests, Cut bySize, Cut byLoad, String hotKey) {
     /**
      * The split that comes closest to two equal halves.

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param map the shard map
  * @param slots by shard, the address that the shard's leader registered, or null. The list may be shorter than the
  *     number of shards. Slots are free text, so a slot need not contain an address.
- * @param level the {@link FeatureLevel} of the cluster from {@link Migration#LEVEL} on; 0 below
+ * @param level the {@link FeatureLevel} of the cluster from {@link Feature#SPLITS} on; 0 below
  */
 public record ShardRouting(boolean isStale, ShardMap map, List<@Nullable String> slots, int level) {
     /** The service in whose slots the leaders of the shards register, unless the KV servers have another setting. */
@@ -46,7 +46,7 @@ public record ShardRouting(boolean isStale, ShardMap map, List<@Nullable String>
     public static RespValue reply(boolean isStale, ShardMap map, RespValue slots, int level) {
         Fields fields = map.addTo(new Fields().add("stale", isStale ? 1 : 0), map.founders())
                 .add("slots", slots);
-        return (level < Migration.LEVEL ? fields : fields.add("level", level)).toReply();
+        return (Feature.SPLITS.isIn(level) ? fields.add("level", level) : fields).toReply();
     }
 
     /** Returns the reply of a cluster whose slots cannot move. */

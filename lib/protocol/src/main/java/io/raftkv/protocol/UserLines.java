@@ -19,8 +19,8 @@ import java.util.TreeMap;
  *     deleted one with the same name
  */
 public record UserLines(long version, SortedMap<String, String> lines, SortedMap<String, Long> created) {
-    /** The first {@link FeatureLevel} of clusters with users. */
-    public static final int LEVEL = 3;
+    /** The level of {@link Feature#USERS}. */
+    public static final int LEVEL = Feature.LEVEL_OF_0_2;
 
     /** The users of a new cluster. */
     public static final UserLines NONE = new UserLines(0, Map.of());

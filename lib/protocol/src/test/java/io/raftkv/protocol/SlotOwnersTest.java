@@ -96,7 +96,7 @@ class SlotOwnersTest {
         ShardMap map = new ShardMap(
                 7, List.of(1, 2, 1, 2, 2), new TreeMap<>(Map.of(1, List.of(":1"), 2, List.of(":2"))), layout);
 
-        RespValue reply = ShardRouting.reply(false, map, RespValue.array(), Migration.LEVEL);
+        RespValue reply = ShardRouting.reply(false, map, RespValue.array(), Feature.SPLITS.level());
 
         assertThat(Fields.of(reply).<Integer>list("shards", RespValue::asInt)).containsExactly(1, 2);
         assertThat(ShardRouting.of(reply).map()).isEqualTo(map);

@@ -11,6 +11,7 @@ import io.raftkv.kvserver.engine.Rows;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.io.ByteArrayOutputStream;
 import java.util.List;
@@ -26,19 +27,21 @@ public final class DumpCommands {
 
     public static List<Command> rows() {
         return List.of(
-                Command.readValues(48, "dump", DumpCommands::dump).since(2),
+                Command.readValues(48, "dump", DumpCommands::dump).since(Feature.REDIS_7),
                 Command.write(49, "restore", DumpCommands::restore)
                         .events(KeyEvents.replacing("restore"))
-                        .since(2),
-                Command.write(340, "rkv.extend", DumpCommands::extend).since(Args.CURRENT_LEVEL),
+                        .since(Feature.REDIS_7),
+                Command.write(340, "rkv.extend", DumpCommands::extend).since(Feature.TRANSFERS),
                 Command.write(341, "rkv.replay", (tx, args) -> ReplayCommand.run(args))
-                        .since(Args.CURRENT_LEVEL));
+                        .since(Feature.TRANSFERS));
     }
 
     private static RespValue dump(View view, Args args) {
         Key key = args.key(1);
         Type type = view.type(key);
-        return type == null ? RespValue.nil() : RespValue.bulk(ValueDumper.dump(view, key, type, args.isEarly()));
+        return type == null
+                ? RespValue.nil()
+                : RespValue.bulk(ValueDumper.dump(view, key, type, !args.has(Feature.REDIS_8)));
     }
 
     private static RespValue restore(Tx tx, Args args) throws CommandException {

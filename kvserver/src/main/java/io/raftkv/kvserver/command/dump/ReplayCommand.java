@@ -1,7 +1,7 @@
 package io.raftkv.kvserver.command.dump;
 
-import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.command.Args;
+import io.raftkv.kvserver.command.Callee;
 import io.raftkv.kvserver.command.Calls;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
@@ -16,6 +16,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Executes {@code RKV.REPLAY marker source (offset count word...)...}: writes of Redis, each with its offset in the replication stream.
@@ -68,8 +70,8 @@ final class ReplayCommand {
 
     private static Command commandOf(byte[][] words, Args args, boolean isInCluster) throws CommandException {
         String name = Args.option(words[0]).toLowerCase(Locale.ROOT);
-        Command command = isInCluster ? DataCommands.find(name) : DataCommands.findOnDatabase(name);
-        if (command == null || command.isScript() || command.level() > args.level() || name.equals("select")) {
+        Command command = find(args.calls(), name);
+        if (command == null || command.isScript() || !args.has(command.feature()) || name.equals("select")) {
             throw new CommandException("ERR " + describe(words) + " cannot be executed here");
         } else if (!command.spec().accepts(words.length)) {
             throw new CommandException(Errors.wrongArguments(name));
@@ -93,7 +95,12 @@ final class ReplayCommand {
         byte[][] words = new byte[args.length + 1][];
         words[0] = name.getBytes(StandardCharsets.US_ASCII);
         System.arraycopy(args, 0, words, 1, args.length);
-        return check(calls.call(DataCommands.get(name), words), words);
+        return check(calls.call(Objects.requireNonNull(find(calls, name)), words), words);
+    }
+
+    private static @Nullable Command find(Calls calls, String name) {
+        Callee callee = calls.find(name.getBytes(StandardCharsets.ISO_8859_1));
+        return callee == null ? null : callee.in(calls.database());
     }
 
     private static RespValue check(RespValue reply, byte[][] words) {

@@ -27,9 +27,9 @@ final class ValueDumper {
     private ValueDumper() {}
 
     /** Encodes the value of a key that exists. */
-    static byte[] dump(View view, Key key, Type type, boolean isEarly) {
+    static byte[] dump(View view, Key key, Type type, boolean isRedis7) {
         // The search for another encoding takes steps, which would change the results of early entries.
-        int code = isEarly && type == Type.STREAM ? RdbCode.STREAM : codeOf(view, key, type, false);
+        int code = isRedis7 && type == Type.STREAM ? RdbCode.STREAM : codeOf(view, key, type, false);
         DumpOutput out = new DumpOutput(code);
         write(out, view, key, type, code);
         return out.finish();

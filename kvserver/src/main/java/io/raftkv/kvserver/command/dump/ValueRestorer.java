@@ -13,6 +13,7 @@ import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Rows;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.Type;
+import io.raftkv.protocol.Feature;
 import io.raftkv.rdb.BadDumpException;
 import io.raftkv.rdb.RdbValue;
 import java.util.ArrayList;
@@ -54,9 +55,9 @@ public final class ValueRestorer {
 
     /** Decodes a value for a key that is absent. */
     static Value whole(byte[] payload, Args args) throws CommandException {
-        boolean isEarly = args.isEarly();
-        RdbValue value = decode(isEarly ? RdbValue::readOfRedis7 : RdbValue::read, payload, args);
-        if (value instanceof RdbValue.Text text && (isEarly || text.bytes().length <= DENSE_BYTES)) {
+        boolean isRedis7 = !args.has(Feature.REDIS_8);
+        RdbValue value = decode(isRedis7 ? RdbValue::readOfRedis7 : RdbValue::read, payload, args);
+        if (value instanceof RdbValue.Text text && (isRedis7 || text.bytes().length <= DENSE_BYTES)) {
             return (tx, key) -> tx.set(key, text.bytes());
         }
         return prepare(value, false, 0, args).value;
@@ -98,7 +99,8 @@ public final class ValueRestorer {
                 elements.elements().forEach(element -> list.insert(list.size(), element));
             });
         }
-        return new Part(Type.STREAM, new StreamRestore(((RdbValue.Stream) value).stream(), args.isEarly(), isPart));
+        return new Part(
+                Type.STREAM, new StreamRestore(((RdbValue.Stream) value).stream(), !args.has(Feature.REDIS_8), isPart));
     }
 
     /** Leaves out the runs of zeros, so that a sparse bitmap takes no more memory than it had. */

@@ -9,6 +9,7 @@ import io.raftkv.kvserver.command.zset.SortedSet;
 import io.raftkv.kvserver.command.zset.SortedSetCommands;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,10 +21,10 @@ public final class GeoCommands {
 
     public static List<Command> rows() {
         return List.of(
-                Command.write(200, "geoadd", GeoCommands::geoadd).since(2),
-                Command.read(201, "geodist", GeoCommands::geodist).since(2),
-                Command.read(202, "geohash", GeoCommands::geohash).since(2),
-                Command.read(203, "geopos", GeoCommands::geopos).since(2),
+                Command.write(200, "geoadd", GeoCommands::geoadd).since(Feature.REDIS_7),
+                Command.read(201, "geodist", GeoCommands::geodist).since(Feature.REDIS_7),
+                Command.read(202, "geohash", GeoCommands::geohash).since(Feature.REDIS_7),
+                Command.read(203, "geopos", GeoCommands::geopos).since(Feature.REDIS_7),
                 GeoSearch.write(204, "georadius", GeoSearch.Form.POSITION),
                 GeoSearch.write(205, "georadiusbymember", GeoSearch.Form.MEMBER),
                 GeoSearch.read(206, "georadius_ro", GeoSearch.Form.POSITION),

@@ -12,6 +12,7 @@ import io.raftkv.kvserver.command.zset.SortedSet;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.NumberText;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
@@ -99,7 +100,7 @@ final class GeoSearch {
                             ? bytes
                             : parse(view, args, form, false).replyBytes();
                 })
-                .since(2);
+                .since(Feature.REDIS_7);
     }
 
     static Command write(int number, String name, Form form) {
@@ -107,7 +108,7 @@ final class GeoSearch {
                     GeoSearch search = parse(tx, args, form, true);
                     return search.destination == null ? search.reply() : search.store(tx, search.destination);
                 })
-                .since(2);
+                .since(Feature.REDIS_7);
     }
 
     private static GeoSearch parse(View view, Args args, Form form, boolean canStore) throws CommandException {
@@ -234,7 +235,7 @@ final class GeoSearch {
             } else if (option.equals("BYPOLYGON")
                     && more >= 2
                     && (centerOption + areaOption).isEmpty()
-                    && !args.isEarly()) {
+                    && args.has(Feature.REDIS_8)) {
                 centerOption = option;
                 areaOption = option;
                 i += polygon(i + 1);
@@ -367,10 +368,10 @@ final class GeoSearch {
 
     /** Returns a longitude and a latitude. */
     static RespValue position(GeoPoint point, Args args) {
-        return args.isEarly()
-                ? RespValue.array(earlyDegrees(point.longitude()), earlyDegrees(point.latitude()))
-                : RespValue.array(
-                        new RespValue.DoubleValue(point.longitude()), new RespValue.DoubleValue(point.latitude()));
+        return args.has(Feature.REDIS_8)
+                ? RespValue.array(
+                        new RespValue.DoubleValue(point.longitude()), new RespValue.DoubleValue(point.latitude()))
+                : RespValue.array(earlyDegrees(point.longitude()), earlyDegrees(point.latitude()));
     }
 
     private static RespValue earlyDegrees(double degrees) {

@@ -7,6 +7,8 @@ import io.raftkv.kvserver.command.KeyEvents;
 import io.raftkv.kvserver.command.string.StringCommands;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
+import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +44,7 @@ public final class FieldCommands {
                                 .events((events, args) ->
                                         events.as(commandFor(access(events, args, false), events, "hpersist"))),
                         Command.write(353, "hsetex", FieldCommands::hsetex).events(FieldCommands::hsetexEvents))
-                .map(command -> command.since(Args.CURRENT_LEVEL))
+                .map(command -> command.since(Feature.FIELD_DEADLINES))
                 .toList();
     }
 
@@ -52,7 +54,7 @@ public final class FieldCommands {
                     try {
                         events.as(commandFor(
                                 FieldArguments.ofExpire(
-                                        new Args(args, Args.CURRENT_LEVEL, 0),
+                                        new Args(args, FeatureLevel.NEWEST, 0),
                                         name,
                                         unit,
                                         events.after().timeMs()),
@@ -200,7 +202,7 @@ public final class FieldCommands {
     private static FieldArguments access(KeyEvents events, byte[][] args, boolean sets) {
         try {
             return FieldArguments.ofAccess(
-                    new Args(args, Args.CURRENT_LEVEL, 0), sets, events.after().timeMs());
+                    new Args(args, FeatureLevel.NEWEST, 0), sets, events.after().timeMs());
         } catch (CommandException e) {
             throw new IllegalStateException("a command with wrong arguments has changed a key", e);
         }

@@ -1,6 +1,5 @@
 package io.raftkv.kvserver.command.hash;
 
-import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Members;
 import io.raftkv.kvserver.command.Randomness;
@@ -11,6 +10,7 @@ import io.raftkv.kvserver.engine.Rows;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -69,7 +69,7 @@ public final class Hash {
 
     /** Returns a hash that the command is about to change. {@link #save} has to follow. */
     public static Hash change(Tx tx, Key key, int level) {
-        return new Hash(tx, tx.create(key, Type.HASH), level >= Args.CURRENT_LEVEL);
+        return new Hash(tx, tx.create(key, Type.HASH), Feature.REDIS_8.isIn(level));
     }
 
     /** See {@link Engine.FieldRemover}. */
@@ -78,7 +78,7 @@ public final class Hash {
             tx.remove(key);
             return 1;
         }
-        Hash hash = change(tx, key, Args.CURRENT_LEVEL);
+        Hash hash = change(tx, key, Feature.FIELD_DEADLINES.level());
         List<byte[]> fields = Objects.requireNonNull(hash.deadlines).earliest(Math.min(most, hash.expired));
         fields.forEach(hash::remove);
         hash.save();

@@ -13,6 +13,7 @@ import io.raftkv.kvserver.command.string.StringCommands;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -34,31 +35,31 @@ public final class HashCommands {
         return List.of(
                 Command.read(80, "hget", HashCommands::hget)
                         .replyBytes(HashCommands::valueBytes)
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.read(81, "hmget", HashCommands::hmget)
                         .replyBytes(HashCommands::valueBytes)
-                        .since(2),
-                Command.readValues(82, "hgetall", HashCommands::hgetall).since(2),
+                        .since(Feature.REDIS_7),
+                Command.readValues(82, "hgetall", HashCommands::hgetall).since(Feature.REDIS_7),
                 Command.readValues(83, "hkeys", (view, args) -> all(view, args, true))
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.readValues(84, "hvals", (view, args) -> all(view, args, false))
-                        .since(2),
-                Command.read(85, "hlen", HashCommands::hlen).since(2),
-                Command.read(86, "hstrlen", HashCommands::hstrlen).since(2),
-                Command.read(87, "hexists", HashCommands::hexists).since(2),
+                        .since(Feature.REDIS_7),
+                Command.read(85, "hlen", HashCommands::hlen).since(Feature.REDIS_7),
+                Command.read(86, "hstrlen", HashCommands::hstrlen).since(Feature.REDIS_7),
+                Command.read(87, "hexists", HashCommands::hexists).since(Feature.REDIS_7),
                 Command.read(88, "hrandfield", HashCommands::hrandfield)
                         .replyBytes((view, args) -> Members.randomBytes(
                                 view, args.key(1), fields(view, args).size(), args.count() == 2 ? 1 : args.integer(2)))
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.read(89, "hscan", HashCommands::hscan)
                         .replyBytes((view, args) -> Math.min(view.bytes(args.key(1)), ScanRequest.MAX_REPLY_BYTES))
-                        .since(2),
-                Command.write(90, "hset", HashCommands::hset).since(2),
-                Command.write(91, "hmset", HashCommands::hmset).since(2),
-                Command.write(92, "hsetnx", HashCommands::hsetnx).since(2),
-                Command.write(93, "hdel", HashCommands::hdel).since(2),
-                Command.write(94, "hincrby", HashCommands::hincrby).since(2),
-                Command.write(95, "hincrbyfloat", HashCommands::hincrbyfloat).since(2));
+                        .since(Feature.REDIS_7),
+                Command.write(90, "hset", HashCommands::hset).since(Feature.REDIS_7),
+                Command.write(91, "hmset", HashCommands::hmset).since(Feature.REDIS_7),
+                Command.write(92, "hsetnx", HashCommands::hsetnx).since(Feature.REDIS_7),
+                Command.write(93, "hdel", HashCommands::hdel).since(Feature.REDIS_7),
+                Command.write(94, "hincrby", HashCommands::hincrby).since(Feature.REDIS_7),
+                Command.write(95, "hincrbyfloat", HashCommands::hincrbyfloat).since(Feature.REDIS_7));
     }
 
     private static Hash fields(View view, Args args) {
@@ -111,7 +112,7 @@ public final class HashCommands {
         long cursor = ScanRequest.cursor(args.get(2), Members.END);
         Hash hash = fields(view, args);
         List<byte[]> words = new ArrayList<>(List.of(args.all()));
-        for (int i = 3; !args.isEarly() && i < words.size(); i += 2) {
+        for (int i = 3; args.has(Feature.REDIS_8) && i < words.size(); i += 2) {
             while (i < words.size() && Args.is(words.get(i), "NOVALUES")) {
                 words.remove(i);
             }

@@ -14,6 +14,7 @@ import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Position;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,21 +29,21 @@ public final class DatabaseCommands {
     public static List<Command> rows() {
         return List.of(
                 Command.read(256, "dbsize", (view, args) -> RespValue.integer(view.size()))
-                        .since(2),
-                Command.read(257, "keys", DatabaseCommands::keys).since(2),
-                Command.read(258, "scan", DatabaseCommands::scan).since(2),
-                Command.read(259, "randomkey", DatabaseCommands::randomKey).since(2),
-                Command.write(260, "flushdb", DatabaseCommands::flush).since(2),
-                Command.write(261, "flushall", DatabaseCommands::flushAll).since(2),
-                Command.write(262, "swapdb", DatabaseCommands::swap).since(2),
+                        .since(Feature.REDIS_7),
+                Command.read(257, "keys", DatabaseCommands::keys).since(Feature.REDIS_7),
+                Command.read(258, "scan", DatabaseCommands::scan).since(Feature.REDIS_7),
+                Command.read(259, "randomkey", DatabaseCommands::randomKey).since(Feature.REDIS_7),
+                Command.write(260, "flushdb", DatabaseCommands::flush).since(Feature.REDIS_7),
+                Command.write(261, "flushall", DatabaseCommands::flushAll).since(Feature.REDIS_7),
+                Command.write(262, "swapdb", DatabaseCommands::swap).since(Feature.REDIS_7),
                 Command.write(263, "move", DatabaseCommands::move)
                         .events(DatabaseCommands::moveEvents)
-                        .since(2),
-                Command.read(264, "select", DatabaseCommands::select).since(2),
-                Command.read(265, "watch", DatabaseCommands::versions).since(2),
+                        .since(Feature.REDIS_7),
+                Command.read(264, "select", DatabaseCommands::select).since(Feature.REDIS_7),
+                Command.read(265, "watch", DatabaseCommands::versions).since(Feature.REDIS_7),
                 Command.read(266, "rkv.bigkeys", (view, args) -> BigKeysRequest.parse(args.all())
                                 .read(view))
-                        .since(2));
+                        .since(Feature.REDIS_7));
     }
 
     private static RespValue keys(View view, Args args) {
@@ -50,7 +51,7 @@ public final class DatabaseCommands {
     }
 
     private static RespValue scan(View view, Args args) throws CommandException {
-        ScanRequest request = ScanRequest.parse(args.all(), args.isEarly());
+        ScanRequest request = ScanRequest.parse(args.all(), !args.has(Feature.REDIS_8));
         return walk(view, request, request.cursor());
     }
 

@@ -24,16 +24,16 @@ final class Encoding {
     private Encoding() {}
 
     /** Returns the name for the value of a key that exists. */
-    static String of(View view, Key key, Type type, boolean isEarly) {
+    static String of(View view, Key key, Type type, boolean isRedis7) {
         return switch (type) {
             case STRING -> ofString(view, key);
             case HASH -> ofHash(Hash.of(view, key));
             case SET ->
                 isIntegers(Members.of(view, key, type))
                         ? "intset"
-                        : !isEarly && isPackedSet(Members.of(view, key, type)) ? "listpack" : "hashtable";
+                        : !isRedis7 && isPackedSet(Members.of(view, key, type)) ? "listpack" : "hashtable";
             case ZSET -> isPacked(SortedSet.of(view, key)) ? "listpack" : "skiplist";
-            case LIST -> !isEarly && isPackedList(view, key) ? "listpack" : "quicklist";
+            case LIST -> !isRedis7 && isPackedList(view, key) ? "listpack" : "quicklist";
             case STREAM -> "stream";
         };
     }

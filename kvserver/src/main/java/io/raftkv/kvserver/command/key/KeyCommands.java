@@ -13,6 +13,7 @@ import io.raftkv.kvserver.engine.Rows;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -34,15 +35,15 @@ public final class KeyCommands {
                 Command.write(44, "unlink", KeyCommands::del),
                 Command.write(45, "rename", KeyCommands::rename)
                         .events(KeyCommands::renameEvents)
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.write(46, "renamenx", KeyCommands::renamenx)
                         .events(KeyCommands::renameEvents)
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.write(47, "copy", KeyCommands::copy)
                         .events(KeyEvents.replacing("copy"))
-                        .since(2),
-                Command.read(50, "object", KeyCommands::object).since(2),
-                Command.read(51, "memory", KeyCommands::memory).since(2));
+                        .since(Feature.REDIS_7),
+                Command.read(50, "object", KeyCommands::object).since(Feature.REDIS_7),
+                Command.read(51, "memory", KeyCommands::memory).since(Feature.REDIS_7));
     }
 
     private static RespValue exists(View view, Args args) {
@@ -116,9 +117,9 @@ public final class KeyCommands {
         }
         if (source == 0 && target > PlainDatabases.inEngine(0)) {
             throw new CommandException(
-                    args.isEarly()
-                            ? "ERR Copying to another database is not allowed in cluster mode"
-                            : "ERR DB index is out of range");
+                    args.has(Feature.REDIS_8)
+                            ? "ERR DB index is out of range"
+                            : "ERR Copying to another database is not allowed in cluster mode");
         } else if (source == 0) {
             target = 0;
         }
@@ -197,7 +198,7 @@ public final class KeyCommands {
             return RespValue.nil();
         }
         return switch (args.option(1)) {
-            case "ENCODING" -> RespValue.bulk(Encoding.of(view, key, type, args.isEarly()));
+            case "ENCODING" -> RespValue.bulk(Encoding.of(view, key, type, !args.has(Feature.REDIS_8)));
             case "REFCOUNT" -> RespValue.integer(Encoding.references(view, key, type));
             case "IDLETIME" -> usage(view, key, false, args);
             case "FREQ" -> usage(view, key, true, args);
@@ -211,9 +212,9 @@ public final class KeyCommands {
             return RespValue.integer(0);
         } else if (source == null) {
             throw new CommandException(
-                    args.isEarly()
-                            ? "ERR RaftKV does not note how often each key is used; RKV.HOTKEYS returns the keys that are used most"
-                            : "ERR only the leader knows how often a key is used; send OBJECT FREQ outside of transactions, scripts, and pipelines with writes");
+                    args.has(Feature.REDIS_8)
+                            ? "ERR only the leader knows how often a key is used; send OBJECT FREQ outside of transactions, scripts, and pipelines with writes"
+                            : "ERR RaftKV does not note how often each key is used; RKV.HOTKEYS returns the keys that are used most");
         } else if (asksFrequency != source.isByFrequency(view.database())) {
             throw new CommandException(
                     "ERR An LFU maxmemory policy is "

@@ -5,6 +5,7 @@ import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.util.List;
 
@@ -16,12 +17,12 @@ public final class KeylessCommands {
 
     public static List<Command> rows() {
         return List.of(
-                Command.read(235, "ping", KeylessCommands::ping).since(2),
+                Command.read(235, "ping", KeylessCommands::ping).since(Feature.REDIS_7),
                 Command.read(236, "echo", (view, args) -> RespValue.bulk(args.get(1)))
-                        .since(2),
-                Command.read(TIME, "time", KeylessCommands::time).since(2),
+                        .since(Feature.REDIS_7),
+                Command.read(TIME, "time", KeylessCommands::time).since(Feature.REDIS_7),
                 // EXEC ends the watches in any case.
-                Command.read(238, "unwatch", (view, args) -> RespValue.ok()).since(2));
+                Command.read(238, "unwatch", (view, args) -> RespValue.ok()).since(Feature.REDIS_7));
     }
 
     private static RespValue ping(View view, Args args) throws CommandException {

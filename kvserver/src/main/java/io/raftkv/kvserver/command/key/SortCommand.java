@@ -14,6 +14,7 @@ import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.engine.WrongTypeException;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -57,8 +58,8 @@ public final class SortCommand {
 
     public static List<Command> rows() {
         return List.of(
-                Command.write(52, "sort", SortCommand::sort).since(2),
-                Command.readValues(53, "sort_ro", SortCommand::sortReadOnly).since(2));
+                Command.write(52, "sort", SortCommand::sort).since(Feature.REDIS_7),
+                Command.readValues(53, "sort_ro", SortCommand::sortReadOnly).since(Feature.REDIS_7));
     }
 
     private static RespValue sortReadOnly(View view, Args args) throws CommandException {
@@ -216,7 +217,7 @@ public final class SortCommand {
     /** Refuses a pattern that may name keys of another hash slot than the sorted one. */
     private static void checkSlot(Args args, int pattern, String option) throws CommandException {
         String denied = "ERR " + option + " option of SORT denied in Cluster mode";
-        if (args.isEarly()) {
+        if (!args.has(Feature.REDIS_8)) {
             throw new CommandException(denied + ".");
         } else if (!args.is(pattern, "#")
                 && SortPattern.hashSlot(args.get(pattern)) != args.key(1).hashSlot()) {

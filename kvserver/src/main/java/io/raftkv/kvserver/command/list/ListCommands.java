@@ -14,6 +14,7 @@ import io.raftkv.kvserver.engine.Rows;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
@@ -32,65 +33,65 @@ public final class ListCommands {
         return List.of(
                 Command.readValues(135, "lindex", ListCommands::lindex)
                         .replyBytes(ListCommands::elementBytes)
-                        .since(2),
-                Command.read(136, "llen", ListCommands::llen).since(2),
+                        .since(Feature.REDIS_7),
+                Command.read(136, "llen", ListCommands::llen).since(Feature.REDIS_7),
                 Command.read(137, "lrange", ListCommands::lrange)
                         .replyBytes(ListCommands::rangeBytes)
-                        .since(2),
-                Command.read(138, "lpos", ListCommands::lpos).since(2),
-                Command.write(139, "lpush", (tx, args) -> push(tx, args, true)).since(2),
+                        .since(Feature.REDIS_7),
+                Command.read(138, "lpos", ListCommands::lpos).since(Feature.REDIS_7),
+                Command.write(139, "lpush", (tx, args) -> push(tx, args, true)).since(Feature.REDIS_7),
                 Command.write(140, "lpushx", (tx, args) -> pushIfPresent(tx, args, true))
-                        .since(2),
-                Command.write(141, "rpush", (tx, args) -> push(tx, args, false)).since(2),
+                        .since(Feature.REDIS_7),
+                Command.write(141, "rpush", (tx, args) -> push(tx, args, false)).since(Feature.REDIS_7),
                 Command.write(142, "rpushx", (tx, args) -> pushIfPresent(tx, args, false))
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.write(143, "lpop", (tx, args) -> pop(tx, args, true))
                         .returnsValue(args -> true)
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.write(144, "rpop", (tx, args) -> pop(tx, args, false))
                         .returnsValue(args -> true)
-                        .since(2),
-                Command.write(145, "linsert", ListCommands::linsert).since(2),
-                Command.write(146, "lset", ListCommands::lset).since(2),
-                Command.write(147, "lrem", ListCommands::lrem).since(2),
-                Command.write(148, "ltrim", ListCommands::ltrim).since(2),
+                        .since(Feature.REDIS_7),
+                Command.write(145, "linsert", ListCommands::linsert).since(Feature.REDIS_7),
+                Command.write(146, "lset", ListCommands::lset).since(Feature.REDIS_7),
+                Command.write(147, "lrem", ListCommands::lrem).since(Feature.REDIS_7),
+                Command.write(148, "ltrim", ListCommands::ltrim).since(Feature.REDIS_7),
                 Command.write(149, "rpoplpush", (tx, args) -> move(tx, args, false, true))
                         .events((events, args) -> moved(events, args, "rpop", "lpush"))
                         .returnsValue(args -> true)
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.write(150, "lmove", (tx, args) -> move(tx, args, isLeft(args, 3), isLeft(args, 4)))
                         .events(ListCommands::lmoveEvents)
                         .returnsValue(args -> true)
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.write(151, "lmpop", (tx, args) -> popFirst(tx, args, 1))
                         .events(popped(1))
                         .returnsValue(args -> true)
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.write(152, "blpop", (tx, args) -> blockingPop(tx, args, true))
                         .returnsValue(args -> true)
                         .waits(ListCommands::hasElement, ListCommands::lastArgument)
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.write(153, "brpop", (tx, args) -> blockingPop(tx, args, false))
                         .returnsValue(args -> true)
                         .waits(ListCommands::hasElement, ListCommands::lastArgument)
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.write(154, "brpoplpush", ListCommands::brpoplpush)
                         .events((events, args) -> moved(events, args, "rpop", "lpush"))
                         .returnsValue(args -> true)
                         .waits(new Command.Blocking(ListCommands::hasSource, ListCommands::lastArgument, true))
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.write(155, "blmove", ListCommands::blmove)
                         .events(ListCommands::lmoveEvents)
                         .returnsValue(args -> true)
                         .waits(new Command.Blocking(ListCommands::hasSource, ListCommands::timeOfMove, true))
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.write(156, "blmpop", ListCommands::blmpop)
                         .events(popped(2))
                         .returnsValue(args -> true)
                         .waits(
                                 (view, args) -> findList(view, args, popRequest(args, 2)) != null,
                                 ListCommands::timeOfPop)
-                        .since(2));
+                        .since(Feature.REDIS_7));
     }
 
     private static @Nullable Rows list(View view, Args args) {
@@ -328,7 +329,7 @@ public final class ListCommands {
     }
 
     private static RespValue lrem(Tx tx, Args args) throws CommandException {
-        long count = args.integer(2, args.isEarly() ? Long.MIN_VALUE : -Long.MAX_VALUE, Long.MAX_VALUE);
+        long count = args.integer(2, args.has(Feature.REDIS_8) ? -Long.MAX_VALUE : Long.MIN_VALUE, Long.MAX_VALUE);
         Rows list = list(tx, args);
         if (list == null) {
             return RespValue.integer(0);

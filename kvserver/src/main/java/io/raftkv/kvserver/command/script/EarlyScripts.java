@@ -1,40 +1,20 @@
 package io.raftkv.kvserver.command.script;
 
 import io.raftkv.access.MissingRight;
-import io.raftkv.kvserver.apply.DataCommands;
-import io.raftkv.kvserver.command.Args;
-import io.raftkv.kvserver.command.Command;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.CommandSpec;
 import java.util.Set;
 
-/** What scripts see in entries before {@link Args#CURRENT_LEVEL}. A script can store an error, so even those must stay as they were. */
+/** What scripts see in entries before {@link Feature#REDIS_8}. A script can store an error, so even those must stay as they were. */
 final class EarlyScripts {
 
     static final String VERSION = "7.0.15";
     static final int VERSION_NUMBER = 0x07000f;
 
-    /** Later commands that are not executed by shards. */
-    private static final Set<String> LATER = Set.of(
-            "asking",
-            "bgsave",
-            "client|capa",
-            "cluster|myshardid",
-            "clusterscan",
-            "commandlog",
-            "lastsave",
-            "script|show",
-            "waitaof");
-
     private static final Set<String> REFUSED =
             Set.of("blmove", "blpop", "brpop", "brpoplpush", "bzpopmax", "bzpopmin", "wait");
 
     private EarlyScripts() {}
-
-    /** Returns whether a command or a subcommand existed. */
-    static boolean knows(CommandSpec spec) {
-        Command command = DataCommands.findOnDatabase(spec.name());
-        return command == null ? !LATER.contains(spec.name()) : command.level() < Args.CURRENT_LEVEL;
-    }
 
     /** Returns whether a script could not call a command that it can call today. */
     static boolean refuses(CommandSpec spec) {

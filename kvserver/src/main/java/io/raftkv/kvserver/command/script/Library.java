@@ -1,7 +1,7 @@
 package io.raftkv.kvserver.command.script;
 
-import io.raftkv.kvserver.command.Args;
 import io.raftkv.lua.LuaScript;
+import io.raftkv.protocol.Feature;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -13,9 +13,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: immutable.
  */
 public final class Library {
-    /** The feature level from which the first line may have capital letters. */
-    static final int ANY_CASE_LEVEL = 4;
-
     private static final int FUNCTION_BYTES = 100;
     private static final int STEPS_PER_BYTE = 10;
 
@@ -54,7 +51,7 @@ public final class Library {
         if (text.length < 2 || text[0] != '#' || text[1] != '!') {
             throw new ScriptException("ERR Missing library metadata");
         }
-        Script.Shebang shebang = Script.Shebang.of(text, level >= ANY_CASE_LEVEL);
+        Script.Shebang shebang = Script.Shebang.of(text, Feature.REDIS_8.isIn(level));
         String name = shebang.name();
         if (name == null) {
             throw new ScriptException("ERR Library name was not given");
@@ -67,13 +64,13 @@ public final class Library {
         Map<String, Function> functions;
         try { // A snapshot has no level for a library. So each library that an early entry accepts must have the same
             // functions at all levels.
-            functions = run.register(script, true);
+            functions = run.register(script, Feature.REDIS_7.level());
         } catch (ScriptException e) {
-            if (level < Args.CURRENT_LEVEL) {
+            if (!Feature.REDIS_8.isIn(level)) {
                 throw e;
             }
             run = new ScriptRun(null);
-            functions = run.register(script, false);
+            functions = run.register(script, level);
         }
         if (functions.isEmpty()) {
             throw new ScriptException("ERR No functions registered");

@@ -1,6 +1,6 @@
 package io.raftkv.kvserver.command.script;
 
-import io.raftkv.kvserver.command.Args;
+import io.raftkv.protocol.Feature;
 import io.raftkv.rdb.BadDumpException;
 import io.raftkv.rdb.DumpInput;
 import io.raftkv.rdb.DumpOutput;
@@ -33,7 +33,7 @@ public final class LibraryDump {
     /** Returns the texts of the libraries. */
     public static List<byte[]> read(byte[] payload, int level) throws ScriptException {
         try {
-            DumpInput in = level < Args.CURRENT_LEVEL ? new DumpInput(payload).ofRedis7() : new DumpInput(payload);
+            DumpInput in = Feature.REDIS_8.isIn(level) ? new DumpInput(payload) : new DumpInput(payload).ofRedis7();
             List<byte[]> texts = new ArrayList<>();
             while (!in.isAtEnd()) {
                 if (in.type() != RdbCode.LIBRARY) {

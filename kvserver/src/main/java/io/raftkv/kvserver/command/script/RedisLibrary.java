@@ -1,6 +1,5 @@
 package io.raftkv.kvserver.command.script;
 
-import io.raftkv.kvserver.command.Args;
 import io.raftkv.lua.LuaCall;
 import io.raftkv.lua.LuaError;
 import io.raftkv.lua.LuaFunction;
@@ -8,6 +7,7 @@ import io.raftkv.lua.LuaGlobals;
 import io.raftkv.lua.LuaRun;
 import io.raftkv.lua.LuaString;
 import io.raftkv.lua.LuaTable;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RedisVersion;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
@@ -54,16 +54,15 @@ final class RedisLibrary {
 
     private RedisLibrary() {}
 
-    /** @param isEarly see {@link Args#isEarly} */
-    static LuaGlobals forScripts(boolean isEarly) {
-        return isEarly ? FOR_EARLY_SCRIPTS : FOR_SCRIPTS;
+    static LuaGlobals forScripts(int level) {
+        return Feature.REDIS_8.isIn(level) ? FOR_SCRIPTS : FOR_EARLY_SCRIPTS;
     }
 
-    static LuaGlobals forFunctions(boolean isEarly) {
-        return isEarly ? FOR_EARLY_FUNCTIONS : FOR_FUNCTIONS;
+    static LuaGlobals forFunctions(int level) {
+        return Feature.REDIS_8.isIn(level) ? FOR_FUNCTIONS : FOR_EARLY_FUNCTIONS;
     }
 
-    private static LuaGlobals globals(boolean forFunctions, boolean isEarly) {
+    private static LuaGlobals globals(boolean forFunctions, boolean isRedis7) {
         LuaGlobals globals = new LuaGlobals();
         LuaTable redis = globals.table();
         LuaTable commands = forFunctions ? globals.table() : redis;
@@ -84,16 +83,16 @@ final class RedisLibrary {
         List<String> targets = List.of("REPL_NONE", "REPL_AOF", "REPL_SLAVE", "REPL_ALL");
         targets.forEach(target -> redis.set(LuaString.of(target), (double) targets.indexOf(target)));
         redis.set(LuaString.of("REPL_REPLICA"), 2.0);
-        redis.set(LuaString.of("REDIS_VERSION"), LuaString.of(isEarly ? EarlyScripts.VERSION : RedisVersion.TEXT));
+        redis.set(LuaString.of("REDIS_VERSION"), LuaString.of(isRedis7 ? EarlyScripts.VERSION : RedisVersion.TEXT));
         redis.set(LuaString.of("REDIS_VERSION_NUM"), (double)
-                (isEarly ? EarlyScripts.VERSION_NUMBER : RedisVersion.NUMBER));
+                (isRedis7 ? EarlyScripts.VERSION_NUMBER : RedisVersion.NUMBER));
         if (forFunctions) {
             set(redis, "register_function", RedisLibrary::registerFunction);
             LuaTable metatable = globals.table();
             set(metatable, "__index", call -> function(commands, call));
             redis.setMetatable(metatable);
         }
-        if (!isEarly) {
+        if (!isRedis7) {
             LuaTable os = globals.table();
             set(os, "clock", call -> call.run().steps() / STEPS_PER_SECOND);
             globals.set("os", os).set("server", redis);
@@ -232,12 +231,12 @@ final class RedisLibrary {
         if (call.count() < 2) {
             throw error(call, "ERR redis.log() requires two arguments or more.");
         }
-        if (!(call.get(1) instanceof Double level)) {
+        if (!(call.get(1) instanceof Double severity)) {
             throw error(call, "ERR First argument must be a number (log level).");
-        } else if (level < 0 || level > 3) {
+        } else if (severity < 0 || severity > 3) {
             throw error(call, "ERR Invalid debug level.");
         }
-        call.run().step(level < 2 && call.run().countsLiveBytes() ? DEBUG_STEPS : LOG_STEPS);
+        call.run().step(severity < 2 && call.run().countsLiveBytes() ? DEBUG_STEPS : LOG_STEPS);
         StringBuilder words = new StringBuilder();
         for (int i = 2; i <= call.count(); i++) {
             byte[] word = call.string(i).bytes();

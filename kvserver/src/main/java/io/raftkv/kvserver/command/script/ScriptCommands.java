@@ -2,8 +2,8 @@ package io.raftkv.kvserver.command.script;
 
 import io.raftkv.access.MissingRight;
 import io.raftkv.access.User;
-import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.command.Args;
+import io.raftkv.kvserver.command.Callee;
 import io.raftkv.kvserver.command.Calls;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
@@ -12,8 +12,8 @@ import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Meter;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.KeySlot;
-import io.raftkv.protocol.UserLines;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
@@ -53,20 +53,20 @@ public final class ScriptCommands {
     private static Command script(int number, String name, boolean byDigest, boolean isReadOnly) {
         return Command.write(number, name, (tx, args) -> eval(args, byDigest, isReadOnly, null))
                 .returnsValue(args -> true)
-                .since(2);
+                .since(Feature.REDIS_7);
     }
 
     private static Command function(int number, String name, boolean isReadOnly) {
         return Command.write(number, name, (tx, args) -> call(args, isReadOnly, null))
                 .returnsValue(args -> true)
-                .since(2);
+                .since(Feature.REDIS_7);
     }
 
     /** Returns the command that executes a script with the rights of a user, see {@link ScriptRights}. */
     public static Command restricted(int number) {
         return Command.internal(number, ScriptRights.spec(), (tx, args) -> runWithRights(args))
                 .returnsValue(args -> true)
-                .since(UserLines.LEVEL);
+                .since(Feature.USERS);
     }
 
     private static RespValue runWithRights(Args args) throws CommandException {
@@ -172,7 +172,7 @@ public final class ScriptCommands {
             }
             case "SCRIPT FLUSH" -> scripts.flush();
             case "FUNCTION LOAD" -> {
-                if (level >= Args.CURRENT_LEVEL) { // These errors come before those of the code.
+                if (Feature.REDIS_8.isIn(level)) { // These errors come before those of the code.
                     scripts.replaced(LibraryHead.check(last), args.length > 4);
                 }
                 return RespValue.bulk(scripts.loadLibrary(last, args.length > 4, level));
@@ -217,13 +217,13 @@ public final class ScriptCommands {
         }
 
         private @Nullable Callee find(byte[] name) {
-            Callee callee = Callee.find(name);
-            return callee == null || script.isEarly() && !EarlyScripts.knows(callee.spec()) ? null : callee;
+            Callee callee = calls.find(name);
+            return callee != null && KnownCommands.has(script.level(), callee, callee.spec()) ? callee : null;
         }
 
         @Override
         public boolean mayCall(byte[][] args) {
-            Callee callee = Callee.find(args[0]);
+            Callee callee = calls.find(args[0]);
             return user == null
                     || callee == null
                     || user.check(callee.spec(), args, PlainDatabases.forRights(calls.database())) == null;
@@ -237,17 +237,17 @@ public final class ScriptCommands {
             }
             CommandSpec spec = callee.spec();
             boolean isInCluster = calls.database() == 0;
-            Command command = isInCluster ? callee.inCluster() : callee.onDatabase();
+            Command command = callee.in(calls.database());
             CommandSpec subcommand = spec.find(args);
-            if (subcommand == null || script.isEarly() && !EarlyScripts.knows(subcommand)) {
+            if (subcommand == null || !KnownCommands.has(script.level(), callee, subcommand)) {
                 return UNKNOWN;
             } else if (!spec.accepts(args.length)
                     || !subcommand.accepts(args.length)
-                    || script.isEarly() && !EarlyScripts.accepts(spec, args.length)) {
+                    || !script.has(Feature.REDIS_8) && !EarlyScripts.accepts(spec, args.length)) {
                 return RespValue.error("ERR Wrong number of args calling Redis command from script");
-            } else if (!callee.isForScripts() || script.isEarly() && EarlyScripts.refuses(spec)) {
+            } else if (!callee.isForScripts() || !script.has(Feature.REDIS_8) && EarlyScripts.refuses(spec)) {
                 return NOT_ALLOWED;
-            } else if (command == null || command.level() > script.level()) {
+            } else if (command == null || !script.has(command.feature())) {
                 return own(NOT_ALLOWED);
             }
             int[] places = spec.keys(args);
@@ -255,13 +255,13 @@ public final class ScriptCommands {
             if (user != null && refused != null) {
                 calls.refused(user, refused);
                 return RespValue.error(
-                        script.isEarly()
-                                ? EarlyScripts.errorOf(refused, user.name())
-                                : refused.scriptError(user.name()));
+                        script.has(Feature.REDIS_8)
+                                ? refused.scriptError(user.name())
+                                : EarlyScripts.errorOf(refused, user.name()));
             } else if (!mayWrite && command.isWrite()) {
                 return RespValue.error("ERR Write commands are not allowed from read-only scripts.");
             } else if (!mayGrow && !hasWritten && command.needsMemory()) {
-                return CommandLog.NO_MEMORY_REPLY;
+                return Errors.NO_MEMORY_REPLY;
             }
             if (places.length == 0 && spec.firstKey() > 0) {
                 return UNKNOWN; // Such as OBJECT HELP.
@@ -334,6 +334,11 @@ public final class ScriptCommands {
         @Override
         public @Nullable Meter meter() {
             return calls.meter();
+        }
+
+        @Override
+        public int level() {
+            return script.level();
         }
 
         @Override

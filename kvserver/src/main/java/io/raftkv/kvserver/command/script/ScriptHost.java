@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.command.script;
 
 import io.raftkv.kvserver.engine.Meter;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import org.jspecify.annotations.Nullable;
 
@@ -24,9 +25,12 @@ public interface ScriptHost {
     /** Returns the steps that the commands have taken until now, which count as steps of the script. */
     long steps();
 
-    /** Returns what limits the whole write. Null before feature level 4, where each script has limits of its own. */
+    /** Returns what limits the whole write. Null before {@link Feature#WHOLE_WRITES}, where each script has limits of its own. */
     @Nullable
     Meter meter();
+
+    /** Returns the feature level of the entry. */
+    int level();
 
     /** Returns the seed of {@code math.random}, equal on all replicas. */
     long seed();

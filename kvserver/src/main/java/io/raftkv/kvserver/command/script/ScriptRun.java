@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.command.script;
 
+import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.engine.LimitException;
 import io.raftkv.kvserver.engine.Meter;
 import io.raftkv.lua.LuaError;
@@ -10,6 +11,7 @@ import io.raftkv.lua.LuaRun;
 import io.raftkv.lua.LuaScript;
 import io.raftkv.lua.LuaString;
 import io.raftkv.lua.LuaTable;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,7 +20,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One execution of a script or a function. The {@link Meter} of its write limits it. Before feature level 4 there is none: the script ends
+ * One execution of a script or a function. The {@link Meter} of its write limits it. Before {@link Feature#WHOLE_WRITES} there is none: the script ends
  * with an error at {@link #MAX_STEPS} or {@link #MAX_BYTES}, and what it has written stays.
  *
  * <p>Threads: the loop of the shard.
@@ -35,9 +37,6 @@ public final class ScriptRun {
 
     /** The least part of its live values that a script may allocate before they are counted again. */
     private static final int LEAST_GROWTH = 16;
-
-    /** Redis's text; clients match it. */
-    public static final String NO_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
 
     private final @Nullable ScriptHost host;
     private final @Nullable Meter meter;
@@ -73,7 +72,7 @@ public final class ScriptRun {
             throws ScriptException {
         Script.Compiled compiled = script.compile();
         mayWrite = !isReadOnly && !compiled.isReadOnly();
-        LuaRun run = start(RedisLibrary.forScripts(meter == null), compiled.flags());
+        LuaRun run = start(RedisLibrary.forScripts(Objects.requireNonNull(host).level()), compiled.flags());
         return reply(run, script.digest(), () -> {
             run.setGlobal("KEYS", strings(run, keys));
             run.setGlobal("ARGV", strings(run, args));
@@ -92,7 +91,8 @@ public final class ScriptRun {
             throw new ScriptException("ERR Can not execute a script with write flag using *_ro command.");
         }
         mayWrite = !known.isReadOnly();
-        LuaRun run = start(RedisLibrary.forFunctions(meter == null), known.flags());
+        LuaRun run =
+                start(RedisLibrary.forFunctions(Objects.requireNonNull(host).level()), known.flags());
         return reply(run, name, () -> {
             registers = true;
             run.call(library.script());
@@ -116,7 +116,7 @@ public final class ScriptRun {
         }
         mayGrow = !host.isMemoryFull() || flags != null && flags.contains("allow-oom");
         if (!mayGrow && mayWrite && flags != null) {
-            throw new ScriptException(NO_MEMORY);
+            throw new ScriptException(Errors.NO_MEMORY);
         }
         LuaRun run = new LuaRun(globals, meter.stepsLeft() * STEPS_PER_COMMAND_STEP, live -> hold(meter, live), this);
         run.seed(host.seed());
@@ -142,9 +142,9 @@ public final class ScriptRun {
     }
 
     /** Runs the text of a library, and returns the functions that it has registered. */
-    Map<String, Library.Function> register(LuaScript library, boolean isEarly) throws ScriptException {
+    Map<String, Library.Function> register(LuaScript library, int level) throws ScriptException {
         registers = true;
-        LuaRun run = new LuaRun(RedisLibrary.forFunctions(isEarly), MAX_STEPS, MAX_BYTES, this);
+        LuaRun run = new LuaRun(RedisLibrary.forFunctions(level), MAX_STEPS, MAX_BYTES, this);
         try {
             run.call(library);
         } catch (LuaError e) {

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.command.script;
 
+import io.raftkv.protocol.FeatureLevel;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -279,7 +280,7 @@ public final class Scripts {
                 scripts.execute(text);
             }
             for (byte[] text : readTexts(in.readInt(), in)) {
-                scripts.loadLibrary(text, false, Library.ANY_CASE_LEVEL);
+                scripts.loadLibrary(text, false, FeatureLevel.NEWEST);
             }
         } catch (ScriptException e) {
             throw new IOException("a script in the snapshot is damaged: " + e.getMessage(), e);

@@ -13,6 +13,7 @@ import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,41 +27,41 @@ public final class SetCommands {
 
     public static List<Command> rows() {
         return List.of(
-                Command.read(110, "scard", SetCommands::scard).since(2),
-                Command.read(111, "sismember", SetCommands::sismember).since(2),
-                Command.read(112, "smismember", SetCommands::smismember).since(2),
+                Command.read(110, "scard", SetCommands::scard).since(Feature.REDIS_7),
+                Command.read(111, "sismember", SetCommands::sismember).since(Feature.REDIS_7),
+                Command.read(112, "smismember", SetCommands::smismember).since(Feature.REDIS_7),
                 Command.readValues(113, "smembers", (view, args) -> combine(view, args, SetOperation.UNION))
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.read(114, "srandmember", SetCommands::srandmember)
                         .replyBytes((view, args) -> Members.randomBytes(
                                 view, args.key(1), set(view, args).size(), args.count() == 2 ? 1 : args.integer(2)))
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.read(115, "sscan", SetCommands::sscan)
                         .replyBytes((view, args) -> Math.min(view.bytes(args.key(1)), ScanRequest.MAX_REPLY_BYTES))
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.readValues(116, "sunion", (view, args) -> combine(view, args, SetOperation.UNION))
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.read(117, "sinter", (view, args) -> combine(view, args, SetOperation.INTERSECTION))
                         .replyBytes(SetCommands::smallestBytes)
-                        .since(2),
-                Command.read(118, "sintercard", SetCommands::sintercard).since(2),
+                        .since(Feature.REDIS_7),
+                Command.read(118, "sintercard", SetCommands::sintercard).since(Feature.REDIS_7),
                 Command.read(119, "sdiff", (view, args) -> combine(view, args, SetOperation.DIFFERENCE))
                         .replyBytes((view, args) -> view.bytes(args.key(1)))
-                        .since(2),
-                Command.write(120, "sadd", SetCommands::sadd).since(2),
-                Command.write(121, "srem", SetCommands::srem).since(2),
+                        .since(Feature.REDIS_7),
+                Command.write(120, "sadd", SetCommands::sadd).since(Feature.REDIS_7),
+                Command.write(121, "srem", SetCommands::srem).since(Feature.REDIS_7),
                 Command.write(122, "spop", SetCommands::spop)
                         .returnsValue(args -> true)
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.write(123, "smove", SetCommands::smove)
                         .events(SetCommands::smoveEvents)
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.write(124, "sunionstore", (tx, args) -> store(tx, args, SetOperation.UNION))
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.write(125, "sinterstore", (tx, args) -> store(tx, args, SetOperation.INTERSECTION))
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.write(126, "sdiffstore", (tx, args) -> store(tx, args, SetOperation.DIFFERENCE))
-                        .since(2));
+                        .since(Feature.REDIS_7));
     }
 
     private static Members set(View view, Args args) {
@@ -115,12 +116,12 @@ public final class SetCommands {
 
     private static RespValue combine(View view, Args args, SetOperation operation) {
         List<RespValue> members = collect(view, args, 1, operation, RespValue::bulk);
-        return new RespValue.SetValue(args.isEarly() ? members : ReplyOrder.ofSet(members));
+        return new RespValue.SetValue(args.has(Feature.REDIS_8) ? ReplyOrder.ofSet(members) : members);
     }
 
     private static RespValue sscan(View view, Args args) throws CommandException {
         RespValue page = ScanRequest.members(view, args, Type.SET, false);
-        return args.isEarly() ? page : ReplyOrder.ofSetPage(page);
+        return args.has(Feature.REDIS_8) ? ReplyOrder.ofSetPage(page) : page;
     }
 
     /** Returns the result for the keys from the argument {@code first} on. */

@@ -2,12 +2,13 @@ package io.raftkv.kvserver.command.stream;
 
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 
 /**
  * Counts the entries in the reply of a command that also changes the stream, such as XREADGROUP. Every replica creates this reply.
  *
  * <p>A write that would need too much memory is refused or undone. So the reply ends early only if neither is possible: in a single
- * command that has changed another stream already, and before {@link Allowance#LEVEL}. The client can ask for the rest.
+ * command that has changed another stream already, and before {@link Feature#WHOLE_WRITES}. The client can ask for the rest.
  *
  * <p>Threads: one.
  */
@@ -15,7 +16,7 @@ final class DeliveryLimit {
     /** The memory for an entry besides its fields: in the reply, and as a pending entry. */
     static final int ENTRY_BYTES = 128;
 
-    /** The limits before {@link Allowance#LEVEL}. */
+    /** The limits before {@link Feature#WHOLE_WRITES}. */
     private static final int MAX_ENTRIES = 10_000;
 
     private static final int MAX_BYTES = 16 << 20;

@@ -1,9 +1,10 @@
 package io.raftkv.kvserver.command.stream;
 
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 
 /**
- * How entries before {@link Args#CURRENT_LEVEL} count what a group has read. These counts are wrong after a trim, as in Redis 7.0. Old entries
+ * How entries before {@link Feature#REDIS_8} count what a group has read. These counts are wrong after a trim, as in Redis 7.0. Old entries
  * must have their old results and steps, so nothing here may change.
  */
 final class EarlyStreams {

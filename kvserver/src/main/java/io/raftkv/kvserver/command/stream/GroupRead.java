@@ -5,6 +5,8 @@ import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.stream.PendingEntries.Pending;
 import io.raftkv.kvserver.engine.Tx;
+import io.raftkv.protocol.Feature;
+import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +22,7 @@ final class GroupRead {
     private final Tx tx;
     private final ReadRequest request;
     private final byte[] consumer;
-    private final boolean isEarly;
+    private final boolean isRedis7;
     private final boolean claims;
     private final DeliveryLimit limit;
 
@@ -28,7 +30,7 @@ final class GroupRead {
         this.tx = tx;
         this.request = ReadRequest.of(args, true);
         this.consumer = StreamGroup.checkName(args.get(request.group() + 1));
-        this.isEarly = args.isEarly();
+        this.isRedis7 = !args.has(Feature.REDIS_8);
         this.claims = request.claimMs() != ReadRequest.NO_CLAIM;
         this.limit = new DeliveryLimit(tx, args);
     }
@@ -38,12 +40,12 @@ final class GroupRead {
                 .returnsValue(args -> true)
                 .waits(new GroupWait(), args -> ReadRequest.of(args, true).timeoutMs())
                 .events(StreamEvents.ofConsumer("xreadgroup", GroupRead::groupAt))
-                .since(2);
+                .since(Feature.REDIS_7);
     }
 
     private static int groupAt(byte[][] args) {
         try {
-            return ReadRequest.of(new Args(args, Args.CURRENT_LEVEL, 0), true).group();
+            return ReadRequest.of(new Args(args, FeatureLevel.NEWEST, 0), true).group();
         } catch (CommandException e) {
             return 0; // The command returns this error.
         }
@@ -68,7 +70,7 @@ final class GroupRead {
             if (entries != null) {
                 streams.add(RespValue.bulk(request.name(i)));
                 streams.add(RespValue.array(entries));
-            } else if (!isEarly) {
+            } else if (!isRedis7) {
                 inVain.add(i);
             }
         }
@@ -97,7 +99,7 @@ final class GroupRead {
             return null;
         }
         List<StreamId> ids = hasNew ? findNew(stream, group, entries) : List.of();
-        boolean isActive = isEarly || !claimed.isEmpty() || !request.isAcknowledged() && !ids.isEmpty();
+        boolean isActive = isRedis7 || !claimed.isEmpty() || !request.isAcknowledged() && !ids.isEmpty();
         long owner = group.use(consumer, tx.timeMs(), isActive).number();
         if (claims) {
             group.addQueue();
@@ -106,7 +108,7 @@ final class GroupRead {
             group.pending().put(new Pending(old.id(), owner, tx.timeMs(), PendingEntries.oneMore(old.deliveries())));
         }
         for (StreamId id : ids) {
-            if (isEarly) {
+            if (isRedis7) {
                 EarlyStreams.moveOver(group, stream, id);
             } else {
                 group.moveOver(stream, id);
@@ -169,7 +171,7 @@ final class GroupRead {
                 ids.add(at.id());
             }
         }
-        long owner = group.use(consumer, tx.timeMs(), isEarly).number();
+        long owner = group.use(consumer, tx.timeMs(), isRedis7).number();
         group.save();
         List<RespValue> entries = new ArrayList<>();
         for (StreamId id : ids) {
@@ -179,7 +181,7 @@ final class GroupRead {
                 entries.add(RespValue.array(RespValue.bulk(id.bytes()), RespValue.nullArray()));
             } else {
                 entries.add(entry);
-                long deliveries = isEarly ? pending.deliveries() + 1 : PendingEntries.oneMore(pending.deliveries());
+                long deliveries = isRedis7 ? pending.deliveries() + 1 : PendingEntries.oneMore(pending.deliveries());
                 group.pending().put(new Pending(id, owner, tx.timeMs(), deliveries));
             }
         }

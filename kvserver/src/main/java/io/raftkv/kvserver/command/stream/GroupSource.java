@@ -3,6 +3,7 @@ package io.raftkv.kvserver.command.stream;
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 
 /**
  * A stream from which a consumer reads.
@@ -22,7 +23,7 @@ record GroupSource(StreamEntries stream, StreamGroup group, StreamId after) {
         byte[] id = request.id(i);
         if (stream == null || group == null) {
             throw new CommandException(StreamGroup.missing(request.name(i), name) + " in XREADGROUP with GROUP option");
-        } else if (Args.is(id, "$") || Args.is(id, "+") && !request.args().isEarly()) {
+        } else if (Args.is(id, "$") || Args.is(id, "+") && request.args().has(Feature.REDIS_8)) {
             throw new CommandException(
                     "ERR The " + (char) id[0] + " ID is meaningless in the context of XREADGROUP: you want to read"
                             + " the history of this consumer by specifying a proper ID, or use the > ID to get new messages."

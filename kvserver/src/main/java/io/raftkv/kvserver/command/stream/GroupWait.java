@@ -6,6 +6,7 @@ import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.stream.PendingEntries.Pending;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 
 /** Decides when an XREADGROUP that waits is executed. */
 final class GroupWait implements Command.Ready {
@@ -63,7 +64,7 @@ final class GroupWait implements Command.Ready {
     @Override
     public boolean hasEffectInVain(View view, Args args) throws CommandException {
         ReadRequest request = ReadRequest.of(args, true);
-        for (int i = 0; i < request.streams() && !args.isEarly(); i++) {
+        for (int i = 0; i < request.streams() && args.has(Feature.REDIS_8); i++) {
             StreamGroup.Consumer consumer =
                     GroupSource.of(view, request, i).group().consumer(args.get(request.group() + 1));
             if (consumer == null || view.timeMs() - consumer.usedMs() >= USE_MS) {

@@ -5,6 +5,7 @@ import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.engine.Tx;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.util.List;
 
@@ -18,8 +19,8 @@ final class ProducerCommands {
 
     static List<Command> rows() {
         return List.of(
-                Command.write(291, "xcfgset", ProducerCommands::xcfgset).since(Args.CURRENT_LEVEL),
-                Command.write(292, "xidmprecord", ProducerCommands::xidmprecord).since(Args.CURRENT_LEVEL));
+                Command.write(291, "xcfgset", ProducerCommands::xcfgset).since(Feature.REDIS_8),
+                Command.write(292, "xidmprecord", ProducerCommands::xidmprecord).since(Feature.REDIS_8));
     }
 
     private static RespValue xcfgset(Tx tx, Args args) throws CommandException {

@@ -7,6 +7,7 @@ import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.WaitingTime;
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.util.List;
 
@@ -51,7 +52,7 @@ record ReadRequest(
             } else if (args.is(i, "NOACK")) {
                 checkIsGroupOption(needsGroup, "NOACK");
                 isAcknowledged = true;
-            } else if (args.is(i, "CLAIM") && behind >= 1 && !args.isEarly()) {
+            } else if (args.is(i, "CLAIM") && behind >= 1 && args.has(Feature.REDIS_8)) {
                 checkIsGroupOption(needsGroup, "CLAIM");
                 claimMs = Decimal.parse(args.get(++i), "ERR min-idle-time is not an integer or out of range");
                 if (claimMs < 0) {
@@ -60,7 +61,8 @@ record ReadRequest(
             } else if (!args.is(i, "STREAMS") || behind == 0) {
                 break;
             } else if (behind % 2 != 0) {
-                throw new CommandException(args.isEarly() ? EarlyStreams.UNBALANCED : unbalanced(needsGroup));
+                throw new CommandException(
+                        args.has(Feature.REDIS_8) ? unbalanced(needsGroup) : EarlyStreams.UNBALANCED);
             } else if (needsGroup && group == 0) {
                 throw new CommandException("ERR Missing GROUP option for XREADGROUP");
             } else {

@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.command.stream;
 
 import io.raftkv.kvserver.command.Args;
+import io.raftkv.protocol.Feature;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +24,7 @@ final class References {
         /** Returns the policy that an argument names, or null. */
         static @Nullable Policy of(Args args, int index) {
             for (Policy policy : values()) {
-                if (!args.isEarly() && args.is(index, policy.name())) {
+                if (args.has(Feature.REDIS_8) && args.is(index, policy.name())) {
                     return policy;
                 }
             }

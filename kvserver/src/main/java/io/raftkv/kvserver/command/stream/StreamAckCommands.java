@@ -7,6 +7,7 @@ import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.stream.PendingEntries.Pending;
 import io.raftkv.kvserver.engine.Tx;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -26,14 +27,14 @@ final class StreamAckCommands {
 
     static List<Command> rows() {
         return List.of(
-                Command.write(220, "xack", StreamAckCommands::xack).since(2),
+                Command.write(220, "xack", StreamAckCommands::xack).since(Feature.REDIS_7),
                 Command.write(288, "xackdel", (tx, args) -> delete(tx, args, true))
                         .events(StreamEvents.OF_DELETE)
-                        .since(Args.CURRENT_LEVEL),
+                        .since(Feature.REDIS_8),
                 Command.write(289, "xdelex", (tx, args) -> delete(tx, args, false))
                         .events(StreamEvents.OF_DELETE)
-                        .since(Args.CURRENT_LEVEL),
-                Command.write(290, "xnack", StreamAckCommands::xnack).since(Args.CURRENT_LEVEL));
+                        .since(Feature.REDIS_8),
+                Command.write(290, "xnack", StreamAckCommands::xnack).since(Feature.REDIS_8));
     }
 
     private static RespValue xack(Tx tx, Args args) throws CommandException {

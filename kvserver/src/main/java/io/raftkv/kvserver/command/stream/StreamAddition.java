@@ -7,6 +7,7 @@ import io.raftkv.kvserver.command.Xxh3;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -69,7 +70,7 @@ final class StreamAddition {
             mayCreate = false;
             return at + 1;
         }
-        int values = args.isEarly() ? 0 : args.is(at, "IDMP") ? 2 : args.is(at, "IDMPAUTO") ? 1 : 0;
+        int values = !args.has(Feature.REDIS_8) ? 0 : args.is(at, "IDMP") ? 2 : args.is(at, "IDMPAUTO") ? 1 : 0;
         if (values == 0 || at + values >= args.count()) {
             return trim.read(args, at);
         } else if (producer != null) {

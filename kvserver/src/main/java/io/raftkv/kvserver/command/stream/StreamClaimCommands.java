@@ -8,6 +8,7 @@ import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.stream.PendingEntries.Pending;
 import io.raftkv.kvserver.command.stream.StreamGroup.Consumer;
 import io.raftkv.kvserver.engine.Tx;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -29,11 +30,11 @@ final class StreamClaimCommands {
                 Command.write(221, "xclaim", StreamClaimCommands::xclaim)
                         .events(StreamEvents.ofConsumer("xclaim", args -> 2))
                         .returnsValue(args -> true)
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.write(222, "xautoclaim", StreamClaimCommands::xautoclaim)
                         .events(StreamEvents.ofConsumer("xautoclaim", args -> 2))
                         .returnsValue(args -> true)
-                        .since(2));
+                        .since(Feature.REDIS_7));
     }
 
     /** The options of XCLAIM behind the ids. */
@@ -131,7 +132,7 @@ final class StreamClaimCommands {
         private final StreamGroup group;
         private final byte[] name;
         private final boolean returnsIds;
-        private final boolean isEarly;
+        private final boolean isRedis7;
 
         /** Null before the first entry. */
         private @Nullable Consumer consumer;
@@ -142,8 +143,8 @@ final class StreamClaimCommands {
             this.group = group;
             this.name = name;
             this.returnsIds = returnsIds;
-            this.isEarly = args.isEarly();
-            if (!isEarly) { // Also a claim in vain is a sign of the consumer.
+            this.isRedis7 = !args.has(Feature.REDIS_8);
+            if (!isRedis7) { // Also a claim in vain is a sign of the consumer.
                 group.use(name, tx.timeMs(), false);
                 group.save();
             }
@@ -151,7 +152,7 @@ final class StreamClaimCommands {
 
         /** Returns the deliveries of an entry after the claim. */
         long count(long deliveries) {
-            return returnsIds ? deliveries : isEarly ? deliveries + 1 : PendingEntries.oneMore(deliveries);
+            return returnsIds ? deliveries : isRedis7 ? deliveries + 1 : PendingEntries.oneMore(deliveries);
         }
 
         void take(StreamId id, long deliveredMs, long deliveries) {

@@ -6,6 +6,7 @@ import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,17 +22,17 @@ public final class StreamCommands {
         List<Command> rows = new ArrayList<>(List.of(
                 Command.write(210, "xadd", (tx, args) -> new StreamAddition(args).run(tx))
                         .events(StreamEvents.OF_ADD)
-                        .since(2),
-                Command.write(211, "xtrim", StreamCommands::xtrim).since(2),
-                Command.write(212, "xdel", StreamCommands::xdel).since(2),
-                Command.write(213, "xsetid", StreamCommands::xsetid).since(2),
-                Command.read(214, "xlen", StreamCommands::xlen).since(2),
+                        .since(Feature.REDIS_7),
+                Command.write(211, "xtrim", StreamCommands::xtrim).since(Feature.REDIS_7),
+                Command.write(212, "xdel", StreamCommands::xdel).since(Feature.REDIS_7),
+                Command.write(213, "xsetid", StreamCommands::xsetid).since(Feature.REDIS_7),
+                Command.read(214, "xlen", StreamCommands::xlen).since(Feature.REDIS_7),
                 Command.read(215, "xrange", (view, args) -> xrange(view, args, false))
                         .replyBytes((view, args) -> rangeBytes(view, args, false))
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.read(216, "xrevrange", (view, args) -> xrange(view, args, true))
                         .replyBytes((view, args) -> rangeBytes(view, args, true))
-                        .since(2)));
+                        .since(Feature.REDIS_7)));
         rows.add(StreamReadCommand.row()); // 217
         rows.add(GroupRead.row()); // 218
         rows.addAll(StreamGroupCommands.rows()); // 219 and 223
@@ -108,7 +109,7 @@ public final class StreamCommands {
         StreamEntries stream = StreamEntries.edit(tx, args.key(1));
         if (stream == null) {
             throw new CommandException(Errors.NO_KEY);
-        } else if (!args.isEarly() && stream.highestDeletedId().isAfter(id)) {
+        } else if (args.has(Feature.REDIS_8) && stream.highestDeletedId().isAfter(id)) {
             throw new CommandException("ERR The ID specified in XSETID is smaller than current max_deleted_entry_id");
         } else if (stream.hasAfter(id)) {
             throw new CommandException("ERR The ID specified in XSETID is smaller than the target stream top item");

@@ -10,6 +10,7 @@ import io.raftkv.kvserver.command.stream.StreamGroup.Consumer;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
@@ -31,10 +32,10 @@ final class StreamGroupCommands {
                 Command.write(219, "xgroup", StreamGroupCommands::xgroup)
                         .events((events, args) ->
                                 events.report('t', "xgroup-" + CommandSpec.lowerCase(args[1]), args[2]))
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.read(223, "xpending", StreamGroupCommands::xpending)
                         .replyBytes(StreamGroupCommands::pendingBytes)
-                        .since(2));
+                        .since(Feature.REDIS_7));
     }
 
     private static RespValue xgroup(Tx tx, Args args) throws CommandException {
@@ -56,7 +57,7 @@ final class StreamGroupCommands {
         }
         Key key = args.key(2);
         StreamEntries stream = StreamEntries.edit(tx, key);
-        if (!args.isEarly()) {
+        if (args.has(Feature.REDIS_8)) {
             read = Math.min(read, stream == null ? 0 : stream.added());
         }
         if (creates) {
@@ -89,7 +90,7 @@ final class StreamGroupCommands {
                 if (group.consumer(name) != null) {
                     yield RespValue.integer(0);
                 }
-                group.use(name, tx.timeMs(), args.isEarly());
+                group.use(name, tx.timeMs(), !args.has(Feature.REDIS_8));
                 group.save();
                 yield RespValue.integer(1);
             }

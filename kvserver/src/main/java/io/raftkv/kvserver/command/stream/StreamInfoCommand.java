@@ -7,6 +7,7 @@ import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.stream.PendingEntries.Pending;
 import io.raftkv.kvserver.command.stream.StreamGroup.Consumer;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +27,7 @@ final class StreamInfoCommand {
     static Command row() {
         return Command.read(224, "xinfo", StreamInfoCommand::xinfo)
                 .replyBytes(StreamInfoCommand::bytes)
-                .since(2);
+                .since(Feature.REDIS_7);
     }
 
     private static StreamEntries stream(View view, Args args) throws CommandException {
@@ -72,7 +73,7 @@ final class StreamInfoCommand {
     }
 
     private static RespValue lag(StreamGroup group, StreamEntries stream, Args args) {
-        return args.isEarly() ? EarlyStreams.lag(group, stream) : group.lag(stream);
+        return args.has(Feature.REDIS_8) ? group.lag(stream) : EarlyStreams.lag(group, stream);
     }
 
     private static RespValue known(long number) {
@@ -225,7 +226,7 @@ final class StreamInfoCommand {
 
         /** Adds a field that early entries do not have. */
         Fields addLater(Args args, String name, LongSupplier value) {
-            return args.isEarly() ? this : add(name, value.getAsLong());
+            return args.has(Feature.REDIS_8) ? add(name, value.getAsLong()) : this;
         }
 
         Fields add(String name, StreamId value) {

@@ -4,6 +4,7 @@ import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +24,7 @@ final class StreamReadCommand {
                         args -> ReadRequest.of(args, false).timeoutMs(),
                         new LastIds(),
                         false))
-                .since(2);
+                .since(Feature.REDIS_7);
     }
 
     /** A stream that XREAD reads behind an id. */
@@ -36,7 +37,7 @@ final class StreamReadCommand {
                 StreamId after;
                 if (Args.is(request.id(i), "$")) {
                     after = stream == null ? StreamId.MIN : stream.lastId();
-                } else if (Args.is(request.id(i), "+") && !request.args().isEarly()) {
+                } else if (Args.is(request.id(i), "+") && request.args().has(Feature.REDIS_8)) {
                     after = stream == null ? StreamId.MIN : beforeLast(stream);
                 } else if (Args.is(request.id(i), ">")) {
                     throw new CommandException("ERR The > ID can be specified only when calling XREADGROUP using the "

@@ -15,13 +15,13 @@ import java.util.Set;
  */
 public final class StreamRestore implements ValueRestorer.Value {
     private final RdbStream source;
-    private final boolean isEarly;
+    private final boolean isRedis7;
     private final boolean isPart;
 
     /** @throws CommandException if a name is too long */
-    public StreamRestore(RdbStream source, boolean isEarly, boolean isPart) throws CommandException {
+    public StreamRestore(RdbStream source, boolean isRedis7, boolean isPart) throws CommandException {
         this.source = source;
-        this.isEarly = isEarly;
+        this.isRedis7 = isRedis7;
         this.isPart = isPart;
         for (RdbStream.Group group : source.groups()) {
             StreamGroup.checkName(group.name());
@@ -69,7 +69,7 @@ public final class StreamRestore implements ValueRestorer.Value {
                         lastId,
                         source.isOld() ? EarlyStreams.addedUpTo(stream, lastId) : saved.read());
         for (RdbStream.Consumer owner : saved.consumers()) {
-            long number = group.put(owner.name(), owner.usedMs(), isEarly ? owner.usedMs() : owner.activeMs())
+            long number = group.put(owner.name(), owner.usedMs(), isRedis7 ? owner.usedMs() : owner.activeMs())
                     .number();
             owner.pending().forEach(id -> assign(group.pending(), saved, id, number));
         }

@@ -3,6 +3,7 @@ package io.raftkv.kvserver.command.stream;
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.engine.Tx;
+import io.raftkv.protocol.Feature;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -38,7 +39,7 @@ final class StreamTrim {
     private StreamId minId = StreamId.MIN;
     /** 0 for none. */
     private long limit;
-    /** Before {@link Allowance#LEVEL}, {@code LIMIT} could only lower the number. */
+    /** Before {@link Feature#WHOLE_WRITES}, {@code LIMIT} could only lower the number. */
     private long mostRemoved = MAX_REMOVED;
 
     private boolean hasLimit;

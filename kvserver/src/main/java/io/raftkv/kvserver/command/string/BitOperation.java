@@ -3,6 +3,7 @@ package io.raftkv.kvserver.command.string;
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Errors;
+import io.raftkv.protocol.Feature;
 import java.util.Arrays;
 import java.util.function.IntFunction;
 
@@ -24,7 +25,7 @@ enum BitOperation {
     /** Returns the operation of a command, and checks the number of its sources. */
     static BitOperation of(Args args) throws CommandException {
         BitOperation operation = Arrays.stream(values())
-                .filter(known -> args.is(1, known.name()) && (!args.isEarly() || known.compareTo(NOT) <= 0))
+                .filter(known -> args.is(1, known.name()) && (args.has(Feature.REDIS_8) || known.compareTo(NOT) <= 0))
                 .findFirst()
                 .orElseThrow(() -> new CommandException(Errors.SYNTAX));
         int sources = args.count() - 3;

@@ -9,6 +9,7 @@ import io.raftkv.kvserver.command.Range;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.util.Arrays;
 import java.util.List;
@@ -85,7 +86,7 @@ public final class BitmapCommands {
     }
 
     private static RespValue bitcount(View view, Args args) throws CommandException {
-        if (!args.isEarly()) {
+        if (args.has(Feature.REDIS_8)) {
             checkRange(args, 2);
         }
         Key key = args.key(1);
@@ -94,7 +95,7 @@ public final class BitmapCommands {
             return RespValue.integer(0);
         }
         Range bits = range(length, 0, -1, false);
-        if (args.count() == 4 || args.count() == 5 || args.count() == 3 && !args.isEarly()) {
+        if (args.count() == 4 || args.count() == 5 || args.count() == 3 && args.has(Feature.REDIS_8)) {
             long first = args.integer(2);
             long last = args.count() == 3 ? -1 : args.integer(3);
             if (Range.isReversed(first, last)) {
@@ -140,7 +141,7 @@ public final class BitmapCommands {
         long bit = args.integer(2);
         if (bit != 0 && bit != 1) {
             throw new CommandException("ERR The bit argument must be 1 or 0.");
-        } else if (!args.isEarly()) {
+        } else if (args.has(Feature.REDIS_8)) {
             checkRange(args, 3);
         }
         Key key = args.key(1);

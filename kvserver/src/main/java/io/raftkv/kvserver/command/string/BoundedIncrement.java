@@ -11,6 +11,7 @@ import io.raftkv.kvserver.command.KeyEvents;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
@@ -52,7 +53,7 @@ final class BoundedIncrement {
     static Command row(int number) {
         return Command.write(number, "increx", (tx, args) -> new BoundedIncrement(tx, args).run())
                 .events(KeyEvents.prepared(BoundedIncrement::events))
-                .since(Args.CURRENT_LEVEL);
+                .since(Feature.REDIS_8);
     }
 
     private RespValue run() throws CommandException {

@@ -6,6 +6,7 @@ import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -19,9 +20,9 @@ public final class HyperLogLogCommands {
 
     public static List<Command> rows() {
         return List.of(
-                Command.read(130, "pfcount", HyperLogLogCommands::pfcount).since(2),
-                Command.write(131, "pfadd", HyperLogLogCommands::pfadd).since(2),
-                Command.write(132, "pfmerge", HyperLogLogCommands::pfmerge).since(2));
+                Command.read(130, "pfcount", HyperLogLogCommands::pfcount).since(Feature.REDIS_7),
+                Command.write(131, "pfadd", HyperLogLogCommands::pfadd).since(Feature.REDIS_7),
+                Command.write(132, "pfmerge", HyperLogLogCommands::pfmerge).since(Feature.REDIS_7));
     }
 
     /** Returns the first bytes of a HyperLogLog, or null if the key is absent. */

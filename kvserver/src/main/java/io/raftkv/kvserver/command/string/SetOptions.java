@@ -7,6 +7,7 @@ import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -144,7 +145,7 @@ final class SetOptions {
     static boolean comparesValue(String option, int level) {
         return switch (option) {
             case "IFEQ", "IFNE" -> true;
-            case "IFDEQ", "IFDNE" -> level >= 2;
+            case "IFDEQ", "IFDNE" -> Feature.REDIS_7.isIn(level);
             default -> false;
         };
     }

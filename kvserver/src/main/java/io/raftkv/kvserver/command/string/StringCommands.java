@@ -14,6 +14,7 @@ import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
@@ -63,11 +64,11 @@ public final class StringCommands {
                 Command.write(21, "incrbyfloat", StringCommands::incrbyfloat),
                 Command.read(22, "lcs", LcsCommand::run).replyBytes(LcsCommand::replyBytes),
                 Command.write(23, "delex", StringCommands::delex),
-                Command.read(24, "digest", StringCommands::digest).since(2),
+                Command.read(24, "digest", StringCommands::digest).since(Feature.REDIS_7),
                 Command.write(293, "msetex", StringCommands::msetex)
                         .events(StringCommands::msetexEvents)
-                        .since(Args.CURRENT_LEVEL),
-                Command.write(294, "delifeq", StringCommands::delifeq).since(Args.CURRENT_LEVEL),
+                        .since(Feature.REDIS_8),
+                Command.write(294, "delifeq", StringCommands::delifeq).since(Feature.REDIS_8),
                 BoundedIncrement.row(295));
     }
 

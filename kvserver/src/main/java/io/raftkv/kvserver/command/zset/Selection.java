@@ -4,6 +4,7 @@ import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Doubles;
 import io.raftkv.kvserver.command.Range;
+import io.raftkv.protocol.Feature;
 import java.util.Arrays;
 
 /** Selects members of a sorted set by two arguments, which were checked before. The members have consecutive ranks. */
@@ -52,7 +53,8 @@ interface Selection {
     static Selection byBytes(Args args, int min, int max) throws CommandException {
         byte[] from = checkBytes(args.get(min));
         byte[] to = checkBytes(args.get(max));
-        return set -> range(rankOf(set, from, '(', args.isEarly()), rankOf(set, to, '[', args.isEarly()));
+        return set -> range(
+                rankOf(set, from, '(', !args.has(Feature.REDIS_8)), rankOf(set, to, '[', !args.has(Feature.REDIS_8)));
     }
 
     private static byte[] checkBytes(byte[] bound) throws CommandException {
@@ -64,7 +66,7 @@ interface Selection {
     }
 
     /** Returns the number of members before a bound, with the member of the bound itself if the bound begins with {@code after}. */
-    private static long rankOf(SortedSet set, byte[] bound, char after, boolean isEarly) {
+    private static long rankOf(SortedSet set, byte[] bound, char after, boolean isRedis7) {
         if (set.isEmpty() || bound[0] == '-') {
             return 0;
         } else if (bound[0] == '+') {
@@ -73,7 +75,7 @@ interface Selection {
         double score = set.items(new Range(0, 1)).get(0).score();
         // With a zero behind it, the member comes directly after itself.
         byte[] member = Arrays.copyOfRange(bound, 1, bound.length + (bound[0] == after ? 1 : 0));
-        return isEarly || set.countUpTo(score) == set.size() ? set.rank(score, member) : search(set, member);
+        return isRedis7 || set.countUpTo(score) == set.size() ? set.rank(score, member) : search(set, member);
     }
 
     /** Returns the number of members before {@code member}, in a set with different scores. */

@@ -10,6 +10,7 @@ import io.raftkv.kvserver.command.Members;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -33,7 +34,7 @@ public final class SortedSetCombinations {
                 read(189, "zinter", Operation.INTERSECTION),
                 read(190, "zdiff", Operation.DIFFERENCE),
                 Command.read(191, "zintercard", SortedSetCombinations::zintercard)
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 store(192, "zunionstore", Operation.UNION),
                 store(193, "zinterstore", Operation.INTERSECTION),
                 store(194, "zdiffstore", Operation.DIFFERENCE));
@@ -49,7 +50,7 @@ public final class SortedSetCombinations {
                                     .map(item -> RespValue.bulk(item.member()))
                                     .toList());
                 })
-                .since(2);
+                .since(Feature.REDIS_7);
     }
 
     private static Command store(int number, String name, Operation operation) {
@@ -59,7 +60,7 @@ public final class SortedSetCombinations {
                     SortedSet.store(tx, args, args.key(1), result);
                     return RespValue.integer(result.size());
                 })
-                .since(2);
+                .since(Feature.REDIS_7);
     }
 
     private static RespValue zintercard(View view, Args args) throws CommandException {
@@ -182,7 +183,7 @@ public final class SortedSetCombinations {
                         sources.set(j, sources.get(j).withWeight(weight));
                     }
                 } else if (hasScores && args.is(i, "AGGREGATE") && i + 1 < args.count()) {
-                    aggregate = aggregate(args.option(++i), args.isEarly());
+                    aggregate = aggregate(args.option(++i), !args.has(Feature.REDIS_8));
                 } else if (args.is(i, "WITHSCORES") && !stores) {
                     withScores = true;
                 } else {
@@ -192,9 +193,9 @@ public final class SortedSetCombinations {
             return new Request(sources, aggregate, withScores);
         }
 
-        private static Aggregate aggregate(String name, boolean isEarly) throws CommandException {
+        private static Aggregate aggregate(String name, boolean isRedis7) throws CommandException {
             return Arrays.stream(Aggregate.values())
-                    .filter(known -> known.name().equals(name) && !(isEarly && known == Aggregate.COUNT))
+                    .filter(known -> known.name().equals(name) && !(isRedis7 && known == Aggregate.COUNT))
                     .findFirst()
                     .orElseThrow(() -> new CommandException(Errors.SYNTAX));
         }

@@ -14,6 +14,7 @@ import io.raftkv.kvserver.command.ScanRequest;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.NumberText;
 import io.raftkv.resp.RespValue;
@@ -35,27 +36,27 @@ public final class SortedSetCommands {
         return List.of(
                 Command.write(160, "zadd", SortedSetCommands::zadd)
                         .events(SortedSetCommands::zaddEvents)
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.write(161, "zincrby", (tx, args) -> add(tx, args, EnumSet.of(AddOption.INCR)))
-                        .since(2),
-                Command.write(162, "zrem", SortedSetCommands::zrem).since(2),
-                Command.read(163, "zcard", SortedSetCommands::zcard).since(2),
-                Command.read(164, "zscore", SortedSetCommands::zscore).since(2),
-                Command.read(165, "zmscore", SortedSetCommands::zmscore).since(2),
+                        .since(Feature.REDIS_7),
+                Command.write(162, "zrem", SortedSetCommands::zrem).since(Feature.REDIS_7),
+                Command.read(163, "zcard", SortedSetCommands::zcard).since(Feature.REDIS_7),
+                Command.read(164, "zscore", SortedSetCommands::zscore).since(Feature.REDIS_7),
+                Command.read(165, "zmscore", SortedSetCommands::zmscore).since(Feature.REDIS_7),
                 Command.read(166, "zrank", (view, args) -> rank(view, args, false))
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.read(167, "zrevrank", (view, args) -> rank(view, args, true))
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.read(168, "zrandmember", SortedSetCommands::zrandmember)
                         .replyBytes((view, args) -> Members.randomBytes(
                                 view,
                                 args.key(1),
                                 Members.of(view, args.key(1), Type.ZSET).size(),
                                 args.count() == 2 ? 1 : args.integer(2)))
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.read(169, "zscan", SortedSetCommands::zscan)
                         .replyBytes((view, args) -> Math.min(view.bytes(args.key(1)), ScanRequest.MAX_REPLY_BYTES))
-                        .since(2));
+                        .since(Feature.REDIS_7));
     }
 
     private static SortedSet set(View view, Args args) {
@@ -215,7 +216,7 @@ public final class SortedSetCommands {
 
     private static RespValue rank(View view, Args args, boolean fromHighest) throws CommandException {
         boolean withScore = args.count() > 3;
-        if (args.count() > (args.isEarly() ? 3 : 4)) {
+        if (args.count() > (args.has(Feature.REDIS_8) ? 4 : 3)) {
             throw new CommandException(Errors.wrongArguments(fromHighest ? "zrevrank" : "zrank"));
         } else if (withScore && !args.is(3, "WITHSCORE")) {
             throw new CommandException(Errors.SYNTAX);
@@ -258,13 +259,13 @@ public final class SortedSetCommands {
     private static RespValue zscan(View view, Args args) throws CommandException {
         long cursor = ScanRequest.cursor(args.get(2), Members.END);
         SortedSet set = set(view, args);
-        Args rest = args.isEarly() ? args : withoutNoScores(args);
+        Args rest = args.has(Feature.REDIS_8) ? withoutNoScores(args) : args;
         return ScanRequest.members(
                 view,
                 rest,
                 cursor,
                 set.size(),
-                hash -> new HashOrder(set.byHash(hash), args.isEarly()),
+                hash -> new HashOrder(set.byHash(hash), !args.has(Feature.REDIS_8)),
                 rest.count() == args.count());
     }
 
@@ -284,12 +285,12 @@ public final class SortedSetCommands {
         private static final SortedSet.Item NONE = new SortedSet.Item(new byte[0], 0);
 
         private final Iterator<SortedSet.Item> items;
-        private final boolean isEarly;
+        private final boolean isRedis7;
         private SortedSet.Item item = NONE;
 
-        HashOrder(Iterator<SortedSet.Item> items, boolean isEarly) {
+        HashOrder(Iterator<SortedSet.Item> items, boolean isRedis7) {
             this.items = items;
-            this.isEarly = isEarly;
+            this.isRedis7 = isRedis7;
         }
 
         @Override
@@ -318,7 +319,7 @@ public final class SortedSetCommands {
             boolean isInteger = score == (long) score && Math.abs(score) <= 0x1p62;
             return isInteger
                     ? Decimal.bytesOf((long) score)
-                    : (isEarly ? NumberText.of(score) : NumberText.shortest(score))
+                    : (isRedis7 ? NumberText.of(score) : NumberText.shortest(score))
                             .getBytes(StandardCharsets.ISO_8859_1);
         }
     }

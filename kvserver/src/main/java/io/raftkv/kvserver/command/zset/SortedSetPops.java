@@ -13,6 +13,7 @@ import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.util.Collections;
 import java.util.List;
@@ -29,7 +30,7 @@ public final class SortedSetPops {
                 Command.write(184, "zmpop", (tx, args) -> popFirst(tx, args, 1))
                         .events(popped(1))
                         .returnsValue(args -> true)
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 blockingPop(185, "bzpopmin", false),
                 blockingPop(186, "bzpopmax", true),
                 Command.write(187, "bzmpop", SortedSetPops::bzmpop)
@@ -38,20 +39,20 @@ public final class SortedSetPops {
                         .waits(
                                 (view, args) -> findSet(view, args, popRequest(args, 2)) != null,
                                 SortedSetPops::timeoutOfBzmpop)
-                        .since(2));
+                        .since(Feature.REDIS_7));
     }
 
     private static Command pop(int number, String name, boolean highest) {
         return Command.write(number, name, (tx, args) -> zpop(tx, args, highest))
                 .returnsValue(args -> true)
-                .since(2);
+                .since(Feature.REDIS_7);
     }
 
     private static Command blockingPop(int number, String name, boolean highest) {
         return Command.write(number, name, (tx, args) -> bzpop(tx, args, highest))
                 .returnsValue(args -> true)
                 .waits((view, args) -> findSet(view, args, 1, args.count() - 1) != null, SortedSetPops::timeoutOfBzpop)
-                .since(2);
+                .since(Feature.REDIS_7);
     }
 
     /** Returns the first of some keys that has members, or null. */

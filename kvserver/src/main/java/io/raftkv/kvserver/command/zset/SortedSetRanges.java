@@ -8,6 +8,7 @@ import io.raftkv.kvserver.command.Range;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -28,16 +29,16 @@ public final class SortedSetRanges {
                 range(174, "zrangebylex", By.BYTES, false),
                 range(175, "zrevrangebylex", By.BYTES, true),
                 Command.read(176, "zcount", (view, args) -> count(view, args, By.SCORE))
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.read(177, "zlexcount", (view, args) -> count(view, args, By.BYTES))
-                        .since(2),
-                Command.write(178, "zrangestore", SortedSetRanges::zrangestore).since(2),
+                        .since(Feature.REDIS_7),
+                Command.write(178, "zrangestore", SortedSetRanges::zrangestore).since(Feature.REDIS_7),
                 Command.write(179, "zremrangebyrank", (tx, args) -> remove(tx, args, By.RANK))
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.write(180, "zremrangebyscore", (tx, args) -> remove(tx, args, By.SCORE))
-                        .since(2),
+                        .since(Feature.REDIS_7),
                 Command.write(181, "zremrangebylex", (tx, args) -> remove(tx, args, By.BYTES))
-                        .since(2));
+                        .since(Feature.REDIS_7));
     }
 
     /** What the two bounds of a range are. */
@@ -131,7 +132,7 @@ public final class SortedSetRanges {
                     SortedSet set = SortedSet.of(view, args.key(1));
                     return set.bytes(Request.parse(args, 1, by, descends, false).in(set));
                 })
-                .since(2);
+                .since(Feature.REDIS_7);
     }
 
     private static RespValue count(View view, Args args, By by) throws CommandException {

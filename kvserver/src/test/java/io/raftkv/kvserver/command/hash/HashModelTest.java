@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.kvserver.apply.CommandRunner;
-import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.PageEngine;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -38,7 +38,7 @@ class HashModelTest {
     @ParameterizedTest
     @CsvSource({"1, 4", "2, 40", "3, 400", "4, 3000"})
     void behavesAsTheModel(long seed, int nameCount) throws IOException {
-        runner.level = Args.CURRENT_LEVEL;
+        runner.level = Feature.REDIS_8.level();
         random = new Random(seed);
         names = nameCount;
         for (int step = 0; step < 3_000; step++) {
@@ -142,7 +142,7 @@ class HashModelTest {
         Set<String> drawn = new TreeSet<>(texts(run("hrandfield", "h", Math.max(0, model.size() - 1))));
         assertThat(drawn).hasSize(Math.max(0, model.size() - 1)).allMatch(model::containsKey);
 
-        PageEngine loaded = PageEngine.read(new ByteArrayInputStream(snapshot(runner.engine)), Args.CURRENT_LEVEL);
+        PageEngine loaded = PageEngine.read(new ByteArrayInputStream(snapshot(runner.engine)), Feature.REDIS_8.level());
         assertThat(snapshot(loaded)).isEqualTo(snapshot(runner.engine));
         assertThat(loaded.nextDeadlineMs()).isEqualTo(runner.engine.nextDeadlineMs());
         assertThat(Hash.of(loaded.read(0, runner.timeMs), Key.of(new byte[] {'h'}))
@@ -160,7 +160,7 @@ class HashModelTest {
 
     @Test
     void aSetOfFewIntegersIsSorted() {
-        runner.level = Args.CURRENT_LEVEL;
+        runner.level = Feature.REDIS_8.level();
         run("sadd", "s", 30, 10, -20, 5);
         assertThat(texts(run("smembers", "s"))).containsExactly("-20", "5", "10", "30");
         assertThat(texts(run("sscan", "s", 0).asList().get(1))).containsExactly("-20", "5", "10", "30");

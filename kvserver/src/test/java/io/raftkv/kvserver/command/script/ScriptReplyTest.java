@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftkv.lua.LuaLimitExceeded;
 import io.raftkv.lua.LuaRun;
 import io.raftkv.lua.LuaScript;
+import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.resp.RespValue;
 import java.util.function.LongConsumer;
 import org.junit.jupiter.api.Test;
@@ -23,7 +24,7 @@ class ScriptReplyTest {
     };
 
     private static RespValue reply(String script, LongConsumer memory) {
-        LuaRun run = new LuaRun(RedisLibrary.forScripts(false), 1_000_000_000, memory, null);
+        LuaRun run = new LuaRun(RedisLibrary.forScripts(FeatureLevel.NEWEST), 1_000_000_000, memory, null);
         return ScriptReply.of(run, run.call(LuaScript.compile(script.getBytes(UTF_8), "@s"))[0], 3);
     }
 

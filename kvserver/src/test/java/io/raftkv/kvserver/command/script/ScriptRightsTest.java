@@ -3,6 +3,9 @@ package io.raftkv.kvserver.command.script;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.access.User;
+import io.raftkv.kvserver.apply.RightsEncoder;
+import io.raftkv.protocol.Feature;
+import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.resp.CommandSpec;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -16,13 +19,13 @@ class ScriptRightsTest {
 
     private static String rights(String... rules) {
         User user = User.named("u").with(List.of(rules));
-        return new String(ScriptRights.addTo(EVAL, user)[1], StandardCharsets.UTF_8);
+        return new String(RightsEncoder.addTo(EVAL, user, FeatureLevel.NEWEST)[1], StandardCharsets.UTF_8);
     }
 
     @Test
     void usersWhoMayDoEverythingChangeNothing() {
-        assertThat(ScriptRights.addTo(EVAL, null)).isSameAs(EVAL);
-        assertThat(ScriptRights.addTo(EVAL, User.DEFAULT)).isSameAs(EVAL);
+        assertThat(RightsEncoder.addTo(EVAL, null, FeatureLevel.NEWEST)).isSameAs(EVAL);
+        assertThat(RightsEncoder.addTo(EVAL, User.DEFAULT, FeatureLevel.NEWEST)).isSameAs(EVAL);
     }
 
     /** A category can have other commands at a replica of the next release. */
@@ -45,10 +48,21 @@ class ScriptRightsTest {
     @Test
     void theKeysAreThoseOfTheScript() throws Exception {
         User user = User.named("u").with(List.of("~a"));
-        byte[][] logged = ScriptRights.addTo(EVAL, user);
-        CommandSpec spec = ScriptRights.command().spec();
+        byte[][] logged = RightsEncoder.addTo(EVAL, user, FeatureLevel.NEWEST);
+        CommandSpec spec = RightsEncoder.command().spec();
         assertThat(spec.accepts(logged.length)).isTrue();
         assertThat(spec.keys(logged)).containsExactly(5);
         assertThat(logged[5]).isEqualTo(EVAL[3]);
+    }
+
+    /** A replica of the earlier release could not read a later name. */
+    @Test
+    void duringAnUpgradeTheRightsNameAndAllowNoLaterCommand() {
+        User user = User.parse("app on nopass ~* +@all -@hash");
+        String line = new String(
+                RightsEncoder.addTo(EVAL, user, Feature.FIELD_DEADLINES.level() - 1)[1], StandardCharsets.UTF_8);
+        assertThat(line).contains("-@all", "+get ").doesNotContain("hexpire", "+@all");
+        assertThat(new String(RightsEncoder.addTo(EVAL, user, FeatureLevel.NEWEST)[1], StandardCharsets.UTF_8))
+                .contains("+@all", "-hexpire");
     }
 }

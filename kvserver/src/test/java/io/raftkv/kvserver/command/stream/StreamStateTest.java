@@ -3,7 +3,7 @@ package io.raftkv.kvserver.command.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.kvserver.apply.CommandRunner;
-import io.raftkv.kvserver.command.Args;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
@@ -19,12 +19,12 @@ class StreamStateTest {
     private final CommandRunner commands = new CommandRunner();
 
     private RespValue run(String command) {
-        commands.level = Args.CURRENT_LEVEL;
+        commands.level = Feature.REDIS_8.level();
         return commands.run(command.split(" "));
     }
 
     private RespValue runEarly(String command) {
-        commands.level = Args.CURRENT_LEVEL - 1;
+        commands.level = Feature.REDIS_8.level() - 1;
         return commands.run(command.split(" "));
     }
 
@@ -126,7 +126,7 @@ class StreamStateTest {
         "f, 400, 89380d2b7802021a56075ca4c8199065"
     })
     void aMessageWithoutANameGetsTheSameNameAsInRedis(String field, int length, String hex) {
-        commands.level = Args.CURRENT_LEVEL;
+        commands.level = Feature.REDIS_8.level();
         String name = new String(HexFormat.of().parseHex(hex), StandardCharsets.ISO_8859_1);
         RespValue id = commands.run("xadd", "s", "IDMP", "p", name, "*", "other", "fields");
 

@@ -1,0 +1,72 @@
+package io.raftkv.protocol;
+
+/**
+ * Lists all that depends on the {@link FeatureLevel} of a cluster or a log entry. Code names the feature that it needs, never a number.
+ *
+ * <p>A released row never changes, because old entries must keep their results. A new command, format or result is a new row with the level
+ * after that of the newest release.
+ *
+ * <p>Threads: immutable.
+ */
+@Internal
+public enum Feature {
+    STRINGS(1, "Strings, expiry, exactly-once writes, and moves of shards."),
+
+    REDIS_7(2, "The further types, the transactions and the scripts of Redis 7.0."),
+    REPLICA_COMPARISON(2, "Replicas compare checksums at marks in the log."),
+
+    USERS(3, "Users and their rights, also in scripts."),
+    FORWARDING(3, "The plain port, and commands for all shards."),
+
+    REDIS_8(4, "The commands and results of Redis 8 and Valkey 9, in place of those of Redis 7.0."),
+    FIELD_DEADLINES(4, "Fields of hashes can expire."),
+    WHOLE_WRITES(4, "A write runs to its end or changes nothing, in place of fixed limits for each command."),
+    LARGE_REQUESTS(4, "Requests above 8 MiB, which travel as several entries."),
+    EVICTION(4, "Eviction of keys."),
+    TRANSFERS(4, "Backup and restore of large values and of the coordinator's state, and live imports."),
+    SERVICES(4, "Elections, locks, and slots with versions and owners."),
+    ZONES(4, "Zones, spare servers, and the replacement of dead servers."),
+    SPLITS(4, "Splits, merges, and the balance of shards."),
+    CLUSTER_SETTINGS(4, "Settings of the whole cluster."),
+    DATABASE_RIGHTS(4, "Rules that limit a user to databases."),
+    FOLLOWER_READS(4, "Followers serve reads after `READONLY`."),
+    SENTINEL(4, "All servers name one master to clients of Sentinel."),
+    SHARED_CLIENT_LIST(4, "`CLIENT LIST` and `CLIENT KILL` at the plain port cover all servers.");
+
+    /** The level of the last row. */
+    static final int NEWEST_LEVEL = 4;
+
+    // For fields that were released as constant expressions.
+    static final int LEVEL_OF_0_1 = 1;
+    static final int LEVEL_OF_0_2 = 3;
+    static final int LEVEL_OF_0_3 = 4;
+
+    private final int level;
+    private final String summary;
+
+    Feature(int level, String summary) {
+        this.level = level;
+        this.summary = summary;
+    }
+
+    /** Returns the first level with this feature. */
+    public int level() {
+        return level;
+    }
+
+    /** Returns whether a cluster or a log entry with this level has the feature. */
+    public boolean isIn(int givenLevel) {
+        return givenLevel >= level;
+    }
+
+    /** Returns the end of an error text about something that needs this feature, in a cluster that lacks it. */
+    public String missingAt(int clusterLevel) {
+        return "needs feature level " + level + ", and the cluster has level " + clusterLevel
+                + "; upgrade all servers, then run: raftkv ctl upgrade finish";
+    }
+
+    /** Returns one sentence for the manual. */
+    String summary() {
+        return summary;
+    }
+}
