@@ -2,13 +2,13 @@ package io.raftkv.cli;
 
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.config.HostPort;
+import io.raftkv.config.units.Times;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -30,8 +30,6 @@ public final class ClusterOptions {
 
     /** The default addresses of the coordinator, which FastTest/start.sh uses too. */
     public static final String DEFAULT = "127.0.0.1:50000,127.0.0.1:50001,127.0.0.1:50002";
-
-    private static final Pattern DURATION = Pattern.compile("([0-9]+(?:\\.[0-9]+)?)(ms|s|m|h|)");
 
     @Option(
             names = "--coordinators",
@@ -120,21 +118,21 @@ public final class ClusterOptions {
 
     /** Reads 500ms, 10s, 2m, or a number of seconds, from 1 ms to one day. */
     public static Duration duration(String option, String text) {
-        Matcher matcher = DURATION.matcher(text);
-        if (matcher.matches()) {
-            double unitMs =
-                    switch (matcher.group(2)) {
-                        case "ms" -> 1;
-                        case "m" -> 60_000;
-                        case "h" -> 3_600_000;
-                        default -> 1_000;
-                    };
-            double ms = Double.parseDouble(matcher.group(1)) * unitMs;
-            if (ms >= 1 && ms <= 86_400_000) {
-                return Duration.ofMillis((long) ms);
-            }
+        return duration(option, text, Duration.ofMillis(1));
+    }
+
+    /** Reads a time from {@code least} to one day. */
+    public static Duration duration(String option, String text, Duration least) {
+        String allowed = "; allowed: 500ms, 10s, 2m or a number of seconds, " + least.toMillis() + "ms to 1440m";
+        Duration time;
+        try {
+            time = Times.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(option + ": " + e.getMessage() + allowed, e);
         }
-        throw new IllegalArgumentException(option + ": '" + text
-                + "' is not a duration; allowed: 500ms, 10s, 2m or a number of seconds, 1ms to 1440m");
+        if (time.compareTo(least) < 0 || time.compareTo(Duration.ofDays(1)) > 0) {
+            throw new IllegalArgumentException(option + ": '" + text + "' is out of range" + allowed);
+        }
+        return time.truncatedTo(ChronoUnit.MILLIS);
     }
 }

@@ -1,6 +1,9 @@
 package io.raftkv.cli.bench;
 
+import io.raftkv.config.units.Unit;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
 
 /**
  * The options for the amount and the kind of load.
@@ -36,7 +39,11 @@ final class Plan {
     @Option(names = "--pipeline", paramLabel = "N", description = "Commands per batch. Default: 1.")
     int pipeline = 1;
 
-    @Option(names = "--value-size", paramLabel = "BYTES", description = "The size of each value. Default: 100.")
+    @Option(
+            names = "--value-size",
+            converter = InBytes.class,
+            paramLabel = "BYTES",
+            description = "The size of each value. Default: 100.")
     int valueBytes = 100;
 
     @Option(names = "--keys", paramLabel = "N", description = "The number of different keys. Default: 100000.")
@@ -48,14 +55,49 @@ final class Plan {
             description = "Commands per second. Delays against this rate count as latency. Default: no limit.")
     int rate;
 
-    @Option(names = "--seconds", paramLabel = "N", description = "The measured time in seconds. Default: 10.")
+    @Option(
+            names = "--seconds",
+            converter = InSeconds.class,
+            paramLabel = "N",
+            description = "The measured time in seconds. Default: 10.")
     int seconds = 10;
 
-    @Option(names = "--warmup", paramLabel = "SECONDS", description = "The time before the measurement. Default: 3.")
+    @Option(
+            names = "--warmup",
+            converter = InSeconds.class,
+            paramLabel = "SECONDS",
+            description = "The time before the measurement. Default: 3.")
     int warmupSeconds = 3;
 
-    @Option(names = "--every", paramLabel = "SECONDS", description = "Also print the throughput at this interval.")
+    @Option(
+            names = "--every",
+            converter = InSeconds.class,
+            paramLabel = "SECONDS",
+            description = "Also print the throughput at this interval.")
     int everySeconds;
+
+    static final class InBytes implements ITypeConverter<Integer> {
+        @Override
+        public Integer convert(String text) {
+            return number(Unit.BYTES, text);
+        }
+    }
+
+    static final class InSeconds implements ITypeConverter<Integer> {
+        @Override
+        public Integer convert(String text) {
+            return number(Unit.SECONDS, text);
+        }
+    }
+
+    private static int number(Unit unit, String text) {
+        try {
+            return Math.toIntExact(unit.parse(text.replaceFirst("^\\+", "")));
+        } catch (IllegalArgumentException | ArithmeticException e) {
+            throw new TypeConversionException(
+                    "'" + text + "' is not allowed; allowed: a whole number up to " + Integer.MAX_VALUE + unit.hint());
+        }
+    }
 
     /** @throws IllegalArgumentException if an option is out of range */
     void check() {

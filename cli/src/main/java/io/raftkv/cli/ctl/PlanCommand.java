@@ -4,6 +4,7 @@ import io.raftkv.cli.ClusterOptions;
 import io.raftkv.cli.ExitCode;
 import io.raftkv.cli.Table;
 import io.raftkv.cli.Units;
+import io.raftkv.config.units.Sizes;
 import io.raftkv.overview.Json;
 import io.raftkv.overview.Severity;
 import io.raftkv.protocol.BalanceSettings;
@@ -11,11 +12,8 @@ import io.raftkv.protocol.Plan;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -29,8 +27,6 @@ import picocli.CommandLine.Parameters;
             "A server that was started with --spare takes the place of a server that has been dead for the time of replace-after."
         })
 final class PlanCommand implements Callable<Integer> {
-    private static final Pattern SIZE = Pattern.compile("([1-9][0-9]{0,6})(mb|gb)");
-
     private final CtlSession session;
 
     @Option(names = "--output", paramLabel = "text|json", description = "Default: text.")
@@ -124,8 +120,7 @@ final class PlanCommand implements Callable<Integer> {
             description = "Set the size above which a shard is split. The default is 1gb, and 8gb on disk.",
             footer = "Example: plan shard-size 256mb")
     void shardSize(
-            @Parameters(paramLabel = "SIZE|default", description = "From 1mb on, with the unit mb or gb.")
-                    String size) {
+            @Parameters(paramLabel = "SIZE|default", description = "From 1mb on, such as 256mb or 2gb.") String size) {
         session.coordinator().setShardBytes(size.equalsIgnoreCase("default") ? 0 : bytes(size));
         session.print(balance(session.coordinator().plan()));
     }
@@ -149,22 +144,23 @@ final class PlanCommand implements Callable<Integer> {
     }
 
     private static long bytes(String size) {
-        Matcher matcher = SIZE.matcher(size.toLowerCase(Locale.ROOT));
-        if (!matcher.matches()) {
-            throw new IllegalArgumentException(
-                    "'" + size + "' is not allowed; allowed: default, or a size such as 256mb or 2gb");
+        String wrong = "'" + size + "' is not allowed; allowed: default, or a size from 1mb on, such as 256mb or 2gb";
+        long bytes;
+        try {
+            bytes = Sizes.parse(size);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(wrong, e);
         }
-        return Long.parseLong(matcher.group(1)) << (matcher.group(2).equals("mb") ? 20 : 30);
-    }
-
-    private static String size(long bytes) {
-        return bytes % (1 << 30) == 0 ? (bytes >> 30) + "gb" : (bytes >> 20) + "mb";
+        if (bytes < 1 << 20) { // The coordinator would take 0 for the default.
+            throw new IllegalArgumentException(wrong);
+        }
+        return bytes;
     }
 
     private static String balance(Plan plan) {
         BalanceSettings settings = plan.balance();
-        return "balance: " + settings.mode().text() + "; shard size: " + size(settings.shardBytes(false))
-                + (settings.shardBytes() == 0 ? ", on disk " + size(settings.shardBytes(true)) : "")
+        return "balance: " + settings.mode().text() + "; shard size: " + Sizes.text(settings.shardBytes(false))
+                + (settings.shardBytes() == 0 ? ", on disk " + Sizes.text(settings.shardBytes(true)) : "")
                 + "; a moved shard rests for " + time(settings.restMs());
     }
 

@@ -125,7 +125,7 @@ abstract class RoleCommand implements Callable<Integer> {
         if (wait == null) {
             return ChronoUnit.FOREVER.getDuration();
         }
-        return wait.matches("0(ms|s|m)?") ? Duration.ZERO : ClusterOptions.duration("--wait", wait);
+        return ClusterOptions.duration("--wait", wait, Duration.ZERO);
     }
 
     private static String ownLabel() {
