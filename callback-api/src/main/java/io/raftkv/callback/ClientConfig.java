@@ -5,6 +5,8 @@ import io.raftkv.config.ConfigException;
 import io.raftkv.config.ConfigTable;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.Setting;
+import io.raftkv.config.units.In;
+import io.raftkv.config.units.Unit;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +36,7 @@ public record ClientConfig(
                 min = 200,
                 max = 600_000,
                 defaultValue = "2000")
+        @In(Unit.MILLISECONDS)
         int sessionTimeoutMs,
 
         @Setting(
@@ -41,6 +44,7 @@ public record ClientConfig(
                 min = 100,
                 max = 60_000,
                 defaultValue = "10000")
+        @In(Unit.MILLISECONDS)
         int requestTimeoutMs,
 
         ClientAccess access) {

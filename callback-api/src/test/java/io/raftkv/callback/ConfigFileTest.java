@@ -182,7 +182,7 @@ class ConfigFileTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
             <host>;<ip>127.0.0.1:50000</ip>;<clusterSize>0</clusterSize>;</host> | 3 | clusterSize | 0 is out of range; allowed: a whole number from 1 to 9
-            <host>;<ip>127.0.0.1:50000</ip>;<clusterSize>99999999999</clusterSize></host> | 3 | clusterSize | '99999999999' is not a whole number; allowed: a whole number from 1 to 9
+            <host>;<ip>127.0.0.1:50000</ip>;<clusterSize>99999999999</clusterSize></host> | 3 | clusterSize | 99999999999 is out of range; allowed: a whole number from 1 to 9
             <host>;<ip>127.0.0.1:50000</ip>;<clusterSize>three</clusterSize></host> | 3 | clusterSize | 'three' is not a whole number; allowed: a whole number from 1 to 9
             <host>;<ip>127.0.0.1:50000</ip>;<clusterSize></clusterSize></host> | 3 | clusterSize | is empty; allowed: a whole number from 1 to 9
             <host>;<ip>127.0.0.1</ip>;<clusterSize>3</clusterSize></host> | 2 | ip | '127.0.0.1' is not an address; @

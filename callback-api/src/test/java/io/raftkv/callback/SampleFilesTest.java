@@ -17,6 +17,44 @@ class SampleFilesTest {
     private static final Path CONFIG = Path.of("..", "config");
     private static final List<HostPort> NODES = HostPort.parseList(":50000,:50001,:50002");
 
+    private static final String HEAD = """
+            # Settings
+
+            Files that end with `.yaml` or `.yml` are YAML, all others XML. The names are the same in both. A repeated setting is a
+            repeated element in XML and a list in YAML. In YAML the settings stand at the top level. Unknown settings are errors,
+            and so are two names of one setting with different values.
+
+            Each setting of the coordinator and of the server, except a password, is also an option of `raftkv coordinator` and
+            `raftkv server`: see `--help`. An option wins over the file. A running server returns its settings: `CONFIG GET *`.
+
+            This page is generated from the code by `SampleFilesTest`.
+
+            ## Values
+
+            | value | form |
+            |---|---|
+            | size | A whole number, or with a unit as in Redis: `k`, `m`, `g` are powers of 1000, and `kb`, `mb`, `gb` powers of 1024 |
+            | time | A number, or with a unit: `us`, `ms`, `s`, `m`, `h`, `d`, as in `1.5s` |
+            | flag | `true` or `yes`, `false` or `no` |
+            | address | `host:port`, `:port` for 127.0.0.1, or `[IPv6 address]:port` |
+            | name | 1 to 64 letters, digits, `.`, `-`, `_`, the first a letter or digit |
+            | folder, file | A relative path starts at the working directory of the process |
+            | password | Spaces around it are dropped, and a missing value is an error. In YAML, put it in single quotes; `''` means none |
+
+            A size or time without a unit has the unit that its row names. So `timeout: 300` and `timeout: 5m` are the same.
+
+            ## Scopes
+
+            | scope | `CONFIG SET` changes |
+            |---|---|
+            | start | Nothing: restart the process. This holds for all settings of the coordinator. But `CONFIG SET requirepass` changes the default user of the cluster |
+            | server | One server, until its restart |
+            | servers | The same. From the plain port: all running servers, until their restarts |
+            | cluster | All servers, also after restarts. From then on the value **wins over files and options**, and each server logs that. Only another `CONFIG SET` changes it |
+
+            Until then, each server uses its own value of a setting of the cluster. So give all servers the same one.
+            """;
+
     @Test
     void coordinatorSamplesDifferOnlyInTheMemberList() {
         CoordinatorConfig xml = CoordinatorConfig.SETTINGS.load(CONFIG.resolve("coordinator.xml"));
@@ -61,21 +99,7 @@ class SampleFilesTest {
         Path file = CONFIG.resolve("REFERENCE.md");
         String text = String.join(
                 "\n",
-                "# Settings",
-                "",
-                "Files that end with `.yaml` or `.yml` are YAML, all others XML. The names are the same in both. A repeated"
-                        + " setting is a",
-                "repeated element in XML and a list in YAML. In YAML the settings stand at the top level. Unknown settings"
-                        + " are errors.",
-                "Relative folders start at the working directory of the process.",
-                "A password that is named without a value is an error, and spaces around it are dropped. In YAML, put it in single quotes; `''` means none.",
-                "",
-                "Each setting of the coordinator and of the server is also an option of `raftkv coordinator` and `raftkv"
-                        + " server`: see `--help`.",
-                "A running server returns its settings: `CONFIG GET *`.",
-                "",
-                "This page is generated from the code by `SampleFilesTest`.",
-                "",
+                HEAD,
                 CoordinatorConfig.SETTINGS.reference(),
                 ServerConfig.SETTINGS.reference(),
                 ClientConfig.SETTINGS.reference());

@@ -36,7 +36,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -92,7 +91,6 @@ public final class KvServer implements AutoCloseable {
         PeerConnector peers = new PeerConnector(security.toMembers());
         this.table = new ShardTable(folder.serverId(), config.announce(), memory, peers);
         memory.cache().begin(config.eviction(), () -> table.state().level(), config.engine() == StorageEngine.ROCKSDB);
-        table.setReadsAtFollowers(config.followerReads());
         this.loops = SocketIo.newLoops(loopCount(config), new DefaultThreadFactory("raftkv-kvserver-loop"));
         this.control = new ScheduledThreadPoolExecutor(1, new DefaultThreadFactory("raftkv-kvserver-control", true));
         control.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
@@ -154,8 +152,7 @@ public final class KvServer implements AutoCloseable {
 
     private void open() throws IOException {
         Limits limits = Limits.of(config, table.memory().heapBytes());
-        Map<String, String> values = ServerConfig.SETTINGS.values(config);
-        KvHandler handler = new KvHandler(table, limits, values, access, settings);
+        KvHandler handler = new KvHandler(table, limits, config, access, settings);
         ServerPages pages = new ServerPages(table, replicas.counters(), replicas::startedNode, handler, security.tls());
         handler.setMetrics(pages::metrics);
         Path disk = config.engine() == StorageEngine.ROCKSDB ? config.data() : null;
@@ -192,7 +189,6 @@ public final class KvServer implements AutoCloseable {
 
     private void selectEvents(KvHandler handler) {
         handler.usePeerLoop(loops.next());
-        handler.notifier().setEventClasses(config.keyspaceEvents());
         if (config.shareKeyspaceEvents()) {
             handler.notifier().shareEvents();
         }

@@ -84,6 +84,8 @@ class BothPortsTest {
                 .set("plain", plain.get(server).port())
                 .set("coordinator", List.of(node))
                 .set("data", folder.resolve("server-" + server))
+                .set("timeout", "1h")
+                .set("acllog-max-len", 55)
                 .build());
     }
 
@@ -281,7 +283,12 @@ class BothPortsTest {
         try {
             servers[0].close();
             startServer(0);
-            assertThat(setting(plain.get(0), "timeout")).isEqualTo("7777");
+            assertThat(setting(plain.get(0), "timeout"))
+                    .as("the stored value wins")
+                    .isEqualTo("7777");
+            assertThat(setting(plain.get(0), "acllog-max-len"))
+                    .as("none is stored")
+                    .isEqualTo("55");
             assertThat(ask(plain.get(0), "CONFIG SET timeout 8888")).isEqualTo(RespValue.ok());
             assertThat(setting(plain.get(1), "timeout")).isEqualTo("8888");
         } finally {

@@ -9,6 +9,7 @@ import io.raftkv.config.SettingRow;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -58,7 +59,10 @@ abstract class NodeCommand<C extends Record> implements Callable<Integer> {
 
     private OptionSpec option(SettingRow row) {
         boolean isFlag = row.label().isEmpty();
-        return OptionSpec.builder(row.option())
+        Stream<String> ofRedis = row.redisName().equals(row.name()) ? Stream.of() : Stream.of("--" + row.redisName());
+        return OptionSpec.builder(Stream.concat(Stream.of(row.option()), ofRedis)
+                        .distinct()
+                        .toArray(String[]::new))
                 .type(isFlag ? boolean.class : String.class)
                 .paramLabel(row.label())
                 .description(help(row))

@@ -107,10 +107,6 @@ public final class ServerActivity {
         return Math.max(peakMemory, memory.usedBytes());
     }
 
-    public long timeoutSeconds() {
-        return timeoutSeconds;
-    }
-
     /** Sets after which time idle clients are closed; 0 for never. */
     public void setTimeoutSeconds(long seconds) {
         timeoutSeconds = seconds;

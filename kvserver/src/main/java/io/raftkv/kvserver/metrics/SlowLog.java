@@ -22,9 +22,6 @@ public final class SlowLog {
 
     private static final int MAX_ARG_BYTES = 128;
 
-    /** The highest number of entries that can be set; then they take some 50 MB. */
-    public static final int MAX_LENGTH = 10_000;
-
     private static final long WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final ArrayDeque<RespValue> entries = new ArrayDeque<>();
@@ -36,10 +33,6 @@ public final class SlowLog {
     private volatile int maxLength = 128;
     private volatile long thresholdMicros = 10_000;
 
-    public long thresholdMicros() {
-        return thresholdMicros;
-    }
-
     /** Sets the threshold. A negative one switches the log off. */
     public void setThresholdMicros(long micros) {
         thresholdMicros = micros;
@@ -48,10 +41,6 @@ public final class SlowLog {
     long thresholdNanos() {
         long micros = thresholdMicros;
         return micros < 0 ? Long.MAX_VALUE : TimeUnit.MICROSECONDS.toNanos(micros);
-    }
-
-    public int maxLength() {
-        return maxLength;
     }
 
     public synchronized void setMaxLength(int length) {

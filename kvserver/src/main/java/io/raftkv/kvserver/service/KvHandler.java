@@ -4,6 +4,7 @@ import io.netty.channel.EventLoop;
 import io.raftkv.access.AccessControl;
 import io.raftkv.access.User;
 import io.raftkv.access.UserGate;
+import io.raftkv.config.ServerConfig;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.cluster.SharedSettings;
 import io.raftkv.kvserver.command.Limits;
@@ -26,7 +27,6 @@ import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespHandler;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -52,11 +52,11 @@ public final class KvHandler implements RespHandler {
     private final CommandTables tables;
 
     /**
-     * @param config the settings of the configuration file, which CONFIG GET returns
+     * @param config the settings at the start, which CONFIG returns and changes
      * @param shared stores the settings of the whole cluster
      */
     public KvHandler(
-            ShardTable table, Limits limits, Map<String, String> config, AccessControl access, SharedSettings shared) {
+            ShardTable table, Limits limits, ServerConfig config, AccessControl access, SharedSettings shared) {
         LocalShards shards = new LocalShards(table, limits);
         sizes = new SizeGate(shards.levels);
         gate = new UserGate(access);

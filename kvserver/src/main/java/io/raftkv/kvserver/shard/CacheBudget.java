@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.IntSupplier;
 import java.util.function.ToLongFunction;
-import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /**
@@ -26,8 +25,6 @@ public final class CacheBudget {
     private volatile EvictionSettings settings = EvictionSettings.NONE;
     private volatile IntSupplier level = FeatureLevel::own;
     private volatile boolean isOnDisk;
-    /** Of the calls of {@link #together}. */
-    private int depth;
     /** The policy of each database of the engine; empty while no key may be evicted. */
     private volatile List<EvictionPolicy> policies = List.of();
 
@@ -53,30 +50,11 @@ public final class CacheBudget {
     public void begin(EvictionSettings first, IntSupplier clusterLevel, boolean onDisk) {
         level = clusterLevel;
         isOnDisk = onDisk;
-        change(none -> first);
+        change(first);
     }
 
-    public EvictionSettings settings() {
-        return settings;
-    }
-
-    public void change(UnaryOperator<EvictionSettings> change) {
-        together(() -> settings = change.apply(settings));
-    }
-
-    /** Lets several changes take effect at once. Between two of them, a database might be without its protection. */
-    public synchronized void together(Runnable changes) {
-        depth++;
-        try {
-            changes.run();
-        } finally {
-            if (--depth == 0) {
-                use(settings);
-            }
-        }
-    }
-
-    private void use(EvictionSettings next) {
+    public synchronized void change(EvictionSettings next) {
+        settings = next;
         List<EvictionPolicy> all = IntStream.rangeClosed(0, PlainDatabases.COUNT)
                 .mapToObj(database -> next.policyOf(PlainDatabases.forClients(database)))
                 .toList();

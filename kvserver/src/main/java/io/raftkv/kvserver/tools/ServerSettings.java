@@ -1,101 +1,60 @@
 package io.raftkv.kvserver.tools;
 
-import io.raftkv.access.AccessLog;
 import io.raftkv.access.UserGate;
-import io.raftkv.config.EventClasses;
+import io.raftkv.config.OperationSettings;
+import io.raftkv.config.ServerConfig;
 import io.raftkv.kvserver.cluster.ShardTable;
-import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.metrics.ServerActivity;
-import io.raftkv.kvserver.metrics.SlowLog;
 import io.raftkv.kvserver.pubsub.ChangeNotifier;
 import io.raftkv.kvserver.route.LocalShards;
-import java.util.Map;
-import java.util.concurrent.TimeUnit;
+import io.raftkv.kvserver.shard.ServerMemory;
 
-/** Lists the settings of the configuration file, and those of Redis that tools read or change. */
+/** Connects each setting that can change with the part of the server that uses it. */
 final class ServerSettings {
-    private static final long MAX_MICROS = TimeUnit.DAYS.toMicros(365);
-
-    private static final int MAX_REFUSALS = 10_000;
-
-    private static final int MAX_CLIENTS = 1_000_000;
-
-    /** The limit of Linux, in seconds. */
-    private static final int MAX_KEEP_ALIVE = 32_767;
-
     private ServerSettings() {}
 
     static Settings of(
             LocalShards shards,
-            Map<String, String> config,
+            ServerConfig config,
             CommandStatistics statistics,
             ServerActivity activity,
             ChangeNotifier notifier,
             UserGate gate) {
-        Settings settings = new Settings();
-        config.forEach(settings::add);
-        settings.add("notify-keyspace-events", () -> notifier.eventClasses().shortForm(), text -> {
-            try {
-                EventClasses classes = EventClasses.ofLetters(text);
-                return () -> notifier.setEventClasses(classes);
-            } catch (IllegalArgumentException e) {
-                throw new CommandException(String.valueOf(e.getMessage()));
-            }
-        });
-        EvictionRows.addTo(settings, shards.table.memory());
-        TuningRows.addTo(settings);
         ShardTable table = shards.table;
-        settings.add("follower-reads", "no", "yes", table::readsAtFollowers, table::setReadsAtFollowers)
-                .add("leaders", "spread", "together", table::leadersTogether, table::setLeadersTogether);
-        SlowLog slowLog = statistics.slowLog();
-        AccessLog refusals = gate.control().log();
-        settings.add(PasswordSetting.NAME, new PasswordSetting(gate)::shown)
-                .add(
-                        "acllog-max-len",
-                        0,
-                        MAX_REFUSALS,
-                        refusals::maxLength,
-                        length -> refusals.setMaxLength((int) length))
-                .addOnly("acl-pubsub-default", "resetchannels")
-                .addOnly("save", "")
-                .addOnly("appendonly", "yes")
-                .addOnly("appendfsync", "always")
+        ServerMemory memory = table.memory();
+        Settings settings = new Settings(config, memory.heapBytes());
+        settings.useChanges(ServerConfig::maxMemory, limit -> memory.setMaxBytes(limit.of(memory.heapBytes())));
+        // As a whole. Between two single changes, a database might be without its protection.
+        settings.useChanges(ServerConfig::eviction, memory.cache()::change);
+        settings.useChanges(
+                ServerConfig::maxConnections, max -> activity.connections().setMax(max));
+        settings.use(ServerConfig::keyspaceEvents, notifier::setEventClasses);
+        settings.use(ServerConfig::followerReads, table::setReadsAtFollowers);
+        settings.use(ServerConfig::operation, now -> {
+            table.setLeadersTogether(now.leaders() == OperationSettings.Leaders.TOGETHER);
+            activity.setTimeoutSeconds(now.timeout());
+            activity.connections().setKeepAliveSeconds(now.tcpKeepalive());
+            gate.control().log().setMaxLength(now.acllogMaxLen());
+            statistics.slowLog().setMaxLength(now.slowlogMaxLen());
+            statistics.slowLog().setThresholdMicros(now.slowlogLogSlowerThan());
+            statistics.latency().setThresholdMs(now.latencyMonitorThreshold());
+            statistics.thresholdsChanged();
+        });
 
-                // No limit for replies: the server creates no more than the client reads.
-                .add("client-output-buffer-limit", "normal 0 0 0 slave 0 0 0 pubsub 33554432 8388608 60")
-                // Each port shows its own value of these two.
-                .add("cluster-enabled", "")
-                .add("databases", "")
-                .add("proto-max-bulk-len", Integer.toString(shards.limits.maxValueBytes()))
-                // A single reply may use half of the memory for all clients.
-                .add(
-                        "maxmemory-clients",
-                        () -> Long.toString(2 * activity.connections().maxReplyBytes()))
-                .add("maxclients", 1, MAX_CLIENTS, () -> activity.connections().max(), clients -> activity.connections()
-                        .setMax((int) clients))
-                .add("timeout", 0, Integer.MAX_VALUE, activity::timeoutSeconds, activity::setTimeoutSeconds)
-                .add(
-                        "tcp-keepalive",
-                        0,
-                        MAX_KEEP_ALIVE,
-                        () -> activity.connections().keepAliveSeconds(),
-                        seconds -> activity.connections().setKeepAliveSeconds((int) seconds))
-                .add("slowlog-log-slower-than", -1, MAX_MICROS, slowLog::thresholdMicros, micros -> {
-                    slowLog.setThresholdMicros(micros);
-                    statistics.thresholdsChanged();
-                })
-                .add(
-                        "slowlog-max-len",
-                        0,
-                        SlowLog.MAX_LENGTH,
-                        slowLog::maxLength,
-                        length -> slowLog.setMaxLength((int) length))
-                .add("latency-monitor-threshold", 0, Integer.MAX_VALUE, statistics.latency()::thresholdMs, ms -> {
-                    statistics.latency().setThresholdMs(ms);
-                    statistics.thresholdsChanged();
-                });
-
+        // Clients of Redis expect the limits that are in effect. The heap and the number of files may lower them.
+        settings.show("maxmemory", memory::maxBytes);
+        settings.show("maxclients", () -> activity.connections().max());
+        settings.show("proto-max-bulk-len", shards.limits::maxValueBytes);
+        settings.show("notify-keyspace-events", () -> notifier.eventClasses().shortForm());
+        settings.show(PasswordSetting.NAME, new PasswordSetting(gate)::shown);
+        // A single reply may use half of the memory for all clients.
+        settings.show("maxmemory-clients", () -> 2 * activity.connections().maxReplyBytes());
+        // No limit for replies: the server creates no more than the client reads.
+        settings.show("client-output-buffer-limit", () -> "normal 0 0 0 slave 0 0 0 pubsub 33554432 8388608 60");
+        // Each port shows its own value of these two.
+        settings.show("cluster-enabled", () -> "");
+        settings.show("databases", () -> "");
         return settings;
     }
 }

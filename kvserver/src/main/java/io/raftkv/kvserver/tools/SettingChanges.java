@@ -1,72 +1,96 @@
 package io.raftkv.kvserver.tools;
 
+import io.raftkv.config.SettingRow;
+import io.raftkv.config.SettingScope;
 import io.raftkv.kvserver.cluster.SharedSettings;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.pubsub.PeerMessages;
-import io.raftkv.kvserver.shard.CacheBudget;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes settings. Those that clients expect of one Redis are changed at all servers, and outlast restarts. The others depend on the machine.
+ * Brings changes of settings to the servers that their {@link SettingScope} names, and uses the values that the cluster has stored.
  *
  * <p>Threads: any.
  */
 final class SettingChanges {
     private static final Logger LOG = LoggerFactory.getLogger(SettingChanges.class);
 
-    private static final Set<String> OF_CLUSTER = Set.of(
-            "acllog-max-len",
-            "follower-reads",
-            "latency-monitor-threshold",
-            "leaders",
-            "maxmemory-policy",
-            "maxmemory-policy-overrides",
-            "notify-keyspace-events",
-            "slowlog-log-slower-than",
-            "slowlog-max-len",
-            "tcp-keepalive",
-            "timeout");
-
-    /** These depend on the machine. But a client that sees one Redis cannot know which server leads, so all get its value until they restart. */
-    private static final Set<String> LIMITS = Set.of("maxmemory", "maxdisk-mb");
-
     private final Settings settings;
     private final SharedSettings shared;
     private final PeerMessages peers;
-    private final CacheBudget cache;
+    /** The values of the cluster that were logged last. */
+    private Map<String, String> logged = Map.of();
 
-    SettingChanges(Settings settings, SharedSettings shared, PeerMessages peers, CacheBudget cache) {
-        this.cache = cache;
+    SettingChanges(Settings settings, SharedSettings shared, PeerMessages peers) {
         this.settings = settings;
         this.shared = shared;
         this.peers = peers;
     }
 
-    /** Uses the settings of the cluster from now on. They replace those of the configuration file. */
-    void follow() {
-        shared.follow(values -> cache.together(() -> values.forEach(this::use)));
+    /** Uses the settings of the configuration file, and over them those of the cluster from now on. */
+    void start() {
+        settings.start();
+        shared.follow(this::use);
     }
 
-    private void use(String name, String value) {
-        try {
-            if (!OF_CLUSTER.contains(name)) {
-                throw new CommandException("it is no setting of the cluster");
+    private synchronized void use(Map<String, String> stored) {
+        List<Map.Entry<String, String>> usable = new ArrayList<>();
+        stored.forEach((name, value) -> {
+            boolean isNew = !value.equals(logged.get(name));
+            try {
+                SettingRow row = check(name, value);
+                usable.add(Map.entry(name, value));
+                if (isNew) {
+                    logStored(row, value);
+                }
+            } catch (IllegalArgumentException e) {
+                if (isNew) {
+                    LOG.warn(
+                            "ignoring the setting {} = '{}' of the cluster, which this release cannot use: {}",
+                            name,
+                            value,
+                            e.getMessage());
+                }
             }
-            settings.check(List.of(Map.entry(name, value))).run();
-            LOG.info("the cluster has the setting {} = '{}'", name, value);
+        });
+        logged = Map.copyOf(stored);
+        try {
+            settings.set(usable);
         } catch (CommandException e) {
-            LOG.warn("ignoring a setting of the cluster, which this release cannot use: {}", e.getMessage());
+            LOG.warn("ignoring the settings of the cluster, which contradict each other: {}", e.getMessage());
+        }
+    }
+
+    private SettingRow check(String name, String value) {
+        SettingRow row = settings.row(name);
+        if (row == null
+                || row.scope() != SettingScope.CLUSTER
+                || !row.redisName().equals(name)) {
+            throw new IllegalArgumentException("it is no setting of the cluster");
+        }
+        settings.parse(row, value);
+        return row;
+    }
+
+    private void logStored(SettingRow row, String value) {
+        String own = row.redisText(settings.atStart());
+        if (own.equals(value)) {
+            LOG.info("the cluster has the setting {} = '{}'", row.redisName(), value);
+        } else {
+            LOG.info(
+                    "the cluster has the setting {} = '{}' from CONFIG SET; it replaces '{}' from this server's file, options or defaults",
+                    row.redisName(),
+                    value,
+                    own);
         }
     }
 
@@ -76,17 +100,15 @@ final class SettingChanges {
      * @param isPlain whether the client sees one Redis. If the cluster cannot store the settings, they are still passed to all servers
      */
     CompletableFuture<?> set(List<Map.Entry<String, String>> changes, boolean isPlain) throws CommandException {
-        cache.together(settings.check(changes));
         Map<String, String> ofCluster = new TreeMap<>();
         Map<String, String> limits = new TreeMap<>();
-        for (Map.Entry<String, String> change : changes) {
-            String name = change.getKey().toLowerCase(Locale.ROOT);
-            if (OF_CLUSTER.contains(name)) {
-                ofCluster.put(name, settings.value(name));
-            } else if (isPlain && LIMITS.contains(name)) {
-                limits.put(name, change.getValue());
+        settings.set(changes).forEach((row, text) -> {
+            if (row.scope() == SettingScope.CLUSTER) {
+                ofCluster.put(row.redisName(), text);
+            } else if (isPlain && row.scope() == SettingScope.SERVERS) {
+                limits.put(row.redisName(), text);
             }
-        }
+        });
         return limits.isEmpty()
                 ? store(ofCluster, isPlain)
                 : CompletableFuture.allOf(passOn(limits), store(ofCluster, true));

@@ -1,167 +1,181 @@
 package io.raftkv.kvserver.tools;
 
+import io.raftkv.config.ConfigBuilder;
+import io.raftkv.config.ConfigException;
+import io.raftkv.config.MemoryLimit;
+import io.raftkv.config.ServerConfig;
+import io.raftkv.config.SettingRow;
+import io.raftkv.config.SettingScope;
+import io.raftkv.config.units.Sizes;
 import io.raftkv.kvserver.command.CommandException;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
-import java.util.function.LongSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings that CONFIG returns and changes. {@code ServerSettings} lists them.
+ * The present {@link ServerConfig} of this server, as CONFIG returns and changes it. The rows of that record decide names, values and
+ * scopes. {@code ServerSettings} connects the values with their users.
  *
  * <p>Threads: filled by one thread before the server starts, then used by any.
  */
 final class Settings {
-    /** Checks a new value. */
-    @FunctionalInterface
-    interface Check {
-        /**
-         * Returns the task that changes the setting.
-         *
-         * @throws CommandException if the value is not allowed; the message says what is
-         */
-        Runnable check(String value) throws CommandException;
+    /** By the names in files and in Redis. */
+    private final SortedMap<String, SettingRow> rows = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+
+    private final SortedMap<String, Supplier<Object>> shown = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    private final RedisSettings withoutEffect = new RedisSettings();
+    private final List<User<?>> users = new ArrayList<>();
+    private final ServerConfig atStart;
+    private final long heapBytes;
+    private volatile ServerConfig present;
+
+    private record User<T>(Function<ServerConfig, T> value, Consumer<T> receiver, boolean needsFirst) {
+        void pass(ServerConfig config) {
+            receiver.accept(value.apply(config));
+        }
     }
 
-    /** @param check null if the setting cannot be changed */
-    private record Row(Supplier<String> value, @Nullable Check check) {}
-
-    private final SortedMap<String, Row> rows = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-
-    /** Adds a setting that cannot be changed. */
-    Settings add(String name, String value) {
-        return add(name, () -> value);
-    }
-
-    /** Adds a setting that cannot be changed by clients. */
-    Settings add(String name, Supplier<String> value) {
-        return put(name, new Row(value, null));
-    }
-
-    /** A setting of Redis replaces one of the configuration file whose name differs only in letter case. */
-    private Settings put(String name, Row row) {
-        rows.remove(name);
-        rows.put(name, row);
-        return this;
-    }
-
-    /** Adds a setting that can be changed. */
-    Settings add(String name, Supplier<String> value, Check check) {
-        return put(name, new Row(value, check));
-    }
-
-    /** Adds a setting of Redis of which RaftKV supports one value. Clients may set this value. */
-    Settings addOnly(String name, String only) {
-        return add(name, () -> only, value -> {
-            if (!value.equalsIgnoreCase(only)) {
-                throw new CommandException("RaftKV supports only '" + only + "'");
+    Settings(ServerConfig atStart, long heapBytes) {
+        this.atStart = atStart;
+        this.heapBytes = heapBytes;
+        this.present = atStart;
+        for (SettingRow row : ServerConfig.SETTINGS.rows()) {
+            for (String name : List.of(row.name(), row.redisName())) {
+                rows.put(name, row);
+                shown.put(name, () -> row.redisText(present));
             }
-            return () -> {};
-        });
-    }
-
-    /** Adds a setting that is one of two words. */
-    Settings add(String name, String off, String on, BooleanSupplier value, Consumer<Boolean> change) {
-        return add(name, () -> value.getAsBoolean() ? on : off, text -> {
-            if (!text.equalsIgnoreCase(off) && !text.equalsIgnoreCase(on)) {
-                throw new CommandException("argument must be '" + on + "' or '" + off + "'");
-            }
-            return () -> change.accept(text.equalsIgnoreCase(on));
-        });
-    }
-
-    /** Adds an integer that can be changed. */
-    Settings add(String name, long min, long max, LongSupplier value, LongConsumer change) {
-        return add(name, () -> Long.toString(value.getAsLong()), text -> inRange(integer(text), min, max, change));
-    }
-
-    static long integer(String text) throws CommandException {
-        if (!text.matches("-?\\d{1,18}")) {
-            throw new CommandException("argument couldn't be parsed into an integer");
         }
-        return Long.parseLong(text);
     }
 
-    static Runnable inRange(long number, long min, long max, LongConsumer change) throws CommandException {
-        if (number < min || number > max) {
-            throw new CommandException("argument must be between " + min + " and " + max + " inclusive");
-        }
-        return () -> change.accept(number);
+    /** Passes a value to its user at {@link #start}, and after each change. */
+    <T> void use(Function<ServerConfig, T> value, Consumer<T> receiver) {
+        users.add(new User<>(value, receiver, true));
     }
 
-    /** Reads a number of bytes, also with a unit, as in {@code 100mb}. */
-    static long bytes(String text) throws CommandException {
-        String lower = text.toLowerCase(Locale.ROOT);
-        String unit = lower.replaceFirst("^\\d{1,12}", "");
-        long factor =
-                switch (unit) {
-                    case "", "b" -> 1;
-                    case "k" -> 1_000;
-                    case "kb" -> 1 << 10;
-                    case "m" -> 1_000_000;
-                    case "mb" -> 1 << 20;
-                    case "g" -> 1_000_000_000;
-                    case "gb" -> 1 << 30;
-                    default -> 0;
-                };
-        if (factor == 0 || unit.length() == lower.length()) {
-            throw new CommandException("argument must be a memory value");
-        }
-        return factor * Long.parseLong(lower.substring(0, lower.length() - unit.length()));
+    /** Like {@link #use}, for a user that was created with the first value. */
+    <T> void useChanges(Function<ServerConfig, T> value, Consumer<T> receiver) {
+        users.add(new User<>(value, receiver, false));
     }
 
-    /** Returns the value of a setting that exists, in its shortest form. */
-    String value(String name) {
-        return Objects.requireNonNull(rows.get(name), name).value.get();
+    /** Sets what CONFIG GET returns for a name. Without a row of this name, clients cannot change it. */
+    void show(String name, Supplier<Object> value) {
+        shown.put(name, value);
     }
 
-    /** Visits all settings by name. */
+    synchronized void start() {
+        users.stream().filter(User::needsFirst).forEach(user -> user.pass(present));
+    }
+
+    ServerConfig atStart() {
+        return atStart;
+    }
+
+    /** Returns the row with this name in files or in Redis, in any letter case. */
+    @Nullable
+    SettingRow row(String name) {
+        return rows.get(name);
+    }
+
+    /** Visits all names with their values. */
     void forEach(BiConsumer<String, String> visitor) {
-        rows.forEach((name, row) -> visitor.accept(name, row.value.get()));
+        shown.forEach((name, value) -> visitor.accept(name, value.get().toString()));
+        withoutEffect.forEach(visitor);
     }
 
     /**
-     * Checks new values, and returns the task that changes the settings.
+     * Changes all settings at once, or none.
      *
      * @param changes pairs of a name and a value
+     * @return the rows among them, with the texts that give other servers the same change
      */
-    Runnable check(List<Map.Entry<String, String>> changes) throws CommandException {
-        Set<String> names = new HashSet<>();
+    synchronized Map<SettingRow, String> set(List<Map.Entry<String, String>> changes) throws CommandException {
         for (Map.Entry<String, String> change : changes) {
-            if (!rows.containsKey(change.getKey())) {
+            if (!shown.containsKey(change.getKey()) && !withoutEffect.has(change.getKey())) {
                 throw new CommandException(
                         "ERR Unknown option or number of arguments for CONFIG SET - '" + change.getKey() + "'");
             }
         }
+        ConfigBuilder<ServerConfig> builder = present.toBuilder();
+        Map<SettingRow, String> changed = new LinkedHashMap<>();
         List<Runnable> tasks = new ArrayList<>();
+        Set<String> names = new HashSet<>();
         for (Map.Entry<String, String> change : changes) {
             String name = change.getKey();
+            SettingRow row = rows.get(name);
+            if (row == null ? !withoutEffect.has(name) : row.scope() == SettingScope.START) {
+                throw failed(name, "can't set immutable config");
+            } else if (!names.add(row == null ? name.toLowerCase(Locale.ROOT) : row.name())) {
+                throw failed(name, "duplicate parameter");
+            }
             try {
-                Row row = rows.get(name);
-                Check check = row == null ? null : row.check;
-                if (check == null) {
-                    throw new CommandException("can't set immutable config");
-                } else if (!names.add(name.toLowerCase(Locale.ROOT))) {
-                    throw new CommandException("duplicate parameter");
+                if (row == null) {
+                    tasks.add(withoutEffect.check(name, change.getValue()));
+                } else {
+                    builder.set(row.name(), parse(row, change.getValue()));
+                    changed.put(row, change.getValue());
                 }
-                tasks.add(check.check(change.getValue()));
-            } catch (CommandException e) {
-                throw new CommandException(
-                        "ERR CONFIG SET failed (possibly related to argument '" + name + "') - " + e.getMessage());
+            } catch (IllegalArgumentException e) {
+                throw failed(name, e.getMessage());
             }
         }
-        return () -> tasks.forEach(Runnable::run);
+        replace(builder);
+        tasks.forEach(Runnable::run);
+        changed.replaceAll((row, text) -> restoresMemory(row, text) ? "0" : row.redisText(present));
+        return changed;
+    }
+
+    private void replace(ConfigBuilder<ServerConfig> builder) throws CommandException {
+        ServerConfig before = present;
+        try {
+            present = builder.build();
+        } catch (ConfigException e) {
+            throw failed(String.valueOf(e.key()), e.getMessage());
+        }
+        for (User<?> user : users) {
+            if (!user.value.apply(before).equals(user.value.apply(present))) {
+                user.pass(present);
+            }
+        }
+    }
+
+    /**
+     * Converts the argument of CONFIG SET.
+     *
+     * @throws IllegalArgumentException if the value is not allowed; the message is that of Redis
+     */
+    Object parse(SettingRow row, String text) {
+        if (restoresMemory(row, text)) {
+            return atStart.maxMemory();
+        }
+        Object value = row.parseRedis(text);
+        long most = heapBytes / 10 * 9;
+        if (value instanceof MemoryLimit limit && limit.bytes() > most) {
+            throw new IllegalArgumentException("argument must be between " + (1 << 20) + " and " + most + " inclusive");
+        }
+        return value;
+    }
+
+    /** Redis takes 0 for no limit. The heap is one, so each server returns to its own limit. */
+    private static boolean restoresMemory(SettingRow row, String text) {
+        try {
+            return row.name().equals("maxmemory") && Sizes.parse(text) == 0;
+        } catch (IllegalArgumentException noSize) {
+            return false; // A percentage, or a fault that the row reports.
+        }
+    }
+
+    private static CommandException failed(String name, @Nullable String reason) {
+        return new CommandException("ERR CONFIG SET failed (possibly related to argument '" + name + "') - " + reason);
     }
 }

@@ -41,7 +41,7 @@ final class SlowLogCommands {
             if (count < -1) {
                 throw new CommandException(BAD_COUNT);
             }
-            int most = count == -1 ? SlowLog.MAX_LENGTH : (int) Math.min(SlowLog.MAX_LENGTH, count);
+            int most = count == -1 ? Integer.MAX_VALUE : (int) Math.min(Integer.MAX_VALUE, count);
             reply.send(RespValue.array(log.last(most)));
         } catch (CommandException e) {
             reply.send(e.reply());

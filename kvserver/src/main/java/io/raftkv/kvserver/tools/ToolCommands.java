@@ -2,6 +2,7 @@ package io.raftkv.kvserver.tools;
 
 import io.raftkv.access.AclCommands;
 import io.raftkv.access.UserGate;
+import io.raftkv.config.ServerConfig;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.cluster.SharedSettings;
 import io.raftkv.kvserver.command.PlainDatabases;
@@ -30,7 +31,7 @@ import java.util.function.Supplier;
 public final class ToolCommands {
 
     private final ShardTable table;
-    private final Map<String, String> config;
+    private final ServerConfig config;
     private final CommandStatistics statistics;
     private final ServerActivity activity;
     private final Monitors monitors;
@@ -50,7 +51,7 @@ public final class ToolCommands {
     /** @param config the settings of the configuration file */
     public ToolCommands(
             LocalShards shards,
-            Map<String, String> config,
+            ServerConfig config,
             SharedSettings shared,
             CommandStatistics statistics,
             ServerActivity activity,
@@ -67,21 +68,12 @@ public final class ToolCommands {
         this.messages = messages;
         this.gate = gate;
         Settings all = ServerSettings.of(shards, config, statistics, activity, messages.notifier(), gate);
-        this.changes = new SettingChanges(
-                all, shared, messages.peers(), shards.table.memory().cache());
+        this.changes = new SettingChanges(all, shared, messages.peers());
         this.settings = new ConfigCommands(all, changes, new PasswordSetting(gate), statistics);
         this.plainClients = new PlainClientList(shards.levels, messages.peers());
-        this.zone = config.getOrDefault("zone", "");
-        this.sentinel = new Sentinel(
-                table,
-                plainPort(),
-                config.getOrDefault("master-name", "mymaster"),
-                messages.pubsub(),
-                this::dismissPlainClients);
-    }
-
-    private int plainPort() {
-        return Integer.parseInt(config.getOrDefault("plain", "0"));
+        this.zone = config.placement().zone();
+        this.sentinel =
+                new Sentinel(table, config.plain(), config.masterName(), messages.pubsub(), this::dismissPlainClients);
     }
 
     public Sentinel sentinel() {
@@ -103,7 +95,7 @@ public final class ToolCommands {
 
     /** The server is about to listen. Some settings need its connections. */
     public void opened() {
-        changes.follow();
+        changes.start();
     }
 
     /** Sets the source of RKV.METRICS. It may block for a moment. */
@@ -120,7 +112,7 @@ public final class ToolCommands {
     public void register(CommandTable rows, boolean isCluster, CommandHandler memoryUsage) {
 
         registerClient(rows, isCluster);
-        Handlers.add(rows, "info", info(isCluster, plainPort()));
+        Handlers.add(rows, "info", info(isCluster, config.plain()));
         rows.register(settings.table(isCluster));
         rows.register(new AclCommands(gate, rows).table());
         rows.register(new SlowLogCommands(statistics.slowLog()).table());

@@ -3,6 +3,7 @@ package io.raftkv.kvserver.migration;
 import io.netty.channel.EventLoop;
 import io.raftkv.access.AccessControl;
 import io.raftkv.access.AccessLog;
+import io.raftkv.config.ServerConfig;
 import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.apply.StoredCommands;
 import io.raftkv.kvserver.cluster.ClusterState;
@@ -40,7 +41,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 
 /** A KV server on simulated threads, network and disk, from its start to its crash. It has a replica of each shard in its map. */
 final class SimulatedServer implements ShardGroup.Listener {
@@ -101,7 +101,8 @@ final class SimulatedServer implements ShardGroup.Listener {
                 PeerConnector.PLAIN);
         LocalUsers users = new LocalUsers();
         AccessControl access = new AccessControl(users.present, users, new AccessLog(), false, false);
-        handler = new KvHandler(table, new Limits(1024, 1 << 16), Map.of(), access, new LocalSettings());
+        ServerConfig config = ServerConfig.builder().set("ip", table.self()).build();
+        handler = new KvHandler(table, new Limits(1024, 1 << 16), config, access, new LocalSettings());
         Migrator.start(table, cluster.sizes);
     }
 

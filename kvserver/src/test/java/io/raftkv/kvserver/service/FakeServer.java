@@ -5,6 +5,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.access.AccessControl;
 import io.raftkv.access.AccessLog;
 import io.raftkv.config.HostPort;
+import io.raftkv.config.ServerConfig;
 import io.raftkv.kvserver.apply.AnswerCodec;
 import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.cluster.ClusterFiles;
@@ -37,7 +38,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -149,8 +149,8 @@ final class FakeServer implements AutoCloseable {
             open(shard);
         }
         AccessControl access = new AccessControl(users.present, users, new AccessLog(), false, false);
-        Map<String, String> settings = Map.of("maxKeyBytes", "1024");
-        KvHandler handler = new KvHandler(table, limits, settings, access, this.settings);
+        ServerConfig config = ServerConfig.builder().set("ip", table.self()).build();
+        KvHandler handler = new KvHandler(table, limits, config, access, settings);
         handler.notifier().servePlainClients();
         RespLimits requests = limits.maxValueBytes() > 8 << 20 ? limits.ofRequests() : RespLimits.DEFAULT;
         server = RespServer.builder()

@@ -11,6 +11,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -93,6 +94,57 @@ class ToolCommandsTest {
         assertThat(call("CONFIG SET timeout 7 maxmemory 2mb")).isEqualTo(RespValue.ok());
         assertThat(call("CONFIG GET timeout").asMap().get("timeout")).hasToString("Bulk[7]");
         assertThat(server.table.memory().maxBytes()).isEqualTo(2 << 20);
+    }
+
+    private String setting(String name) throws Exception {
+        return call("CONFIG GET " + name).asList().get(1).asText();
+    }
+
+    @Test
+    void theClusterStoresTheFormThatEarlierReleasesRead() throws Exception {
+        assertThat(
+                        call(
+                                "CONFIG SET TIMEOUT 5m follower-reads true leaders TOGETHER slowlog-log-slower-than 1.5ms"
+                                        + " notify-keyspace-events off maxmemory-policy ALLKEYS-LRU maxclients 99 maxdisk-mb 1gb hz 20"))
+                .isEqualTo(RespValue.ok());
+        assertThat(server.settings.stored)
+                .isEqualTo(Map.of(
+                        "timeout", "300",
+                        "follower-reads", "yes",
+                        "leaders", "together",
+                        "slowlog-log-slower-than", "1500",
+                        "notify-keyspace-events", "",
+                        "maxmemory-policy", "allkeys-lru"));
+        assertThat(setting("maxdisk-mb")).isEqualTo("1024");
+        assertThat(setting("hz")).isEqualTo("20");
+    }
+
+    @Test
+    void theClusterStoresTheEventClassThatConfigGetHides() throws Exception {
+        call("CONFIG SET notify-keyspace-events KAn");
+        assertThat(setting("notify-keyspace-events")).isEqualTo("AK");
+        assertThat(server.settings.stored.get("notify-keyspace-events")).contains("n");
+    }
+
+    @Test
+    void bothNamesChangeOneSetting() throws Exception {
+        call("CONFIG SET maxConnections 77");
+        assertThat(setting("maxclients")).isEqualTo("77");
+        assertThat(call("CONFIG SET maxclients 5 maxConnections 6").errorMessage())
+                .endsWith("duplicate parameter");
+        assertThat(call("CONFIG SET proto-max-bulk-len 1mb").errorMessage()).endsWith("can't set immutable config");
+    }
+
+    @Test
+    void maxmemoryIsASizeOrAPartOfTheHeap() throws Exception {
+        long percent = server.table.memory().heapBytes() / 100;
+        call("CONFIG SET maxmemory 2m");
+        assertThat(setting("maxmemory")).isEqualTo("2000000");
+        call("CONFIG SET maxmemory 10%");
+        assertThat(server.table.memory().maxBytes()).isEqualTo(10 * percent);
+        assertThat(call("CONFIG SET maxmemory 9999gb").errorMessage()).contains("argument must be between");
+        call("CONFIG SET maxmemory 0");
+        assertThat(server.table.memory().maxBytes()).isEqualTo(70 * percent);
     }
 
     @Test

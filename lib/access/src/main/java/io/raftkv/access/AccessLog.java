@@ -116,10 +116,6 @@ public final class AccessLog {
         }
     }
 
-    public synchronized int maxLength() {
-        return maxLength;
-    }
-
     public synchronized void setMaxLength(int length) {
         maxLength = length;
         shorten();

@@ -6,8 +6,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects settings by their names in files, and builds a configuration record from them. A setting that is not set has its
- * default.
+ * Collects settings by their names in files or in Redis, and builds a configuration record from them. A setting that is not
+ * set has its default.
  *
  * <p>Threads: one at a time.
  *
@@ -35,14 +35,17 @@ public final class ConfigBuilder<C extends Record> {
      * @throws ConfigException if there is no such setting, or the value is not allowed
      */
     public ConfigBuilder<C> set(String name, Object value) {
-        values.put(name, table.row(name).parse(value));
-        lines.remove(name);
+        SettingRow row = table.row(name);
+        values.put(row.name(), row.parse(value));
+        lines.remove(row.name());
         return this;
     }
 
-    void put(String name, Object value, int line) {
-        values.put(name, value);
+    /** Returns the value that the setting had before, or null. */
+    @Nullable
+    Object put(String name, Object value, int line) {
         lines.put(name, line);
+        return values.put(name, value);
     }
 
     /**
@@ -51,7 +54,7 @@ public final class ConfigBuilder<C extends Record> {
      * @throws ConfigException if the setting has neither
      */
     public <T> T get(String name, Class<T> type) {
-        return type.cast(get(name));
+        return type.cast(get(table.row(name).name()));
     }
 
     Object get(String name) {

@@ -74,8 +74,19 @@ final class ConfigFile<C extends Record> {
             throw wrong(root, "is not the root of " + table.title() + "; allowed: <" + wrapper + ">");
         }
         ConfigBuilder<C> builder = new ConfigBuilder<>(table, file, root.line());
-        found.forEach((name, nodes) ->
-                builder.put(name, value(table.row(name), nodes), nodes.get(0).line()));
+        found.forEach((name, nodes) -> {
+            SettingRow row = table.row(name);
+            Object value = value(row, nodes);
+            ConfigNode node = nodes.get(0);
+            Object ofOtherName = builder.put(row.name(), value, node.line());
+            if (ofOtherName != null && !ofOtherName.equals(value)) {
+                String other = name.equals(row.name()) ? row.redisName() : row.name();
+                throw wrong(
+                        node,
+                        "is another name of " + other + ", which has the value " + ofOtherName
+                                + "; remove one of the two");
+            }
+        });
         return builder;
     }
 
@@ -150,7 +161,7 @@ final class ConfigFile<C extends Record> {
         try {
             return row.parseItem(node.text());
         } catch (ConfigException e) {
-            throw e.at(file, node.line());
+            throw e.as(node.key()).at(file, node.line());
         }
     }
 

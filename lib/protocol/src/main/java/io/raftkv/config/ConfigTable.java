@@ -4,6 +4,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -28,6 +29,8 @@ public final class ConfigTable<C extends Record> {
     private final List<String> wrappers;
     private final Map<String, Function<ConfigBuilder<C>, @Nullable Object>> derived;
     private final Map<String, SettingRow> rows = new LinkedHashMap<>();
+    /** The rows by their names in files and in Redis. */
+    private final Map<String, SettingRow> byAnyName = new HashMap<>();
 
     /**
      * Reads the annotations of a record.
@@ -58,6 +61,8 @@ public final class ConfigTable<C extends Record> {
             } else {
                 SettingRow row = new SettingRow(component, setting, value);
                 rows.put(row.name(), row);
+                byAnyName.put(row.name(), row);
+                byAnyName.put(row.redisName(), row);
             }
         }
     }
@@ -68,7 +73,7 @@ public final class ConfigTable<C extends Record> {
     }
 
     SettingRow row(String name) {
-        SettingRow row = rows.get(name);
+        SettingRow row = byAnyName.get(name);
         if (row == null) {
             throw new ConfigException(name, "is unknown; allowed: " + names());
         }
@@ -76,7 +81,7 @@ public final class ConfigTable<C extends Record> {
     }
 
     boolean has(String name) {
-        return rows.containsKey(name);
+        return byAnyName.containsKey(name);
     }
 
     String names() {
@@ -179,8 +184,11 @@ public final class ConfigTable<C extends Record> {
 
     /** Returns the section of the reference page on this kind of file. */
     public String reference() {
-        String head = "| setting | type | default | allowed | meaning |\n|---|---|---|---|---|\n";
-        String body = rows.values().stream().map(SettingRow::reference).collect(Collectors.joining("\n", "", "\n"));
+        boolean withScope = rows.values().stream().anyMatch(row -> row.scope() != SettingScope.START);
+        String head = "| setting | type | default | allowed | " + (withScope ? "scope | " : "") + "meaning |\n"
+                + "|---".repeat(withScope ? 6 : 5) + "|\n";
+        String body =
+                rows.values().stream().map(row -> row.reference(withScope)).collect(Collectors.joining("\n", "", "\n"));
         String capital = title.substring(0, 1).toUpperCase(Locale.ROOT) + title.substring(1);
         String path = wrappers.stream().map(wrapper -> "<" + wrapper + ">").collect(Collectors.joining());
         return "## " + capital + "\n\nIn XML, inside `" + path + "`.\n\n" + head + body;

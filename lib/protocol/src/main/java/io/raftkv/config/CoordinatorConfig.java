@@ -1,5 +1,7 @@
 package io.raftkv.config;
 
+import io.raftkv.config.units.In;
+import io.raftkv.config.units.Unit;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -80,6 +82,7 @@ public record CoordinatorConfig(
                 min = 200,
                 max = 600_000,
                 defaultValue = "2000")
+        @In(Unit.MILLISECONDS)
         int sessionTimeoutMs,
 
         @Setting(
@@ -99,6 +102,7 @@ public record CoordinatorConfig(
                 min = 1,
                 max = 1_000_000,
                 defaultValue = "10000")
+        @RedisName("maxclients")
         int maxConnections,
 
         TlsSettings tls,

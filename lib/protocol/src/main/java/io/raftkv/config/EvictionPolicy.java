@@ -21,6 +21,9 @@ public enum EvictionPolicy {
     /** Those that expire next. */
     VOLATILE_TTL;
 
+    static final String IN_ORDER_OF_REDIS = "volatile-lru, volatile-lfu, volatile-random, volatile-ttl, volatile-lrm,"
+            + " allkeys-lru, allkeys-lfu, allkeys-random, allkeys-lrm, noeviction";
+
     /**
      * Reads a name, in any letter case.
      *
@@ -30,10 +33,8 @@ public enum EvictionPolicy {
         return Stream.of(values())
                 .filter(policy -> policy.toString().equalsIgnoreCase(text))
                 .findFirst()
-                .orElseThrow(
-                        () -> new IllegalArgumentException(
-                                "argument(s) must be one of the following: volatile-lru, volatile-lfu, volatile-random,"
-                                        + " volatile-ttl, volatile-lrm, allkeys-lru, allkeys-lfu, allkeys-random, allkeys-lrm, noeviction"));
+                .orElseThrow(() ->
+                        new IllegalArgumentException("argument(s) must be one of the following: " + IN_ORDER_OF_REDIS));
     }
 
     /** Returns whether only keys with a deadline are removed. */

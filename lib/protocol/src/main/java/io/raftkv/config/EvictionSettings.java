@@ -1,5 +1,8 @@
 package io.raftkv.config;
 
+import io.raftkv.config.units.In;
+import io.raftkv.config.units.Unit;
+
 /**
  * Whether a KV server removes keys when it is full.
  *
@@ -8,18 +11,18 @@ package io.raftkv.config;
 public record EvictionSettings(
         @Setting(
                 name = "maxmemory-policy",
-                text =
-                        "Which keys are removed to stay below `maxmemory`, as in Redis. A value of `CONFIG SET` replaces it in the whole"
-                                + " cluster, also after restarts.",
+                text = "Which keys are removed to stay below `maxmemory`, as in Redis.",
                 defaultValue = "noeviction")
+        @Changeable(SettingScope.CLUSTER)
         EvictionPolicy maxmemoryPolicy,
 
         @Setting(
                 name = "maxmemory-policy-overrides",
                 text =
                         "The databases that have another policy, so that a cache and a job queue can share a cluster. `cluster` stands"
-                                + " for the keys of cluster clients. `CONFIG SET` changes it as it does `maxmemory-policy`.",
+                                + " for the keys of cluster clients.",
                 defaultValue = "none")
+        @Changeable(SettingScope.CLUSTER)
         DatabasePolicies maxmemoryPolicyOverrides,
 
         @Setting(
@@ -27,6 +30,8 @@ public record EvictionSettings(
                 text =
                         "With the engine `rocksdb`: the MiB of keys and values above which the policy removes keys. With 0 it removes none.",
                 defaultValue = "0")
+        @In(Unit.MEBIBYTES)
+        @Changeable(SettingScope.SERVERS)
         int maxdiskMb) {
     /** Removes no key. */
     public static final EvictionSettings NONE =

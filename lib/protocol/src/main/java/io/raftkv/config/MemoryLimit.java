@@ -1,8 +1,6 @@
 package io.raftkv.config;
 
-import java.util.Locale;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import io.raftkv.config.units.Sizes;
 
 /**
  * A limit for memory, in percent of the heap or in bytes.
@@ -13,16 +11,16 @@ import java.util.regex.Pattern;
  * @param bytes at least 1 MiB; 0 if the limit is in percent
  */
 public record MemoryLimit(int percent, long bytes) {
-    private static final Pattern TEXT = Pattern.compile("([0-9]{1,15})(%|kb|mb|gb|)");
     private static final int MAX_PERCENT = 90;
-    static final String ALLOWED = "allowed: 1% to " + MAX_PERCENT
-            + "% of the heap, or a number of bytes from 1mb on, with the unit kb, mb, gb or none";
+    static final String ALLOWED = "allowed: 1% to " + MAX_PERCENT + "% of the heap, or a size from 1mb on";
 
     /** Checks the range. */
     public MemoryLimit {
         boolean isPercent = percent >= 1 && percent <= MAX_PERCENT && bytes == 0;
         if (!isPercent && (percent != 0 || bytes < 1 << 20)) {
-            throw new IllegalArgumentException(percent + "% and " + bytes + " bytes; " + ALLOWED);
+            String value =
+                    percent == 0 ? bytes + " bytes" : percent + "%" + (bytes == 0 ? "" : " with " + bytes + " bytes");
+            throw new IllegalArgumentException(value + " is out of range; " + ALLOWED);
         }
     }
 
@@ -37,22 +35,17 @@ public record MemoryLimit(int percent, long bytes) {
      * @throws IllegalArgumentException if the text has another form; the message lists the allowed forms
      */
     public static MemoryLimit parse(String text) {
-        Matcher matcher = TEXT.matcher(text.toLowerCase(Locale.ROOT));
-        if (!matcher.matches()) {
-            throw new IllegalArgumentException("'" + text + "' is not an amount of memory; " + ALLOWED);
+        if (text.matches("0*[0-9]{1,9}%")) {
+            return percent(Integer.parseInt(text.substring(0, text.length() - 1)));
         }
-        long number = Long.parseLong(matcher.group(1));
+        long bytes;
         try {
-            return switch (matcher.group(2)) {
-                case "%" -> new MemoryLimit(Math.toIntExact(number), 0);
-                case "kb" -> new MemoryLimit(0, Math.multiplyExact(number, 1L << 10));
-                case "mb" -> new MemoryLimit(0, Math.multiplyExact(number, 1L << 20));
-                case "gb" -> new MemoryLimit(0, Math.multiplyExact(number, 1L << 30));
-                default -> new MemoryLimit(0, number);
-            };
-        } catch (ArithmeticException e) {
-            throw new IllegalArgumentException("'" + text + "' is too large; " + ALLOWED, e);
+            bytes = Sizes.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw new SettingType.Refusal(
+                    e.getMessage() + "; " + ALLOWED + ", such as 512mb or 2gb", "argument must be a memory value");
         }
+        return new MemoryLimit(0, bytes);
     }
 
     /** Returns the limit in bytes for a heap of {@code heapBytes}, at most 90 percent of the heap. */

@@ -25,6 +25,6 @@ public record PlacementSettings(
 
     /** Returns whether a server can have this zone. The empty text stands for none. */
     public static boolean isZone(String text) {
-        return text.isEmpty() || SettingRow.isName(text);
+        return text.isEmpty() || SettingType.isName(text);
     }
 }

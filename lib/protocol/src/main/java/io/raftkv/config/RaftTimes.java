@@ -1,5 +1,8 @@
 package io.raftkv.config;
 
+import io.raftkv.config.units.In;
+import io.raftkv.config.units.Unit;
+
 /**
  * The Raft timing of a coordinator node or a KV server.
  *
@@ -11,6 +14,7 @@ public record RaftTimes(
                 min = 10,
                 max = 10_000,
                 defaultValue = "100") // Ten times the worst round trip of a LAN.
+        @In(Unit.MILLISECONDS)
         int heartbeatMs,
 
         @Setting(
@@ -20,6 +24,7 @@ public record RaftTimes(
                 min = 50,
                 max = 60_000,
                 defaultValue = "600")
+        @In(Unit.MILLISECONDS)
         int electionMinMs,
 
         @Setting(
@@ -27,6 +32,7 @@ public record RaftTimes(
                 min = 50,
                 max = 120_000,
                 defaultValue = "1200")
+        @In(Unit.MILLISECONDS)
         int electionMaxMs) {
     /** Checks that the times fit together. */
     public RaftTimes {

@@ -1,5 +1,7 @@
 package io.raftkv.config;
 
+import io.raftkv.config.units.In;
+import io.raftkv.config.units.Unit;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -49,6 +51,7 @@ public record ServerConfig(
                 min = 200,
                 max = 600_000,
                 defaultValue = "2000")
+        @In(Unit.MILLISECONDS)
         int sessionTimeoutMs,
 
         @Setting(
@@ -56,9 +59,10 @@ public record ServerConfig(
                 min = 100,
                 max = 60_000,
                 defaultValue = "10000")
+        @In(Unit.MILLISECONDS)
         int requestTimeoutMs,
 
-        @Setting(text = "The largest key in bytes.", min = 1, max = MIB, defaultValue = "65536")
+        @Setting(text = "The largest key in bytes.", min = 1, max = MIB, defaultValue = "65536") @In(Unit.BYTES)
         int maxKeyBytes,
 
         @Setting(
@@ -67,14 +71,18 @@ public record ServerConfig(
                 min = 1,
                 max = 512 * MIB,
                 defaultValue = "" + 512 * MIB)
+        @In(Unit.BYTES)
+        @RedisName("proto-max-bulk-len")
         int maxValueBytes,
 
         @Setting(
                 name = "maxmemory",
                 text =
                         "Memory for data and for pending requests. Above it, writes that need memory are refused with `OOM`,"
-                                + " unless `maxmemory-policy` removes keys. Reads and deletes continue. The rest of the heap is needed to serve.",
+                                + " unless `maxmemory-policy` removes keys. Reads and deletes continue. The rest of the heap is needed to serve."
+                                + " `CONFIG SET maxmemory 0` restores the value of the start.",
                 defaultValue = "70%")
+        @Changeable(SettingScope.SERVERS)
         MemoryLimit maxMemory,
 
         @Setting(
@@ -92,6 +100,7 @@ public record ServerConfig(
                 min = 1_000,
                 max = 86_400_000,
                 defaultValue = "600000")
+        @In(Unit.MILLISECONDS)
         int clientSessionTtlMs,
 
         // The default is no limit in practice.
@@ -103,6 +112,7 @@ public record ServerConfig(
                 min = 64 * 1024,
                 max = 1024 * MIB,
                 defaultValue = "" + 1024 * MIB)
+        @In(Unit.BYTES)
         int fillBytesPerSecond,
 
         RaftTimes raft,
@@ -116,6 +126,8 @@ public record ServerConfig(
                 min = 1,
                 max = 1_000_000,
                 defaultValue = "10000")
+        @RedisName("maxclients")
+        @Changeable(SettingScope.SERVER)
         int maxConnections,
 
         @Setting(
@@ -124,14 +136,14 @@ public record ServerConfig(
                                 + " one event loop.",
                 max = 256,
                 defaultValue = "0")
+        @RedisName("io-threads")
         int ioThreads,
 
         @Setting(
                 name = "notify-keyspace-events",
-                text =
-                        "The changes of keys that this server publishes to its clients, as in Redis. A value of `CONFIG SET`"
-                                + " replaces it in the whole cluster, also after restarts.",
+                text = "The changes of keys that this server publishes to its clients, as in Redis.",
                 defaultValue = "off")
+        @Changeable(SettingScope.CLUSTER)
         EventClasses keyspaceEvents,
 
         @Setting(
@@ -189,9 +201,12 @@ public record ServerConfig(
                 name = "follower-reads",
                 text =
                         "Whether this server serves the reads of its plain port from its own replica. They stay linearizable. This takes load off the"
-                                + " leader. `CONFIG SET follower-reads yes` or `no` replaces it in the whole cluster, also after restarts.",
+                                + " leader.",
                 defaultValue = "false")
-        boolean followerReads) {
+        @Changeable(SettingScope.CLUSTER)
+        boolean followerReads,
+
+        OperationSettings operation) {
     static final int MIB = 1024 * 1024;
     static final int DEFAULT_WRITE_STEPS = 1_000_000_000;
     static final String DEFAULT_WRITE_BYTES = "85%";
@@ -213,6 +228,70 @@ public record ServerConfig(
         if (coordinators.isEmpty()) {
             throw new ConfigException("coordinator", "is missing; allowed: at least one address");
         }
+    }
+
+    /** Creates a configuration with the default {@link OperationSettings}. Prefer {@link #builder}. */
+    public ServerConfig(
+            HostPort listen,
+            HostPort announce,
+            Path data,
+            List<HostPort> coordinators,
+            String service,
+            int sessionTimeoutMs,
+            int requestTimeoutMs,
+            int maxKeyBytes,
+            int maxValueBytes,
+            MemoryLimit maxMemory,
+            StorageEngine engine,
+            int clientSessionTtlMs,
+            int fillBytesPerSecond,
+            RaftTimes raft,
+            DefaultPassword password,
+            int maxConnections,
+            int ioThreads,
+            EventClasses keyspaceEvents,
+            boolean shareKeyspaceEvents,
+            int plain,
+            String masterName,
+            TlsSettings tls,
+            AdminAddress admin,
+            boolean insecure,
+            int maxWriteSteps,
+            MemoryLimit maxWriteBytes,
+            EvictionSettings eviction,
+            PlacementSettings placement,
+            boolean followerReads) {
+        this(
+                listen,
+                announce,
+                data,
+                coordinators,
+                service,
+                sessionTimeoutMs,
+                requestTimeoutMs,
+                maxKeyBytes,
+                maxValueBytes,
+                maxMemory,
+                engine,
+                clientSessionTtlMs,
+                fillBytesPerSecond,
+                raft,
+                password,
+                maxConnections,
+                ioThreads,
+                keyspaceEvents,
+                shareKeyspaceEvents,
+                plain,
+                masterName,
+                tls,
+                admin,
+                insecure,
+                maxWriteSteps,
+                maxWriteBytes,
+                eviction,
+                placement,
+                followerReads,
+                OperationSettings.DEFAULT);
     }
 
     /** Creates a configuration with the default limits of writes, and without eviction and zone. Prefer {@link #builder}. */

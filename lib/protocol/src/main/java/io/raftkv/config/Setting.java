@@ -7,7 +7,8 @@ import java.lang.annotation.Target;
 
 /**
  * Describes one setting at its record component. The Java type of the component decides which texts are allowed.
- * {@link ConfigTable} derives everything else: file formats, checks, defaults, command-line options and the reference page.
+ * {@link ConfigTable} derives everything else: file formats, checks, defaults, command-line options, {@code CONFIG} and the
+ * reference page. The settings of RaftKV may also have {@code @In} for a unit, {@code @RedisName} and {@code @Changeable}.
  */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.RECORD_COMPONENT)

@@ -1,16 +1,13 @@
 package io.raftkv.config;
 
 import java.lang.reflect.RecordComponent;
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,12 +16,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: immutable.
  */
 public final class SettingRow {
-    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
     private static final Pattern CAPITAL = Pattern.compile("(?=[A-Z])");
 
     private final String name;
+    private final String redisName;
     private final String option;
-    private final Type type;
+    private final SettingScope scope;
+    private final SettingType type;
     private final @Nullable Object defaultValue;
     private final boolean isRequired;
     /** The value of an optional setting that is absent; null if the setting is not optional. */
@@ -34,23 +32,17 @@ public final class SettingRow {
     private final String text;
     private final UnaryOperator<Object> accessor;
 
-    /**
-     * How texts become values of one Java type.
-     *
-     * @param words the type on the reference page
-     * @param label stands for a value in the help of the command line
-     * @param allowed ends error messages
-     * @param parser throws {@link IllegalArgumentException} with a message that ends with {@code allowed}
-     */
-    private record Type(String words, String label, String allowed, Function<String, Object> parser) {}
-
     /** @param accessor returns the value of the setting in a configuration record */
     SettingRow(RecordComponent component, Setting setting, UnaryOperator<Object> accessor) {
         this.accessor = accessor;
         name = nameOf(component, setting);
         option = "--" + CAPITAL.matcher(component.getName()).replaceAll("-").toLowerCase(Locale.ROOT);
         absent = setting.optional() ? absent(component.getType()) : null;
-        type = absent instanceof Path ? file() : type(component.getType(), setting.min(), setting.max());
+        RedisName ofRedis = component.getAnnotation(RedisName.class);
+        redisName = ofRedis == null ? name : ofRedis.value();
+        Changeable changeable = component.getAnnotation(Changeable.class);
+        scope = changeable == null ? SettingScope.START : changeable.value();
+        type = SettingType.of(component, setting);
         text = setting.text();
         defaultValue = setting.defaultValue().isEmpty() ? absent : parse(setting.defaultValue());
         isRequired = defaultValue == null && setting.derived().isEmpty();
@@ -72,114 +64,19 @@ public final class SettingRow {
         };
     }
 
-    private static Type type(Class<?> type, int min, int max) {
-        return switch (type.getSimpleName()) {
-            case "int" -> integer(min, max);
-            case "boolean" -> flag();
-            case "String" -> shortName();
-            case "Path" -> folder();
-            case "Secret" -> new Type("password", "PASSWORD", "allowed: any text", Secret::of);
-            case "MemoryLimit" -> new Type("memory", "SIZE", MemoryLimit.ALLOWED, MemoryLimit::parse);
-            case "EventClasses" -> new Type("letters", "LETTERS", EventClasses.ALLOWED, EventClasses::parse);
-            case "TlsProtocols" -> new Type("versions", "VERSIONS", TlsProtocols.ALLOWED, TlsProtocols::parse);
-            case "DatabasePolicies" ->
-                new Type("policies", "N=POLICY,...", DatabasePolicies.ALLOWED, DatabasePolicies::parse);
-            case "HostPort" -> new Type("address", "ip:port", HostPort.ALLOWED, HostPort::parse);
-            case "AdminAddress" -> new Type("address", "ip:port", AdminAddress.ALLOWED, AdminAddress::parse);
-            case "List" -> new Type("addresses, repeated", "ip:port,...", HostPort.ALLOWED, SettingRow::remoteAddress);
-            default -> choice(type);
-        };
-    }
-
-    private static Type integer(int min, int max) {
-        String allowed = "allowed: a whole number from " + min + " to " + max;
-        return new Type("whole number", "N", allowed, text -> {
-            if (text.matches("-?[0-9]{1,10}")) {
-                long value = Long.parseLong(text);
-                if (value >= min && value <= max) {
-                    return (int) value;
-                }
-                throw new IllegalArgumentException(value + " is out of range; " + allowed);
-            }
-            throw new IllegalArgumentException("'" + text + "' is not a whole number; " + allowed);
-        });
-    }
-
-    private static Type flag() {
-        String allowed = "allowed: true or false";
-        return new Type("flag", "", allowed, text -> {
-            if (text.equals("true") || text.equals("false")) {
-                return text.equals("true");
-            }
-            throw new IllegalArgumentException("'" + text + "' is neither true nor false; " + allowed);
-        });
-    }
-
-    private static Type choice(Class<?> type) {
-        Object[] values = type.getEnumConstants();
-        if (values == null) {
-            throw new IllegalArgumentException("there are no settings of type " + type);
-        }
-        String allowed = "allowed: " + join(" or ", values);
-        return new Type("word", join("|", values), allowed, text -> {
-            for (Object value : values) {
-                if (value.toString().equals(text)) {
-                    return value;
-                }
-            }
-            throw new IllegalArgumentException("'" + text + "' is unknown; " + allowed);
-        });
-    }
-
-    private static String join(String separator, Object[] values) {
-        return Stream.of(values).map(Object::toString).collect(Collectors.joining(separator));
-    }
-
-    static boolean isName(String text) {
-        return NAME.matcher(text).matches();
-    }
-
-    private static Type shortName() {
-        String allowed = "allowed: 1 to 64 letters, digits, '.', '-', '_', the first a letter or digit";
-        return new Type("name", "NAME", allowed, text -> {
-            if (isName(text)) {
-                return text;
-            }
-            throw new IllegalArgumentException("'" + text + "' is not a name; " + allowed);
-        });
-    }
-
-    private static Type folder() {
-        return path("folder", "DIR");
-    }
-
-    private static Type file() {
-        return path("file", "FILE");
-    }
-
-    private static Type path(String words, String label) {
-        String allowed = "allowed: a path";
-        return new Type(words, label, allowed, text -> {
-            try {
-                return Path.of(text);
-            } catch (InvalidPathException e) {
-                throw new IllegalArgumentException(
-                        "'" + text + "' is not a path: " + e.getReason() + "; " + allowed, e);
-            }
-        });
-    }
-
-    private static HostPort remoteAddress(String text) {
-        HostPort address = HostPort.parse(text);
-        if (address.port() == 0) {
-            throw new IllegalArgumentException("'" + text + "' has port 0; a port from 1 to 65535 is allowed");
-        }
-        return address;
-    }
-
     /** Returns the name in files. */
     public String name() {
         return name;
+    }
+
+    /** Returns the name in Redis, which is accepted too. It is {@link #name} unless Redis has another one. */
+    public String redisName() {
+        return redisName;
+    }
+
+    /** Returns what {@code CONFIG SET} changes. */
+    public SettingScope scope() {
+        return scope;
     }
 
     /** Returns the name on the command line, such as {@code --cluster-size}. */
@@ -263,6 +160,31 @@ public final class SettingRow {
         }
     }
 
+    /**
+     * Converts the argument of {@code CONFIG SET}. It may be all that a file allows, and empty where Redis allows that.
+     *
+     * @throws IllegalArgumentException if the value is not allowed; the message is that of Redis
+     */
+    public Object parseRedis(String argument) {
+        try {
+            return argument.isEmpty() && absent != null ? absent : type.parser().apply(argument);
+        } catch (SettingType.Refusal e) {
+            throw new IllegalArgumentException(e.ofRedis, e);
+        }
+    }
+
+    /**
+     * Returns the value in a configuration as Redis would write it, and a number without a unit. Earlier releases read this form
+     * when the cluster stores it. A setting that cannot change keeps the form of files.
+     */
+    public String redisText(Record config) {
+        Object value = valueIn(config);
+        if (scope != SettingScope.START && value instanceof Boolean isOn) {
+            return isOn ? "yes" : "no";
+        }
+        return value instanceof EventClasses classes ? classes.letters() : textOf(value);
+    }
+
     /** Returns the text that {@link #parse} converts to this value. */
     static String textOf(Object value) {
         return value instanceof List<?> list
@@ -270,9 +192,15 @@ public final class SettingRow {
                 : value.toString();
     }
 
-    /** Returns the row on the reference page. */
-    String reference() {
-        String range = allowed().replaceFirst("^allowed: ", "").replace("|", "\\|");
-        return "| `" + name + "` | " + type.words() + " | " + defaultText + " | " + range + " | " + text + " |";
+    /** Returns the row on the reference page. The head of the page explains addresses and names. */
+    String reference(boolean withScope) {
+        String range = allowed()
+                .replace(HostPort.ALLOWED, "host:port")
+                .replace(SettingType.NAME_ALLOWED, "a name")
+                .replaceFirst("^allowed: ", "")
+                .replace("|", "\\|");
+        return "| `" + name + "` | " + type.words() + " | " + defaultText + " | " + range + " | "
+                + (withScope ? scope.name().toLowerCase(Locale.ROOT) + " | " : "") + text
+                + (redisName.equals(name) ? "" : " Also named `" + redisName + "`.") + " |";
     }
 }

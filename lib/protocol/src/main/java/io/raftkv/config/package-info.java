@@ -3,8 +3,8 @@
  *
  * <p>Each setting is declared once: as a component of a configuration record, with the annotation {@link
  * io.raftkv.config.Setting}. {@link io.raftkv.config.ConfigTable} derives from it how XML and YAML files are read, the range
- * checks and defaults, the options of the command line, and the reference page {@code config/REFERENCE.md}. Unknown and
- * repeated settings are errors.
+ * checks and defaults, the options of the command line, {@code CONFIG}, and the reference page {@code config/REFERENCE.md}.
+ * Unknown and repeated settings are errors.
  *
  * <p>Threads: immutable, or confined to the thread that reads the configuration.
  */

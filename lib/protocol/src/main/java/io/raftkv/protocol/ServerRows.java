@@ -78,7 +78,7 @@ final class ServerRows {
                         "Changes the users of the whole cluster. There is no ACL file. [protocol.md](protocol.md#users) has the details.")
                 .keyless("config", -2, "Returns and changes settings.")
                 .differs(
-                        "`maxmemory` and `maxclients` belong to one server, until its restart. Other changes reach the whole cluster, and outlast restarts.")
+                        "The [scope](../config/REFERENCE.md#scopes) of a setting says which servers a change reaches, and whether it outlasts restarts. `REWRITE` is not supported.")
                 .keyless("slowlog", -2, "Returns slow commands.")
                 .keyless("latency", -2, "Returns how long commands took.")
                 .keyless("monitor", 1, "Returns all commands that this server receives.", ADMIN)
