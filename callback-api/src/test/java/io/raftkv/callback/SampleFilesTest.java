@@ -34,7 +34,7 @@ class SampleFilesTest {
             | value | form |
             |---|---|
             | size | A whole number, or with a unit as in Redis: `k`, `m`, `g` are powers of 1000, and `kb`, `mb`, `gb` powers of 1024 |
-            | time | A number, or with a unit: `us`, `ms`, `s`, `m`, `h`, `d`, as in `1.5s` |
+            | time | A whole number, or with a unit: `us`, `ms`, `s`, `m`, `h`, `d`, as in `1.5s` |
             | flag | `true` or `yes`, `false` or `no` |
             | address | `host:port`, `:port` for 127.0.0.1, or `[IPv6 address]:port` |
             | name | 1 to 64 letters, digits, `.`, `-`, `_`, the first a letter or digit |

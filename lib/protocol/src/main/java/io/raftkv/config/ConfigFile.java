@@ -41,7 +41,7 @@ final class ConfigFile<C extends Record> {
         }
     }
 
-    /** Adds to a fault the first character that the user cannot see, if there is one that may have caused it. */
+    /** Adds to a fault a cause that the user may overlook: a character that cannot be seen, or a fence of Markdown. */
     private ConfigException explained(ConfigException fault, byte[] content) {
         List<String> lines;
         try {
@@ -53,6 +53,9 @@ final class ConfigFile<C extends Record> {
         boolean isSyntax = fault.key() == null;
         for (int number = 1; number <= lines.size(); number++) {
             String line = lines.get(number - 1).replaceAll("'[^']*'|\"[^\"]*\"|(^|\\s)#.*|<!--.*", "");
+            if (isSyntax && line.strip().startsWith("```")) {
+                return fault.with("line " + number + " is a fence of Markdown; remove it");
+            }
             OptionalInt odd = line.stripTrailing()
                     .codePoints()
                     .filter(character -> TextFile.isInvisible(character) || isSyntax && isYaml() && character == '\t')

@@ -108,6 +108,12 @@ class TypedFilesTest {
     }
 
     @Test
+    void aFenceThatWasCopiedFromMarkdownIsNamed() {
+        assertThatThrownBy(() -> yaml("```yaml\n" + YAML + "```\n"))
+                .hasMessageEndingWith("; line 1 is a fence of Markdown; remove it");
+    }
+
+    @Test
     void aCharacterThatCannotBeSeenIsNamed() {
         assertThatThrownBy(() -> yaml(YAML + "member:\n\t- :1\n")).hasMessageEndingWith("; line 4 contains a tab");
         assertThatThrownBy(() -> yaml(YAML.replace(": ", ":\u00a0")))
