@@ -88,8 +88,8 @@ final class ChannelStack {
         // frames to all other peers.
         bundler.useSingleSenderThread(false);
         tcp.setBundler(bundler);
+        tcp.setSocketFactory(new NodeSockets(peerKey));
         if (peerKey != null) {
-            tcp.setSocketFactory(new MemberSockets(peerKey));
             // Replaces FD_SOCK2, whose port cannot use TLS.
             tcp.enableSuspectEvents(true);
         }

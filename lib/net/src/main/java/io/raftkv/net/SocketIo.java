@@ -1,5 +1,6 @@
 package io.raftkv.net;
 
+import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
@@ -49,6 +50,14 @@ public final class SocketIo {
     /** Creates event loops, which the caller closes. */
     public static EventLoopGroup newLoops(int threads, ThreadFactory factory) {
         return new MultiThreadIoEventLoopGroup(threads, factory, Selected.TYPE.newFactory());
+    }
+
+    /**
+     * Prepares an outgoing connection on these loops. The system chooses its local port, which may be that of a server that does not
+     * listen yet. {@code SO_REUSEADDR} lets the server listen there nevertheless, also in the minute after the connection has ended.
+     */
+    public static Bootstrap client(EventLoopGroup loops) {
+        return new Bootstrap().group(loops).channel(clientChannel(loops)).option(ChannelOption.SO_REUSEADDR, true);
     }
 
     /** Returns the class of client sockets that fits the loops, which can be those of another program. */

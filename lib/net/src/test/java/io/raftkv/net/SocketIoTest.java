@@ -15,6 +15,7 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.local.LocalIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.raftkv.testkit.FreePorts;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.NoRouteToHostException;
@@ -76,14 +77,17 @@ class SocketIoTest {
                     .group(loops)
                     .channel(SocketIo.serverChannel(loops))
                     .childHandler(idle);
-            Bootstrap client = new Bootstrap()
-                    .group(loops.next())
-                    .channel(SocketIo.clientChannel(loops.next()))
-                    .handler(idle);
+            Bootstrap client = SocketIo.client(loops.next()).handler(idle);
             Channel listener = server.bind("127.0.0.1", 0).sync().channel();
             SocketAddress address = listener.localAddress();
             Channel connection = client.connect(address).sync().channel();
             assertThat(connection.remoteAddress()).isEqualTo(address);
+            // Other connections may share a port that the system has chosen, so this one has a port of its own.
+            SocketAddress local = new InetSocketAddress("127.0.0.1", FreePorts.next());
+            client.connect(address, local).sync();
+            assertThat(server.bind(local).awaitUninterruptibly().cause())
+                    .as("a server at the port of a connection")
+                    .isNull();
 
             ChannelFuture taken = server.bind(address).awaitUninterruptibly();
             assertThat(SocketIo.reason(taken.cause())).isEqualTo("Address already in use");

@@ -1,6 +1,5 @@
 package io.raftkv.resp;
 
-import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelOption;
@@ -132,9 +131,7 @@ public final class RespClient implements AutoCloseable {
             Options options,
             CompletableFuture<RespClient> result) {
         ClientHandler handler = new ClientHandler(server, options);
-        ChannelFuture connecting = new Bootstrap()
-                .group(loop)
-                .channel(SocketIo.clientChannel(loop))
+        ChannelFuture connecting = SocketIo.client(loop)
                 .option(ChannelOption.TCP_NODELAY, true)
                 .option(ChannelOption.SO_KEEPALIVE, true)
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, options.connectTimeoutMs())
@@ -144,7 +141,7 @@ public final class RespClient implements AutoCloseable {
             Channel channel = connecting.channel();
             if (connecting.isSuccess() && channel.localAddress().equals(channel.remoteAddress())) {
                 // TCP can connect a socket with itself: repeated attempts to reach a free local port may use that
-                // very port as their source. The server could not listen on the port any more.
+                // very port as their source.
                 channel.close();
                 result.completeExceptionally(new ConnectException(server + " refused the connection"));
             } else if (connecting.isSuccess()) {

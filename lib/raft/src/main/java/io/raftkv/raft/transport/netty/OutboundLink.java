@@ -1,6 +1,5 @@
 package io.raftkv.raft.transport.netty;
 
-import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -198,9 +197,7 @@ final class OutboundLink {
         if (transport.isClosed()) {
             return; // The event loops may have ended during the lookup.
         }
-        new Bootstrap()
-                .group(transport.loops())
-                .channel(SocketIo.clientChannel(transport.loops()))
+        SocketIo.client(transport.loops())
                 .option(ChannelOption.TCP_NODELAY, true)
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, transport.silentMs() / 2)
                 .handler(new ChannelInitializer<SocketChannel>() {
