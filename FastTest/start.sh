@@ -26,7 +26,8 @@ Options for a new cluster:
   --replicas N            servers in each group (default 3)
   --shards N              number of shards of a new cluster (default 16)
   --reads strict|lease    how leaders confirm reads, see docs/operations.md (default strict)
-  --coordinator-port P    port of the first coordinator; the others use the following ports (default 50000)
+  --coordinator-port P    port of the first coordinator; the others use the following ports (default 50000,
+                          without the ports that open connections of other programs hold)
   --server-port P         port of the first server; the others use the following ports (default 7001)
   --secure                use TLS for all connections, and require a password; the files are made in the folder of --data
 
@@ -62,6 +63,7 @@ replicas=3
 shards=16
 reads=strict
 coordinator_port=50000
+skips_ports=1 # unless the user has chosen them
 server_port=7001
 plain_port=8001
 admin_port=9100
@@ -111,7 +113,7 @@ while [ $# -gt 0 ]; do
             reads=$2
             case $2 in strict | lease) ;; *) wrong "--reads must be strict or lease, not '$2'" ;; esac
             ;;
-        --coordinator-port) number "$1" "$2" 1 65530 && coordinator_port=$2 ;;
+        --coordinator-port) number "$1" "$2" 1 65530 && coordinator_port=$2 && skips_ports=0 ;;
         --server-port) number "$1" "$2" 1 65000 && server_port=$2 ;;
         --plain-port) number "$1" "$2" 0 65000 && plain_port=$2 ;;
         --admin-port) number "$1" "$2" 0 65535 && admin_port=$2 ;;
@@ -307,11 +309,35 @@ RAFTKV_JAVA_OPTS="-XX:-AlwaysPreTouch ${RAFTKV_JAVA_OPTS:-}" && export RAFTKV_JA
 
 # ------------------------------------------------------------------------------------------------------ ports, folders
 
-# Whether something listens at a port, as Linux says.
+# Whether Linux lists such a socket.
+has_socket() { # pattern of the states, pattern of the host, port
+    cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | grep -Eq "^ *[0-9]+: $2:$(printf '%04X' "$3") [^ ]+ ($1) "
+}
+
+# Whether something listens at a port.
 taken() {
-    hex=$(printf '%04X' "$1")
-    awk -v port="$hex" '$4 == "0A" { n = split($2, a, ":"); if (a[n] == port) found = 1 } END { exit !found }' \
-        /proc/net/tcp /proc/net/tcp6 2>/dev/null
+    has_socket 0A '[^ ]+' "$1"
+}
+
+# Whether an open outgoing connection from 127.0.0.1 has a port. Such a connection may stay for days. A node waits by itself for
+# the port of a connection that has ended.
+held() {
+    has_socket '01|08' '[^ ]*0100007F' "$1" && ! taken "$1"
+}
+
+# Prints the ports for the coordinators of a new cluster. A client needs only one coordinator at a default port to find the others.
+choose_coordinator_ports() {
+    port=$coordinator_port
+    left=$coordinators
+    while [ "$left" -gt 0 ]; do
+        if [ "$skips_ports" = 1 ] && ! taken "$port" && { held "$port" || held $((port + 10000)); }; then
+            say "no coordinator gets port $port: an outgoing connection holds that port or $((port + 10000))"
+        else
+            echo "$port"
+            left=$((left - 1))
+        fi
+        port=$((port + 1))
+    done
 }
 
 check_ports() { # option that chooses others, ports
@@ -417,7 +443,7 @@ if [ -s "$data/coordinator-ports" ]; then
 else
     [ $((server_port + servers)) -le "$coordinator_port" ] || [ $((coordinator_port + coordinators)) -le "$server_port" ] ||
         wrong "--server-port $server_port and --coordinator-port $coordinator_port: the ports overlap"
-    coordinator_ports=$(count "$coordinator_port" "$coordinators")
+    coordinator_ports=$(choose_coordinator_ports)
     first_server=$server_port
     # shellcheck disable=SC2046 # The ports are words.
     check_ports --server-port $(count "$server_port" "$servers")
@@ -507,6 +533,19 @@ check_all() {
 }
 
 ended=0
+port_wait='an outgoing connection holds port' # what a node logs while it waits
+waiting=                                      # the nodes whose wait was shown
+
+# Shows once for each node that it waits for a port.
+show_port_waits() {
+    for entry in $pids; do
+        case "$waiting " in *" $entry "*) continue ;; esac
+        if message=$(grep "$port_wait" "$logs/${entry#*:}.log" 2>/dev/null); then
+            say "  ${entry#*:}: $message"
+            waiting="$waiting $entry"
+        fi
+    done
+}
 
 # The CPU time of a process, in whole seconds or as ps prints it.
 cpu_time() {
@@ -519,7 +558,7 @@ progress() {
     sort -u "$logs/setup.out" "$logs/setup.err" | wc -l
     [ -s "$logs/setup.out" ] || [ -s "$logs/setup.err" ] || cpu_time "$helper"
     for entry in $pids; do
-        taken "${entry##*-}" || grep -q ' listen' "$logs/${entry#*:}.log" || cpu_time "${entry%%:*}"
+        taken "${entry##*-}" || grep -q -e ' listen' -e "$port_wait" "$logs/${entry#*:}.log" || cpu_time "${entry%%:*}"
     done
 }
 
@@ -550,6 +589,7 @@ await() { # the word that begins the line
         now=$(date +%s)
         if [ $((now - checked)) -ge 3 ]; then
             checked=$now
+            show_port_waits
             state=$(progress)
             [ "$state" = "$reached" ] || advanced=$now
             reached=$state
@@ -642,6 +682,7 @@ else
 fi
 wait "$helper" 2>/dev/null
 helper=
+show_port_waits
 if [ "$secure" = 1 ]; then
     say "try: bin/raftkv ctl --config $client status"
 else

@@ -2,7 +2,11 @@ package io.raftkv.cli.node;
 
 import io.raftkv.cli.Console;
 import io.raftkv.config.CoordinatorConfig;
+import io.raftkv.config.HostPort;
 import io.raftkv.coordinator.Coordinator;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 
 /** {@code raftkv coordinator}. */
@@ -21,7 +25,13 @@ public final class CoordinatorCommand extends NodeCommand<CoordinatorConfig> {
     @Override
     public Integer call() throws Exception {
         CoordinatorConfig config = config();
-        Coordinator node = Coordinator.start(config);
+        List<HostPort> ports = Stream.of(
+                        config.listen(),
+                        config.listen().withPort(config.jgroupsPort()),
+                        config.admin().listen())
+                .filter(Objects::nonNull)
+                .toList();
+        Coordinator node = PortWaiter.start(ports, console.err()::println, () -> Coordinator.start(config));
         console.err()
                 .println("coordinator listening " + node.address() + ", cluster size " + config.clusterSize()
                         + ", waiting for majority");

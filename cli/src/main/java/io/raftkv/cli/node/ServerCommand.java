@@ -4,8 +4,12 @@ import io.raftkv.cli.ClusterOptions;
 import io.raftkv.cli.Console;
 import io.raftkv.config.ConfigBuilder;
 import io.raftkv.config.ConfigException;
+import io.raftkv.config.HostPort;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.kvserver.KvServer;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 
 /** {@code raftkv server}. */
@@ -24,7 +28,14 @@ public final class ServerCommand extends NodeCommand<ServerConfig> {
 
     @Override
     public Integer call() throws Exception {
-        KvServer server = KvServer.start(config());
+        ServerConfig config = config();
+        List<HostPort> ports = Stream.of(
+                        config.listen(),
+                        config.listen().withPort(config.plain()),
+                        config.admin().listen())
+                .filter(Objects::nonNull)
+                .toList();
+        KvServer server = PortWaiter.start(ports, console.err()::println, () -> KvServer.start(config));
         console.err().println("server listening " + server.address());
         return ForegroundProcess.run(console, "server " + server.address(), server, server.failure());
     }

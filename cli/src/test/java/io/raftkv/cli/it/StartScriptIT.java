@@ -1,12 +1,18 @@
 package io.raftkv.cli.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.raftkv.cli.it.partition.VirtualHosts;
 import io.raftkv.cli.it.released.Zip;
 import io.raftkv.testkit.FreePorts;
+import io.raftkv.testkit.HeldPort;
 import io.raftkv.testkit.Releases;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -91,6 +97,53 @@ class StartScriptIT {
         assertThat(data().toFile().list()).containsExactly("orders");
     }
 
+    /** In a network of its own, where a connection with itself holds the first default port. */
+    @Test
+    void aNewClusterAvoidsADefaultPortThatAConnectionHolds() throws Exception {
+        String steps = """
+                set -e
+                echo 50000 50000 > /proc/sys/net/ipv4/ip_local_port_range
+                exec 9<> /dev/tcp/127.0.0.1/50000
+                echo 32768 60999 > /proc/sys/net/ipv4/ip_local_port_range
+                read -r ready < <("$0" --no-shell --data "$1" --groups 1 --replicas 1 --shards 1)
+                env -u RAFTKV_COORDINATORS -u RAFTKV_CONFIG bin/raftkv shell PUT hello world
+                """;
+        List<String> command = List.of("bash", "-c", steps, SCRIPT.toString(), data().toString());
+        assertThat(Build.output(Build.PRESENT.home(), VirtualHosts.inNamespace(command)))
+                .isEqualTo("ok\n");
+        assertThat(data().resolve("coordinator-ports")).hasContent("50001\n50002\n50003");
+    }
+
+    @Test
+    void aCoordinatorRejoinsWhenAConnectionReleasesItsPort() throws Exception {
+        end(start("--groups=0", "--coordinator-port=" + port));
+        Socket connection = HeldPort.open(port);
+        Process script = launch();
+        try {
+            try (connection) {
+                awaitReady(script);
+                Path log = data().resolve("logs/coordinator-" + port + ".log");
+                await().until(() -> read(log).contains("an outgoing connection holds port " + port));
+            }
+            await().until(() -> raftkv("ctl", "query").code() == 0);
+        } finally {
+            end(script);
+        }
+    }
+
+    @Test
+    void refusesAPortAtWhichAnotherProcessListens() throws Exception {
+        try (ServerSocket other = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+            Process script = launch("--coordinator-port=" + other.getLocalPort(), "--groups=0");
+            try {
+                assertThat(script.waitFor()).isEqualTo(1);
+            } finally {
+                end(script);
+            }
+        }
+        assertThat(folder.resolve("messages")).content().contains("port " + port + " is used by another process");
+    }
+
     /** The server needs longer than the patience of the script to listen, but works all the time. */
     @Test
     void waitsWhileASlowServerStarts() throws Exception {
@@ -142,7 +195,10 @@ class StartScriptIT {
 
     /** Returns when the script has reported that the cluster is ready. */
     private Process start(String... options) throws IOException {
-        Process process = launch(options);
+        return awaitReady(launch(options));
+    }
+
+    private Process awaitReady(Process process) throws IOException {
         BufferedReader out = process.inputReader(StandardCharsets.UTF_8);
         assertThat(out.readLine()).as(() -> read(folder.resolve("messages"))).isEqualTo("ready");
         return process;
