@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.raftkv</groupId>
   <artifactId>raftkv-parent</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>0.4.0</version>
   <packaging>pom</packaging>
   <name>RaftKV</name>
   <description>A sharded, Raft-replicated key-value store that speaks the Redis protocol</description>
@@ -37,6 +37,10 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <!-- The name of the Java module; a Maven module whose name is no Java name sets it. -->
     <raftkv.javaModule>io.raftkv.${project.artifactId}</raftkv.javaModule>
+    <!-- Releases 0.1 to 0.3 had this version. An install leaves a POM under it, so that projects which name it still build.
+         The POM is written into the repository directly, because the goal install-file stops all other modules of a parallel build. -->
+    <raftkv.oldVersion>0.1.0-SNAPSHOT</raftkv.oldVersion>
+    <raftkv.oldPom>${settings.localRepository}/io/raftkv/${project.artifactId}/${raftkv.oldVersion}/${project.artifactId}-${raftkv.oldVersion}.pom</raftkv.oldPom>
     <netty.version>4.2.22.Final</netty.version>
     <prometheus.version>1.10.0</prometheus.version>
     <jackson.version>2.23.1</jackson.version>
@@ -185,6 +189,41 @@
         </plugins>
       </build>
     </profile>
+    <profile>
+      <!-- Relocates the old version of each module to the present one, with all its classifiers. -->
+      <id>relocation</id>
+      <activation><file><exists>${basedir}/src/main/java/io/raftkv</exists></file></activation>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>relocation</id>
+                <phase>install</phase>
+                <goals><goal>run</goal></goals>
+                <configuration>
+                  <target>
+                    <echo file="${raftkv.oldPom}"><![CDATA[
+                      <project xmlns="http://maven.apache.org/POM/4.0.0">
+                        <modelVersion>4.0.0</modelVersion>
+                        <groupId>${project.groupId}</groupId>
+                        <artifactId>${project.artifactId}</artifactId>
+                        <version>${raftkv.oldVersion}</version>
+                        <packaging>pom</packaging>
+                        <distributionManagement>
+                          <relocation><version>${project.version}</version></relocation>
+                        </distributionManagement>
+                      </project>
+                    ]]></echo>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
   </profiles>
 
   <build>
@@ -311,6 +350,27 @@
         </configuration>
         <executions>
           <execution><id>format-check</id><phase>process-sources</phase><goals><goal>check</goal></goals></execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- Maven does not relocate a parent, so the old version of this POM is a copy. The copy lacks the profile relocation: a
+             project that inherits the old version would be relocated to itself. -->
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>old-parent</id>
+            <inherited>false</inherited>
+            <phase>install</phase>
+            <goals><goal>run</goal></goals>
+            <configuration>
+              <target>
+                <copy file="${project.basedir}/pom.xml" tofile="${raftkv.oldPom}" overwrite="true"/>
+                <replaceregexp file="${raftkv.oldPom}" encoding="UTF-8" match="(?&lt;=&lt;version>)[^&lt;]+" replace="${raftkv.oldVersion}"/>
+                <replaceregexp file="${raftkv.oldPom}" encoding="UTF-8" flags="s" replace=""
+                    match="&lt;profile>((?!&lt;id>).)*+&lt;id>relocation&lt;.*?&lt;/profile>"/>
+              </target>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
     </plugins>

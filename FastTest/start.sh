@@ -239,13 +239,15 @@ install_jdk() {
     fail "apt-get knows no openjdk-17-jdk-headless or newer: install a JDK 17 and start again"
 }
 
-# The jar is missing, or a source is newer than it.
+# The jar is missing, or names another commit, or a source is newer than it.
 stale() {
     jar=
     for candidate in "$here"/cli/target/lib/cli-*.jar; do
         [ -f "$candidate" ] && jar=$candidate
     done
-    [ -z "$jar" ] || [ -n "$(find "$here"/pom.xml "$here"/*/pom.xml "$here"/*/src/main \
+    commit=$here/cli/target/lib/commit
+    [ "$(cat "$commit" 2>/dev/null)" = "$(sh "$here/.mvn/commit")" ] || return 0
+    [ -z "$jar" ] || [ -n "$(find "$commit" "$here"/pom.xml "$here"/*/pom.xml "$here"/*/src/main \
         "$here"/lib/*/pom.xml "$here"/lib/*/src/main -newer "$jar" -print 2>/dev/null |
         head -n 1)" ]
 }

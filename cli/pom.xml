@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.raftkv</groupId>
     <artifactId>raftkv-parent</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.4.0</version>
   </parent>
   <artifactId>cli</artifactId>
   <name>RaftKV :: cli</name>
@@ -84,6 +84,63 @@
         </configuration>
       </plugin>
       <plugin>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- The launcher and all packages take what is in these folders, so nothing of an earlier build may stay. The next plugin
+                 copies the libraries again with their times, which keeps the class data archive valid. -->
+            <id>earlier-builds</id>
+            <phase>prepare-package</phase>
+            <goals><goal>run</goal></goals>
+            <configuration>
+              <target>
+                <mkdir dir="${raftkv.lib}"/>
+                <delete>
+                  <fileset dir="${raftkv.lib}" includes="*.jar" excludes="cli-${project.version}.jar,rocksdbjni-${rocksdb.version}.jar"/>
+                  <fileset dir="${raftkv.lib}/.." includes="raftkv-*.tar.gz,raftkv-*.zip"
+                      excludes="raftkv-${project.version}.tar.gz,raftkv-${project.version}.zip"/>
+                </delete>
+              </target>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- BuildInfo reads the file in the jar, and FastTest/start.sh the one beside the jar. Both are only written if the commit
+                 has changed, so that the jar is not packed again otherwise. -->
+            <id>commit</id>
+            <phase>prepare-package</phase>
+            <goals><goal>run</goal></goals>
+            <configuration>
+              <target>
+                <exec executable="sh" failifexecutionfails="false" failonerror="true" logError="true" outputproperty="raftkv.commit">
+                  <arg file="${project.basedir}/../.mvn/commit"/>
+                </exec>
+                <!-- Only takes effect on a system without sh. -->
+                <property name="raftkv.commit" value="unknown"/>
+                <echo file="${project.build.directory}/commit" message="${raftkv.commit}"/>
+                <copy todir="${raftkv.lib}" overwrite="true">
+                  <fileset file="${project.build.directory}/commit"><different targetdir="${raftkv.lib}"/></fileset>
+                </copy>
+                <copy file="${raftkv.lib}/commit" todir="${project.build.outputDirectory}/META-INF/raftkv" granularity="0"/>
+              </target>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- RocksDB comes with its native library for 15 systems, 84 MB. Those of Linux and macOS are enough. -->
+            <id>rocksdb</id>
+            <phase>prepare-package</phase>
+            <goals><goal>run</goal></goals>
+            <configuration>
+              <target>
+                <zip destfile="${raftkv.lib}/rocksdbjni-${rocksdb.version}.jar">
+                  <zipfileset src="${org.rocksdb:rocksdbjni:jar}"
+                      includes="META-INF/**,org/**,librocksdbjni-linux64.so,librocksdbjni-linux-aarch64.so,librocksdbjni-osx-*"/>
+                </zip>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
@@ -95,26 +152,6 @@
               <excludeArtifactIds>rocksdbjni</excludeArtifactIds>
               <outputDirectory>${raftkv.lib}</outputDirectory>
               <useBaseVersion>true</useBaseVersion>
-              <overWriteSnapshots>true</overWriteSnapshots>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <!-- RocksDB comes with its native library for 15 systems, 84 MB. Those of Linux and macOS are enough. -->
-        <artifactId>maven-antrun-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>rocksdb</id>
-            <phase>prepare-package</phase>
-            <goals><goal>run</goal></goals>
-            <configuration>
-              <target>
-                <zip destfile="${raftkv.lib}/rocksdbjni-${rocksdb.version}.jar">
-                  <zipfileset src="${org.rocksdb:rocksdbjni:jar}"
-                      includes="META-INF/**,org/**,librocksdbjni-linux64.so,librocksdbjni-linux-aarch64.so,librocksdbjni-osx-*"/>
-                </zip>
-              </target>
             </configuration>
           </execution>
         </executions>

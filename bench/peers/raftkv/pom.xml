@@ -6,6 +6,6 @@
 
   <dependencies>
     <dependency><groupId>io.raftkv.bench</groupId><artifactId>peers-harness</artifactId></dependency>
-    <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId><version>0.1.0-SNAPSHOT</version></dependency>
+    <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId><version>0.4.0</version></dependency>
   </dependencies>
 </project>

@@ -2,5 +2,5 @@ apiVersion: v2
 name: raftkv
 description: A sharded key-value store that speaks the Redis protocol and never loses an acknowledged write
 type: application
-version: 0.1.0
-appVersion: 0.1.0-SNAPSHOT
+version: 0.4.0
+appVersion: 0.4.0

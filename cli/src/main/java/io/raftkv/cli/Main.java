@@ -1,5 +1,6 @@
 package io.raftkv.cli;
 
+import io.raftkv.admin.BuildInfo;
 import io.raftkv.cli.backup.BackupCommand;
 import io.raftkv.cli.backup.ExportCommand;
 import io.raftkv.cli.backup.RestoreCommand;
@@ -51,10 +52,8 @@ public final class Main {
 
     @Command(description = "Print the versions of RaftKV and Java.")
     void version() {
-        // Only the manifest of the jar contains the version.
-        String version = Main.class.getPackage().getImplementationVersion();
         console.out()
-                .println("raftkv " + (version == null ? "development" : version) + " (Java "
+                .println("raftkv " + BuildInfo.OWN.version() + " (commit " + BuildInfo.OWN.commit() + ", Java "
                         + System.getProperty("java.version") + ", " + System.getProperty("java.vm.name") + ")");
     }
 

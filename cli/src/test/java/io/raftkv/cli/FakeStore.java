@@ -26,6 +26,7 @@ public final class FakeStore implements AutoCloseable {
     private static final String METRICS = """
             process_start_time_seconds 0.0
             raftkv_server_version{server_version="1.2"} 1.0
+            raftkv_build_commit{commit="0a1b2c3d"} 1.0
             raftkv_replicas{state="leader"} 1.0
             raftkv_replicas{state="leaderless"} 1.0
             raftkv_memory_used_bytes 3.0E8

@@ -6,6 +6,7 @@ import io.raftkv.config.DatabaseLayout;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.Json;
 import io.raftkv.overview.ReplicaStatus;
+import io.raftkv.overview.Severity;
 import io.raftkv.overview.Survival;
 import io.raftkv.protocol.ClusterInfo;
 import io.raftkv.protocol.FeatureLevels;
@@ -34,8 +35,9 @@ final class StatusCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         ClusterView view = session.shownView();
+        VersionReport versions = new VersionReport(session.processes(view));
         if (output.json()) {
-            session.print(json(view));
+            session.print(json(view, versions));
         } else {
             ClusterInfo coordinator = session.coordinator().info();
             session.printSummary(view, coordinator);
@@ -45,6 +47,8 @@ final class StatusCommand implements Callable<Integer> {
                 Survival survival = Survival.of(view);
                 session.print(Table.text(session.console(), survival.severity(), survival.text()));
             }
+            Severity severity = versions.isMixed() ? Severity.WARNING : Severity.OK;
+            versions.lines().forEach(line -> session.print(Table.text(session.console(), severity, line)));
             if (coordinator.leader() != null) {
                 FeatureLevels levels = session.coordinator().levels();
                 if (levels.isUnfinished()) {
@@ -108,7 +112,7 @@ final class StatusCommand implements Callable<Integer> {
         return !view.map().layout().isFounding();
     }
 
-    private static String json(ClusterView view) {
+    private static String json(ClusterView view, VersionReport versions) {
         Map<String, Object> whole = new LinkedHashMap<>();
         whole.put("version", view.map().version());
         List<Map<String, Object>> shards =
@@ -122,6 +126,8 @@ final class StatusCommand implements Callable<Integer> {
         survives.put("vital-servers", List.copyOf(survival.vitalServers()));
         survives.put("vital-zones", List.copyOf(survival.vitalZones()));
         whole.put("survives", survives);
+        whole.put("mixed-releases", versions.isMixed());
+        whole.put("processes", versions.toFields());
         return Json.of(whole);
     }
 

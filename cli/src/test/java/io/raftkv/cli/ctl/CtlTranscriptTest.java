@@ -75,12 +75,14 @@ class CtlTranscriptTest {
                         "2 shards: 1 without a leader, 1 serving; 1 server: all up",
                         "databases: 0, 2, 4, 6, 8, 10, 12, 14 in shard 0; 1, 3, 5, 7, 9, 11, 13, 15 in shard 1",
                         "survives no further failure: not all shards have a leader",
+                        "version: 1.2, commit 0a1b2c3d, on 2 of 2 processes",
                         "SHARD  GROUP  LEADER           TERM  REPLICAS  LAG  STATE",
                         "1      1      -                -     1/1       -    no leader; " + store.address()
                                 + ": waiting for a vote",
                         "0      1      " + leader + "5     1/1       3    serving");
         assertThat(ctl("status --output json").out())
-                .contains("\"version\":1", "\"shard\":0", "\"lag\":3", "\"keys\":42", "\"state\":\"serving\"");
+                .contains("\"version\":1", "\"shard\":0", "\"lag\":3", "\"keys\":42", "\"state\":\"serving\"")
+                .contains("\"mixed-releases\":false", "\"release\":\"1.2\",\"commit\":\"0a1b2c3d\"");
     }
 
     /** That is when an operator needs these commands most. */

@@ -69,6 +69,18 @@ class DistributionIT {
     }
 
     @Test
+    void theLauncherNamesTheVersionAndTheCommitOfItsJars() throws Exception {
+        String version = find(Pattern.compile("<version>(.*)</version>"), 1, Project.ROOT.resolve("pom.xml"))
+                .get(0);
+        String commit = Files.readString(Build.PRESENT.lib().resolve("commit"));
+        assertThat(commit).matches("[0-9a-f]{8}(-dirty)?|unknown");
+        assertThat(Build.PRESENT.run("version")).startsWith("raftkv " + version + " (commit " + commit + ", Java ");
+        assertThat(Project.ROOT.resolve("packages/helm/raftkv/Chart.yaml"))
+                .content()
+                .contains("appVersion: " + version + "\n");
+    }
+
+    @Test
     void theLauncherFindsJavaBehindAStub(@TempDir Path folder) throws Exception {
         Path jdk = folder.resolve("a jdk");
         script(jdk.resolve("bin/java"), "echo the newest Java");

@@ -1,5 +1,6 @@
 package io.raftkv.coordinator.service;
 
+import io.raftkv.admin.BuildInfo;
 import io.raftkv.coordinator.bootstrap.Cluster;
 import io.raftkv.coordinator.bootstrap.ClusterPlan;
 import io.raftkv.coordinator.bootstrap.MemberList;
@@ -102,9 +103,9 @@ public record InfoReport(
 
     /** Returns the reply to {@code INFO}. */
     String toText() {
-        String version = InfoReport.class.getPackage().getImplementationVersion();
         StringBuilder text = new StringBuilder("# Server\r\n");
-        line(text, "raftkv_version", version == null ? "development" : version);
+        line(text, "raftkv_version", BuildInfo.OWN.version());
+        line(text, "raftkv_commit", BuildInfo.OWN.commit());
         line(text, "raftkv_mode", "coordinator");
         line(text, "address", address);
         text.append("\r\n# Coordinator\r\n");

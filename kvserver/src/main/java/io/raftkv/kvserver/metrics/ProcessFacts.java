@@ -53,10 +53,4 @@ public final class ProcessFacts {
         Duration all = ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO);
         return Math.max(0, all.toMillis() / 1e3 - systemSeconds());
     }
-
-    /** Returns the release of this server. Only the manifest of the jar contains the version. */
-    public static String version() {
-        String version = ProcessFacts.class.getPackage().getImplementationVersion();
-        return version == null ? "development" : version;
-    }
 }

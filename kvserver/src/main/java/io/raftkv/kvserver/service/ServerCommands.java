@@ -1,8 +1,8 @@
 package io.raftkv.kvserver.service;
 
+import io.raftkv.admin.BuildInfo;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.cluster.Topology;
-import io.raftkv.kvserver.metrics.ProcessFacts;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.Handlers;
 import io.raftkv.protocol.RedisNames;
@@ -50,7 +50,7 @@ final class ServerCommands {
     /** Lets the errors say why commands of Redis are missing. All other commands must be in the table. */
     static void explainMissing(CommandTable rows) {
         String page = "; docs/compatibility.md lists the differences from Redis";
-        String absent = "it is a command of Redis that RaftKV " + ProcessFacts.version() + " does not support" + page;
+        String absent = "it is a command of Redis that RaftKV " + BuildInfo.OWN.version() + " does not support" + page;
         rows.explain(RedisNames.all(), absent);
         rows.explain(RedisNames.MODULES, absent);
         rows.explainSubcommands(RedisNames.SUBCOMMANDS, absent);
@@ -73,7 +73,7 @@ final class ServerCommands {
     /** Adds the commands of both ports. */
     void register(CommandTable rows) {
         Handlers.add(
-                rows, "rkv.version", (connection, args, reply) -> reply.send(RespValue.bulk(ProcessFacts.version())));
+                rows, "rkv.version", (connection, args, reply) -> reply.send(RespValue.bulk(BuildInfo.OWN.version())));
 
         Handlers.add(rows, "time", (connection, args, reply) -> reply.send(time()));
     }

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.tools;
 
+import io.raftkv.admin.BuildInfo;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.ReadPolicy;
 import io.raftkv.kvserver.cluster.ShardTable;
@@ -137,7 +138,8 @@ final class InfoCommand implements CommandHandler {
     private void server(Text text) {
         long seconds = (System.nanoTime() - startNanos) / 1_000_000_000L;
         text.line("redis_version", RedisVersion.TEXT)
-                .line("raftkv_version", ProcessFacts.version())
+                .line("raftkv_version", BuildInfo.OWN.version())
+                .line("raftkv_commit", BuildInfo.OWN.commit())
                 .line("redis_mode", isCluster ? "cluster" : "standalone")
                 .line(
                         "os",

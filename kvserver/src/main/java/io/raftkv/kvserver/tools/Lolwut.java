@@ -1,6 +1,6 @@
 package io.raftkv.kvserver.tools;
 
-import io.raftkv.kvserver.metrics.ProcessFacts;
+import io.raftkv.admin.BuildInfo;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
@@ -24,7 +24,7 @@ final class Lolwut implements CommandHandler {
             }
             picture.append('\n');
         }
-        picture.append("\nRaftKV ver. ").append(ProcessFacts.version()).append('\n');
+        picture.append("\nRaftKV ver. ").append(BuildInfo.OWN.version()).append('\n');
         reply.send(new RespValue.Verbatim("txt", picture.toString()));
     }
 }

@@ -16,13 +16,18 @@ public final class RaftNodeMetrics {
 
     /** @param node null until it is open */
     public static void add(Metrics metrics, RaftCounters counters, @Nullable RaftNode node) {
-        String version = RaftNodeMetrics.class.getPackage().getImplementationVersion();
         metrics.gauge(
                 "raftkv_server_version",
                 "Always 1. The label contains the release.",
                 1,
                 "server_version",
-                version == null ? "development" : version);
+                BuildInfo.OWN.version());
+        metrics.gauge(
+                "raftkv_build_commit",
+                "Always 1. The label contains the commit of the build.",
+                1,
+                "commit",
+                BuildInfo.OWN.commit());
         metrics.counter(
                 "raftkv_server_leader_changes_total",
                 "Elections that this server has won. The sum of all servers is the number of leader changes.",

@@ -1,5 +1,6 @@
 package io.raftkv.overview;
 
+import io.raftkv.admin.BuildInfo;
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.protocol.ClusterInfo;
 import io.raftkv.protocol.ShardRouting;
@@ -155,6 +156,12 @@ public record ProcessStatus(
     /** Returns the release; "" if it is unknown. */
     public String release() {
         return metrics.label("raftkv_server_version");
+    }
+
+    /** Returns the release and the commit. Releases before 0.4 report no commit. */
+    public BuildInfo build() {
+        String commit = metrics.label("raftkv_build_commit");
+        return new BuildInfo(release(), commit.isEmpty() ? BuildInfo.UNKNOWN : commit);
     }
 
     /** Returns when the process started, in seconds since 1970; 0 if this is unknown. */

@@ -39,7 +39,10 @@ final class Jars {
         return Stream.concat(
                         in(build.lib()).stream().filter(Jars::isOwn),
                         in(build.home().resolve("lib/raft/target")).stream()
-                                .filter(jar -> jar.toString().endsWith("-tests.jar")))
+                                .filter(jar -> jar.toString().endsWith("-tests.jar"))
+                                // The folder keeps the jars of earlier versions.
+                                .filter(jar -> Files.exists(build.lib()
+                                        .resolve(jar.getFileName().toString().replace("-tests", "")))))
                 .toList();
     }
 
