@@ -23,8 +23,9 @@ import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.firstformat.OldKvServer;
 import io.raftkv.kvserver.migration.Migrator;
+import io.raftkv.kvserver.resources.ServerMemory;
+import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.service.KvHandler;
-import io.raftkv.kvserver.shard.ServerMemory;
 import io.raftkv.kvserver.survey.ServerSurvey;
 import io.raftkv.net.SocketIo;
 import io.raftkv.protocol.FeatureLevel;
@@ -66,6 +67,7 @@ public final class KvServer implements AutoCloseable {
     private final ProcessSecurity security;
     private final ServerFolder folder;
     private final ShardTable table;
+    private final LocalShards shards;
     private final EventLoopGroup loops;
     /** Runs all tasks that may block on the disk or the coordinator. */
     private final ScheduledThreadPoolExecutor control;
@@ -89,21 +91,22 @@ public final class KvServer implements AutoCloseable {
         ServerMemory memory = new ServerMemory(config.maxMemory().of(heapBytes), heapBytes);
         memory.limitWrites(config.maxWriteSteps(), config.maxWriteBytes().of(heapBytes));
         PeerConnector peers = new PeerConnector(security.toMembers());
-        this.table = new ShardTable(folder.serverId(), config.announce(), memory, peers);
+        this.table = new ShardTable(folder.serverId(), config.announce(), peers);
+        this.shards = new LocalShards(table, memory, Limits.of(config, heapBytes));
         memory.cache().begin(config.eviction(), () -> table.state().level(), config.engine() == StorageEngine.ROCKSDB);
         this.loops = SocketIo.newLoops(loopCount(config), new DefaultThreadFactory("raftkv-kvserver-loop"));
         this.control = new ScheduledThreadPoolExecutor(1, new DefaultThreadFactory("raftkv-kvserver-control", true));
         control.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-        this.replicas = new ReplicaManager(config, security.peerKey(), folder, table, loops, control, this::fail);
+        this.replicas = new ReplicaManager(config, security.peerKey(), folder, shards, loops, control, this::fail);
         ClusterFile file = new ClusterFile(config.data());
         CoordinatorClient changes = CoordinatorClient.open(coordinator, loops);
         this.users = new ClusterUsers(security.users(), table, file, changes, this::fail);
         this.settings = new ClusterSettings(table, file, changes, this::fail);
         this.access = security.control(users);
         this.reporter = new ServerReporter(table, config.placement(), changes);
-        Migrator.start(table, Migrator.Sizes.DEFAULT);
-        this.link =
-                new CoordinatorLink(coordinator, table, file, users, settings, reporter, replicas, control, this::fail);
+        Migrator.start(table, memory, Migrator.Sizes.DEFAULT);
+        this.link = new CoordinatorLink(
+                coordinator, table, shards.routing, file, users, settings, reporter, replicas, control, this::fail);
     }
 
     /** Leaves one core for the threads that write the log and snapshots. */
@@ -151,12 +154,12 @@ public final class KvServer implements AutoCloseable {
     }
 
     private void open() throws IOException {
-        Limits limits = Limits.of(config, table.memory().heapBytes());
-        KvHandler handler = new KvHandler(table, limits, config, access, settings);
-        ServerPages pages = new ServerPages(table, replicas.counters(), replicas::startedNode, handler, security.tls());
+        KvHandler handler = new KvHandler(shards, config, access, settings);
+        ServerPages pages =
+                new ServerPages(shards, replicas.counters(), replicas::startedNode, handler, security.tls());
         handler.setMetrics(pages::metrics);
         Path disk = config.engine() == StorageEngine.ROCKSDB ? config.data() : null;
-        reporter.use(new ServerSurvey(table, handler.statistics(), loops, Migrator.Sizes.DEFAULT, disk));
+        reporter.use(new ServerSurvey(shards, handler.statistics(), loops, Migrator.Sizes.DEFAULT, disk));
         selectEvents(handler);
         HostPort operators = config.admin().listen();
         if (operators != null) { // First, because it takes a while to open many shards.
@@ -173,7 +176,7 @@ public final class KvServer implements AutoCloseable {
             replicas.openAdded();
             link.openKnown();
         }
-        RespServer listening = listen(handler, limits);
+        RespServer listening = listen(handler);
         server = listening;
 
         if (config.announce().port() == 0) {
@@ -197,7 +200,7 @@ public final class KvServer implements AutoCloseable {
         }
     }
 
-    private RespServer listen(KvHandler handler, Limits limits) throws BindException {
+    private RespServer listen(KvHandler handler) throws BindException {
         RespServer.Builder builder = RespServer.builder()
                 .host(config.listen().host())
                 .port(config.listen().port())
@@ -205,7 +208,7 @@ public final class KvServer implements AutoCloseable {
                 .bossAndWorkers(loops)
                 .handler(handler)
                 .tls(security.tls(), config.tls().tlsOnly())
-                .limits(limits.ofRequests())
+                .limits(shards.limits.ofRequests())
                 .maxConnections(config.maxConnections());
         if (config.plain() != 0) {
             // CLIENT LIST at the plain port shows the clients of all servers, so their ids must differ. They still fit

@@ -9,16 +9,20 @@ import io.raftkv.config.StorageEngine;
 import io.raftkv.kvserver.apply.Allowance;
 import io.raftkv.kvserver.apply.AnswerCodec;
 import io.raftkv.kvserver.apply.Ownership;
+import io.raftkv.kvserver.cluster.ReplicaMemory;
 import io.raftkv.kvserver.cluster.ShardOpener;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.resources.ServerDisk;
+import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.rocksdb.ShardStores;
-import io.raftkv.kvserver.shard.DataLoops;
+import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.shard.LeaderView;
 import io.raftkv.kvserver.shard.ShardGroup;
-import io.raftkv.kvserver.shard.ShardIds;
-import io.raftkv.kvserver.shard.ShardLoop;
-import io.raftkv.kvserver.shard.ShardStateMachine;
+import io.raftkv.kvserver.shard.loop.DataLoops;
+import io.raftkv.kvserver.shard.loop.ShardLoop;
+import io.raftkv.kvserver.shard.state.ShardIds;
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.net.tls.PeerKey;
 import io.raftkv.protocol.ClusterKey;
 import io.raftkv.protocol.Genesis;
@@ -81,6 +85,8 @@ final class ReplicaManager implements ShardOpener {
     private final RaftOptions options;
     private final ServerFolder folder;
     private final ShardTable table;
+    private final ServerMemory memory;
+    private final ServerDisk disk;
     private final EventLoopGroup loops;
     private final Executor control;
     private final Consumer<Throwable> onFailure;
@@ -110,7 +116,7 @@ final class ReplicaManager implements ShardOpener {
             ServerConfig config,
             @Nullable PeerKey peerKey,
             ServerFolder folder,
-            ShardTable table,
+            LocalShards local,
             EventLoopGroup loops,
             Executor control,
             Consumer<Throwable> onFailure) {
@@ -118,12 +124,15 @@ final class ReplicaManager implements ShardOpener {
         this.peerKey = peerKey;
         this.options = raftOptions(config);
         this.folder = folder;
-        this.table = table;
+        this.table = local.table;
+        this.memory = local.memory;
+        this.disk = local.disk;
         this.loops = loops;
         this.control = control;
         this.onFailure = onFailure;
         this.listener = new Listener(new LeaderChangeLog(table, loops));
-        table.memory().countPassing(this::entryBytes);
+        ReplicaMemory.count(table, memory);
+        memory.countPassing(this::entryBytes);
     }
 
     /**
@@ -146,9 +155,9 @@ final class ReplicaManager implements ShardOpener {
         }
         Path onDisk = config.data().resolve(SHARDS_ON_DISK);
         if (config.engine() == StorageEngine.ROCKSDB || Files.exists(onDisk)) {
-            ShardStores opened = new ShardStores(onDisk, () -> table.memory().maxBytes() / PAGES_PART);
+            ShardStores opened = new ShardStores(onDisk, () -> memory.maxBytes() / PAGES_PART);
             stores = opened;
-            table.setDisk(opened::status);
+            disk.followShards(opened::status);
             dataLoops = dataLoops == null ? new DataLoops() : dataLoops;
         }
         NettyTransport links = new NettyTransport(
@@ -163,13 +172,13 @@ final class ReplicaManager implements ShardOpener {
                 .dataFolder(folder)
                 .transport(links, NettyLoop.all(loops))
                 .options(options)
-                .memory(table.memory()::state)
+                .memory(memory::state)
                 .metrics(counters)
                 .onInvited(this::invited)
                 .onFailure(onFailure)
                 .start();
         transport = links;
-        table.setDiskNearlyFull(node().log()::isDiskNearlyFull);
+        disk.followLog(node().log()::isDiskNearlyFull);
         deleteLeftovers();
     }
 
@@ -284,7 +293,8 @@ final class ReplicaManager implements ShardOpener {
             state.abandon(); // The next attempt opens the same files.
             throw e;
         }
-        ShardGroup opened = new ShardGroup(group, state, sessions, table, listener, config.clientSessionTtlMs());
+        ShardGroup opened =
+                new ShardGroup(group, state, sessions, table, memory, listener, config.clientSessionTtlMs());
         table.add(opened);
         opened.start();
     }

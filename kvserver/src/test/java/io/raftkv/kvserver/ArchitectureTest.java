@@ -60,7 +60,8 @@ class ArchitectureTest {
     @Test
     void replayedCodeUsesNoClockChanceOrHashOrder() {
         String roots = "kvserver.(apply|command|engine).*|kvserver.firstformat.OldWrite|raft.session.SessionMachine";
-        String onlyBeforeTheProposal = "config.ServerConfig|resp.(RespConnection|\\w+Table)|kvserver.apply.RightsEncoder";
+        String onlyBeforeTheProposal =
+                "config.ServerConfig|resp.(RespConnection|ClientCommands)|kvserver.apply.RightsEncoder";
         assertThat(ReplayedCode.unrepeatableUses(roots, onlyBeforeTheProposal))
                 .containsExactlyInAnyOrder(
                         "kvserver.command.Args: ThreadLocalRandom", // For reads outside the log.
@@ -95,7 +96,21 @@ class ArchitectureTest {
     /** A request goes from the socket to the log without a call back into an earlier layer. */
     @Test
     void layersOfTheRequestPathOnlyUseLaterOnes() {
-        List<String> layers = List.of("service", "tools", "route", "plain", "shard", "apply", "command..", "engine");
+        List<String> layers = List.of(
+                "service",
+                "tools",
+                "route",
+                "plain",
+                "shard.delivery",
+                "shard",
+                "shard.request",
+                "shard.upkeep",
+                "shard.state",
+                "shard.loop",
+                "resources",
+                "apply",
+                "command..",
+                "engine");
         for (int i = 1; i < layers.size(); i++) {
             noClasses()
                     .that()
@@ -115,7 +130,8 @@ class ArchitectureTest {
         slices().assignedFrom(new SliceAssignment() {
                     @Override
                     public SliceIdentifier getIdentifierOf(JavaClass type) {
-                        return type.getPackageName().matches(".*\\.kvserver\\.(service|tools|route|plain|shard)")
+                        return type.getPackageName()
+                                        .matches(".*\\.kvserver\\.(service|tools|route|plain|shard.*|resources)")
                                 ? SliceIdentifier.of(type.getName().replaceFirst("\\$.*", ""))
                                 : SliceIdentifier.ignore();
                     }

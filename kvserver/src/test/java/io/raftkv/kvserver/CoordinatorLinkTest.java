@@ -15,6 +15,7 @@ import io.raftkv.kvserver.cluster.ClusterFile;
 import io.raftkv.kvserver.cluster.ClusterSettings;
 import io.raftkv.kvserver.cluster.ClusterUsers;
 import io.raftkv.kvserver.cluster.CoordinatorLink;
+import io.raftkv.kvserver.cluster.RoutingSettings;
 import io.raftkv.kvserver.cluster.ServerReporter;
 import io.raftkv.kvserver.cluster.ShardOpener;
 import io.raftkv.kvserver.cluster.ShardTable;
@@ -160,6 +161,7 @@ class CoordinatorLinkTest {
         try (CoordinatorLink link = new CoordinatorLink(
                 config,
                 table,
+                new RoutingSettings(),
                 file,
                 users,
                 settings,

@@ -10,6 +10,7 @@ import io.raftkv.admin.MetricsPage;
 import io.raftkv.admin.Page;
 import io.raftkv.admin.RaftNodeMetrics;
 import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.sentinel.Sentinel;
 import io.raftkv.kvserver.service.KvHandler;
 import io.raftkv.kvserver.shard.ShardGroup;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: that of the port for operators.
  */
 public final class ServerPages {
+    private final LocalShards local;
     private final ShardTable table;
     private final RaftCounters counters;
     private final Supplier<@Nullable RaftNode> node;
@@ -37,12 +39,13 @@ public final class ServerPages {
 
     /** @param node returns null until the node is open */
     public ServerPages(
-            ShardTable table,
+            LocalShards local,
             RaftCounters counters,
             Supplier<@Nullable RaftNode> node,
             KvHandler handler,
             @Nullable ServerTls tls) {
-        this.table = table;
+        this.local = local;
+        this.table = local.table;
         this.counters = counters;
         this.node = node;
         this.tls = tls;
@@ -74,19 +77,13 @@ public final class ServerPages {
 
     private void collect(Metrics metrics) {
         new ShardMetrics(table).addTo(metrics);
-        metrics.gauge(
-                "raftkv_memory_used_bytes",
-                "Memory for data and requests.",
-                table.memory().usedBytes());
-        metrics.gauge(
-                "raftkv_memory_max_bytes",
-                "The setting maxmemory.",
-                table.memory().maxBytes());
+        metrics.gauge("raftkv_memory_used_bytes", "Memory for data and requests.", local.memory.usedBytes());
+        metrics.gauge("raftkv_memory_max_bytes", "The setting maxmemory.", local.memory.maxBytes());
         metrics.counter(
                 "raftkv_evicted_keys_total",
                 "Keys that this server has evicted while it led their shard.",
                 table.groups().stream().mapToLong(ShardGroup::evictedKeys).sum());
-        DiskMetrics.add(metrics, table.disk());
+        DiskMetrics.add(metrics, local.disk.status());
         clients.addTo(metrics);
         CertificateMetrics.add(metrics, tls);
         RaftNodeMetrics.add(metrics, counters, node.get());

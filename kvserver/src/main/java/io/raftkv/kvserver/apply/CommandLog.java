@@ -40,7 +40,7 @@ public final class CommandLog {
     public static final int MAX_EXPIRED = 1_000;
 
     /** The short writes of one entry after which the shard leaves its event loop, in steps. */
-    private static final long QUICK_ENTRY_STEPS = 5 * WholeWrites.QUICK_STEPS;
+    private static final long QUICK_ENTRY_STEPS = 5 * WriteAttempts.QUICK_STEPS;
 
     /** Stands before {@link #lastMicros} and {@link #addedBytes} in the state. The first version has the number of scripts there. */
     private static final int SECOND_VERSION = -2;
@@ -153,7 +153,7 @@ public final class CommandLog {
     final ChangedKeys changes = new ChangedKeys();
     final EntryGrowth growth = new EntryGrowth();
     final CallCounts counts = new CallCounts();
-    final WholeWrites writes;
+    final WriteAttempts writes;
 
     /** The steps of all commands until now. */
     long steps;
@@ -175,7 +175,7 @@ public final class CommandLog {
         this.first = first;
         this.ownership = first;
         this.longWork = longWork;
-        this.writes = new WholeWrites(longWork, this::save);
+        this.writes = new WriteAttempts(longWork, this::save);
     }
 
     /** Returns a task that takes back what a transaction or a script changes outside the engine. */

@@ -167,7 +167,7 @@ sealed class Execution permits EarlyExecution {
             String name, boolean isUnit, int length, boolean mayBeLong, Supplier<RespValue> body) {
         Allowance allowed = log.growth.isTooFast() ? allowance.with(MemoryState.EXHAUSTED) : allowance;
         memory = allowed.memory();
-        WholeWrites.Write write = new WholeWrites.Write(name, isUnit, length > QUICK_WRITE_BYTES, body);
+        WriteAttempts.Write write = new WriteAttempts.Write(name, isUnit, length > QUICK_WRITE_BYTES, body);
         RespValue reply = mayBeLong
                 ? log.writes.execute(write, allowed, log.addedBytes(), engine)
                 : log.writes.executeQuickly(write, allowed, engine);

@@ -89,6 +89,7 @@ public final class CoordinatorLink implements AutoCloseable {
     public CoordinatorLink(
             ClientConfig config,
             ShardTable table,
+            RoutingSettings routing,
             ClusterFile file,
             ClusterUsers users,
             ClusterSettings settings,
@@ -108,7 +109,7 @@ public final class CoordinatorLink implements AutoCloseable {
         this.registrar = new SlotRegistrar(table);
         this.slotUpdates = new SlotUpdates(table);
         this.reconciler = new Reconciler(table, this::roundSoon, () -> submit(() -> again(RETRY_MS)));
-        this.balancer = new LeaderBalancer(table);
+        this.balancer = new LeaderBalancer(table, routing);
         table.onLeaderChange(this::leaderChanged);
         table.onSlotsChange(group -> {
             if (MigrationReports.due(table, group) != null) {

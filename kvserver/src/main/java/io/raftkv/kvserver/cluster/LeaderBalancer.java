@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeaderBalancer {
     private final ShardTable table;
+    private final RoutingSettings routing;
     /** The preferred leader that each replica has received. */
     private final Map<ShardGroup, ReplicaId> sent = new HashMap<>();
 
@@ -37,8 +38,9 @@ public final class LeaderBalancer {
 
     private long preferredVersion = -1;
 
-    LeaderBalancer(ShardTable table) {
+    LeaderBalancer(ShardTable table, RoutingSettings routing) {
         this.table = table;
+        this.routing = routing;
     }
 
     /** Sets the preferred leader of each replica of this server. */
@@ -61,7 +63,7 @@ public final class LeaderBalancer {
     private void prefer(ClusterState known, ShardGroup group) {
         if (preferredVersion != known.map().version()) {
             preferredVersion = known.map().version();
-            preferred = preferred(table);
+            preferred = preferred(table, routing);
         }
         ReplicaId leader = replicaAt(known, group, preferred.get(group.shard()));
         if (leader != null && !leader.equals(sent.put(group, leader))) {
@@ -70,9 +72,9 @@ public final class LeaderBalancer {
     }
 
     /** Returns the preferred leader of each shard. */
-    public static Map<Integer, HostPort> preferred(ShardTable table) {
+    public static Map<Integer, HostPort> preferred(ShardTable table, RoutingSettings routing) {
         ShardMap map = table.state().map();
-        if (!table.leadersTogether()) {
+        if (!routing.leadersTogether()) {
             return preferred(map);
         }
         Map<Integer, HostPort> byGroup = new TreeMap<>();

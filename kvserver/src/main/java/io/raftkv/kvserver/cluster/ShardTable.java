@@ -1,8 +1,6 @@
 package io.raftkv.kvserver.cluster;
 
 import io.raftkv.config.HostPort;
-import io.raftkv.kvserver.engine.DiskStatus;
-import io.raftkv.kvserver.shard.ServerMemory;
 import io.raftkv.kvserver.shard.ShardDirectory;
 import io.raftkv.kvserver.shard.ShardFinder;
 import io.raftkv.kvserver.shard.ShardGroup;
@@ -23,9 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -39,9 +35,6 @@ import org.jspecify.annotations.Nullable;
  * a time.
  */
 public final class ShardTable implements ShardFinder {
-    /** Free slots above 1/8 of the memory count as used. */
-    private static final int FREE_PART = 8;
-
     private static final RespValue NO_MAP = RespValue.error(
             "CLUSTERDOWN this server does not know the shards yet: it has not reached a coordinator since it was created");
 
@@ -68,9 +61,6 @@ public final class ShardTable implements ShardFinder {
 
     private volatile Map<Integer, String> waiting = Map.of();
 
-    private final ServerMemory memory;
-    private volatile Supplier<DiskStatus> disk = () -> DiskStatus.NONE;
-    private volatile BooleanSupplier isDiskNearlyFull = () -> false;
     private final PeerConnector peers;
 
     private final List<Consumer<ShardGroup>> leaderListeners = new CopyOnWriteArrayList<>();
@@ -80,40 +70,27 @@ public final class ShardTable implements ShardFinder {
     private final AtomicLong changes = new AtomicLong();
     private volatile @Nullable Topology topology;
 
-    private volatile boolean readsAtFollowers;
-    private volatile boolean leadersTogether;
     private volatile boolean isAddressTaken;
 
     /**
-     * Creates a table whose shards may use the whole heap.
+     * Creates a table of a server without TLS.
      *
      * @param self the announced address
      */
     public ShardTable(long serverId, HostPort self) {
-        this(
-                serverId,
-                self,
-                new ServerMemory(
-                        Runtime.getRuntime().maxMemory(), Runtime.getRuntime().maxMemory()),
-                PeerConnector.PLAIN);
+        this(serverId, self, PeerConnector.PLAIN);
     }
 
     /**
      * Creates a table.
      *
      * @param self the announced address
-     * @param memory counts the data of all shards from now on
      * @param peers connects to other servers
      */
-    public ShardTable(long serverId, HostPort self, ServerMemory memory, PeerConnector peers) {
+    public ShardTable(long serverId, HostPort self, PeerConnector peers) {
         this.serverId = serverId;
         this.self = self;
-        this.memory = memory;
         this.peers = peers;
-        memory.count(() -> sum(ShardGroup::heapBytes));
-        // New values will use the free slots, so these count only above a part of the memory.
-        memory.countPassing(
-                () -> Math.max(0, sum(group -> group.engine().freeBytes()) - memory.maxBytes() / FREE_PART));
     }
 
     /** Returns how to connect to the other servers. */
@@ -121,8 +98,8 @@ public final class ShardTable implements ShardFinder {
         return peers;
     }
 
-    /** Returns a sum over all replicas. */
-    private long sum(ToLongFunction<ShardGroup> part) {
+    /** Returns a sum over all replicas. Allocates nothing. */
+    public long sum(ToLongFunction<ShardGroup> part) {
         long sum = 0;
         AtomicReferenceArray<@Nullable ShardGroup> all = groups;
         for (int shard = 0; shard < all.length(); shard++) {
@@ -274,25 +251,6 @@ public final class ShardTable implements ShardFinder {
         return false;
     }
 
-    /** Returns whether the replicas of this server serve the reads of its plain port. */
-    public boolean readsAtFollowers() {
-        return readsAtFollowers;
-    }
-
-    public void setReadsAtFollowers(boolean isOn) {
-        readsAtFollowers = isOn;
-    }
-
-    /** Returns whether one server should lead all shards of its group. */
-    public boolean leadersTogether() {
-        return leadersTogether;
-    }
-
-    public void setLeadersTogether(boolean isOn) {
-        leadersTogether = isOn;
-        changed();
-    }
-
     /** Returns whether the coordinator refuses this server, because its address belongs to another one. */
     public boolean isAddressTaken() {
         return isAddressTaken;
@@ -392,31 +350,6 @@ public final class ShardTable implements ShardFinder {
     @Override
     public @Nullable HostPort addressOf(long serverId) {
         return addresses.get(serverId);
-    }
-
-    @Override
-    public ServerMemory memory() {
-        return memory;
-    }
-
-    /** Sets the source of {@link #disk}. */
-    public void setDisk(Supplier<DiskStatus> status) {
-        disk = status;
-    }
-
-    /** Sets the source of {@link #isDiskNearlyFull}. */
-    public void setDiskNearlyFull(BooleanSupplier source) {
-        isDiskNearlyFull = source;
-    }
-
-    /** Returns whether the log of this server has reached the reserve of its disk. */
-    public boolean isDiskNearlyFull() {
-        return isDiskNearlyFull.getAsBoolean();
-    }
-
-    /** Returns how the disk serves the shards that are on it. */
-    public DiskStatus disk() {
-        return disk.get();
     }
 
     /** Returns the addresses of replicas for messages, or their ids where the address is unknown. */

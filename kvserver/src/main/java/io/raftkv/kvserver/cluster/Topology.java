@@ -106,6 +106,11 @@ public record Topology(
         return nodes.stream().filter(node -> master.equals(masters.get(node))).toList();
     }
 
+    /** Returns this topology with each server as a master. */
+    public Topology withoutMasters() {
+        return new Topology(change, mapVersion, nodes, shards, owners, Map.of());
+    }
+
     static Topology of(ShardTable table, long change) {
         ClusterState state = table.state();
         Map<String, Node> nodes = new TreeMap<>();
@@ -137,12 +142,7 @@ public record Topology(
                 .filter(node -> node.alive() || wanted.contains(node.address()))
                 .toList();
         return new Topology(
-                change,
-                state.map().version(),
-                shown,
-                shards,
-                table.owners(),
-                table.leadersTogether() ? masters(state.map(), shards, nodes) : Map.of());
+                change, state.map().version(), shown, shards, table.owners(), masters(state.map(), shards, nodes));
     }
 
     /** Redis has one role for each node. So a server is a replica only if it leads nothing. Its master leads the first shard of its group. */

@@ -2,7 +2,7 @@ package io.raftkv.kvserver.metrics;
 
 import io.netty.channel.EventLoop;
 import io.raftkv.kvserver.apply.CallCounts;
-import io.raftkv.kvserver.shard.DatabaseKey;
+import io.raftkv.kvserver.shard.request.DatabaseKey;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.resp.CommandObserver;
 import io.raftkv.resp.CommandSpec;

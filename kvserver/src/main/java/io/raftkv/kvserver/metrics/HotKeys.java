@@ -1,7 +1,7 @@
 package io.raftkv.kvserver.metrics;
 
 import io.raftkv.kvserver.engine.Key;
-import io.raftkv.kvserver.shard.DatabaseKey;
+import io.raftkv.kvserver.shard.request.DatabaseKey;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;

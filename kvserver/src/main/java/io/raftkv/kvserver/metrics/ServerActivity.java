@@ -1,6 +1,6 @@
 package io.raftkv.kvserver.metrics;
 
-import io.raftkv.kvserver.shard.ServerMemory;
+import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.resp.ClientSurvey;
 import io.raftkv.resp.OpenConnections;
 import io.raftkv.resp.RespConnection;

@@ -2,6 +2,7 @@ package io.raftkv.kvserver.migration;
 
 import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.Migration;
 import java.util.Map;
@@ -28,17 +29,19 @@ public final class Migrator {
     private record Steps(SlotSender sender, SlotReceiver receiver) {}
 
     private final ShardTable table;
+    private final ServerMemory memory;
     private final Sizes sizes;
     private final Map<ShardGroup, Steps> steps = new ConcurrentHashMap<>();
 
-    private Migrator(ShardTable table, Sizes sizes) {
+    private Migrator(ShardTable table, ServerMemory memory, Sizes sizes) {
         this.table = table;
+        this.memory = memory;
         this.sizes = sizes;
     }
 
     /** Follows the shard map and the replicas of a table from now on. */
-    public static void start(ShardTable table, Sizes sizes) {
-        Migrator migrator = new Migrator(table, sizes);
+    public static void start(ShardTable table, ServerMemory memory, Sizes sizes) {
+        Migrator migrator = new Migrator(table, memory, sizes);
         table.onMapChange(() -> table.led().forEach(migrator::wake));
         table.onLeaderChange(migrator::changed);
         table.onSlotsChange(migrator::changed);
@@ -62,7 +65,8 @@ public final class Migrator {
         if (group != null && group.view().ready() && table.group(group.shard()) == group) {
             Steps own = steps.computeIfAbsent(
                     group,
-                    added -> new Steps(new SlotSender(table, added, sizes), new SlotReceiver(table, added, sizes)));
+                    added -> new Steps(
+                            new SlotSender(table, memory, added, sizes), new SlotReceiver(table, added, sizes)));
             own.sender.wake();
             own.receiver.wake();
         }

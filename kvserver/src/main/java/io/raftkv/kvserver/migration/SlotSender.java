@@ -4,6 +4,7 @@ import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.apply.SlotEntries;
 import io.raftkv.kvserver.cluster.Reconciler;
 import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.Migration;
 import io.raftkv.protocol.ShardMap;
@@ -33,6 +34,7 @@ final class SlotSender extends Stepper {
     /** A split without space ends after this time, so that a move can make some. */
     private static final long SPACE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+    private final ServerMemory memory;
     private final Migrator.Sizes sizes;
 
     /** The migration for which {@link #nextSlot} counts. */
@@ -50,8 +52,9 @@ final class SlotSender extends Stepper {
 
     private @Nullable SlotOwners compared;
 
-    SlotSender(ShardTable table, ShardGroup shard, Migrator.Sizes sizes) {
+    SlotSender(ShardTable table, ServerMemory memory, ShardGroup shard, Migrator.Sizes sizes) {
         super(table, shard);
+        this.memory = memory;
         this.sizes = sizes;
         this.pauseEndNanos = now();
     }
@@ -149,7 +152,7 @@ final class SlotSender extends Stepper {
         if (shard.group().lacksDiskSpace()) {
             return "it needs a server whose disk is nearly full";
         }
-        return table.memory().state() == MemoryState.EXHAUSTED ? "the memory of " + table.self() + " is exhausted" : "";
+        return memory.state() == MemoryState.EXHAUSTED ? "the memory of " + table.self() + " is exhausted" : "";
     }
 
     /** While there are clients, a pause follows each batch. */
@@ -165,8 +168,7 @@ final class SlotSender extends Stepper {
     }
 
     private void detach(Migration migration, Batches.Choice batch) {
-        boolean fits =
-                batch.memory() <= 4 * sizes.batchBytes() || table.memory().hasRoomFor(batch.memory());
+        boolean fits = batch.memory() <= 4 * sizes.batchBytes() || memory.hasRoomFor(batch.memory());
         if ((batch.isLarge() || !fits) && !migration.isMerge()) {
             LOG.warn(
                     "shard {}: slot {} stays, because it is too large for a split, or for the free memory",

@@ -31,6 +31,9 @@ public final class LeaderLink {
          */
         void execute(int shard, ShardWork work, @Nullable PlainCache cache, Reply reply);
 
+        /** Returns whether reads should first be tried by {@link #readAtReplica}. */
+        boolean readsAtFollowers();
+
         /** Executes reads at the replica of this server. If only the leader can serve them, {@code reply} receives an error. */
         void readAtReplica(int shard, ShardWork.Read work, Reply reply);
 
@@ -122,7 +125,7 @@ public final class LeaderLink {
     }
 
     private boolean isForFollower(ShardWork.Read read) {
-        ShardGroup group = table.readsAtFollowers() && cache == null ? table.group(shard) : null;
+        ShardGroup group = local.readsAtFollowers() && cache == null ? table.group(shard) : null;
         return group != null
                 && !group.leads()
                 && group.view().leader() != null

@@ -5,7 +5,7 @@ import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.pubsub.PlainCache;
-import io.raftkv.kvserver.shard.PipelineOrder;
+import io.raftkv.kvserver.shard.delivery.PipelineOrder;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;

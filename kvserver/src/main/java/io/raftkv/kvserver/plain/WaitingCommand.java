@@ -3,7 +3,7 @@ package io.raftkv.kvserver.plain;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.plain.Sessions.Session;
-import io.raftkv.kvserver.shard.BlockingCall;
+import io.raftkv.kvserver.shard.request.BlockingCall;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
 import io.raftkv.resp.Reply;

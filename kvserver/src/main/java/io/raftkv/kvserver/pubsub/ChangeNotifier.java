@@ -5,7 +5,7 @@ import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.shard.ShardGroup;
-import io.raftkv.kvserver.shard.ShardRead;
+import io.raftkv.kvserver.shard.request.ShardRead;
 import io.raftkv.resp.RespValue;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

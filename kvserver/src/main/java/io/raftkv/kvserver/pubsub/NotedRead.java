@@ -2,7 +2,7 @@ package io.raftkv.kvserver.pubsub;
 
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.View;
-import io.raftkv.kvserver.shard.ShardRead;
+import io.raftkv.kvserver.shard.request.ShardRead;
 import io.raftkv.resp.RespValue;
 import java.util.List;
 import java.util.function.Supplier;

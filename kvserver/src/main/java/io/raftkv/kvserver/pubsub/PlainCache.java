@@ -1,7 +1,7 @@
 package io.raftkv.kvserver.pubsub;
 
 import io.raftkv.kvserver.engine.Key;
-import io.raftkv.kvserver.shard.ShardRead;
+import io.raftkv.kvserver.shard.request.ShardRead;
 import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

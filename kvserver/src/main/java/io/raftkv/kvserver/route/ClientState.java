@@ -13,7 +13,7 @@ import io.raftkv.kvserver.pubsub.PlainCache;
 import io.raftkv.kvserver.pubsub.Subscriptions;
 import io.raftkv.kvserver.pubsub.Subscriptions.Kind;
 import io.raftkv.kvserver.pubsub.TrackedClient;
-import io.raftkv.kvserver.shard.PipelineOrder;
+import io.raftkv.kvserver.shard.delivery.PipelineOrder;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.raft.Bytes;
 import io.raftkv.resp.CommandSpec;

@@ -4,7 +4,7 @@ import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.metrics.CommandStatistics;
-import io.raftkv.kvserver.shard.ShardRead;
+import io.raftkv.kvserver.shard.request.ShardRead;
 import io.raftkv.resp.RespValue;
 
 /** A command that only reads. It counts the keys that it looks for. Threads: as {@link ShardRead}. */

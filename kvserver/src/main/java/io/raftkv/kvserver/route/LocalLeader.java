@@ -19,13 +19,13 @@ import io.raftkv.kvserver.plain.LeaderLink;
 import io.raftkv.kvserver.plain.ShardWork;
 import io.raftkv.kvserver.pubsub.PlainCache;
 import io.raftkv.kvserver.shard.AbsentKeys;
-import io.raftkv.kvserver.shard.BlockingCall;
-import io.raftkv.kvserver.shard.Delivery;
 import io.raftkv.kvserver.shard.SessionToken;
 import io.raftkv.kvserver.shard.ShardGroup;
-import io.raftkv.kvserver.shard.ShardRead;
-import io.raftkv.kvserver.shard.ShardTask;
-import io.raftkv.kvserver.shard.ShardWrite;
+import io.raftkv.kvserver.shard.delivery.Delivery;
+import io.raftkv.kvserver.shard.delivery.ShardWrite;
+import io.raftkv.kvserver.shard.request.BlockingCall;
+import io.raftkv.kvserver.shard.request.ShardRead;
+import io.raftkv.kvserver.shard.request.ShardTask;
 import io.raftkv.protocol.Feature;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.session.SessionCommand;
@@ -148,6 +148,11 @@ public final class LocalLeader implements LeaderLink.Leader {
             slot = keys.length > 0 ? keys[0].hashSlot() : slot;
         }
         return slot;
+    }
+
+    @Override
+    public boolean readsAtFollowers() {
+        return shards.routing.readsAtFollowers();
     }
 
     @Override

@@ -1,22 +1,26 @@
 package io.raftkv.kvserver.route;
 
+import io.raftkv.kvserver.cluster.RoutingSettings;
 import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.cluster.Topology;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.Watched;
+import io.raftkv.kvserver.resources.ServerDisk;
+import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.AbsentKeys;
-import io.raftkv.kvserver.shard.Delivery;
-import io.raftkv.kvserver.shard.LargeWrites;
 import io.raftkv.kvserver.shard.ShardGroup;
-import io.raftkv.kvserver.shard.ShardTask;
-import io.raftkv.kvserver.shard.ShardWrite;
+import io.raftkv.kvserver.shard.delivery.Delivery;
+import io.raftkv.kvserver.shard.delivery.LargeRequestQueue;
+import io.raftkv.kvserver.shard.delivery.ShardWrite;
+import io.raftkv.kvserver.shard.request.ShardTask;
 import io.raftkv.resp.Reply;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Submits the requests of clients to the shards of this server.
+ * Submits the requests of clients to the shards of this server, and has what those shards share.
  *
  * <p>Threads: the loops of the connections.
  */
@@ -25,15 +29,25 @@ public final class LocalShards {
     static final int UNKNOWN_REPLY_BYTES = 64 * 1024;
 
     public final ShardTable table;
+    public final ServerMemory memory;
+    public final ServerDisk disk = new ServerDisk();
+    public final RoutingSettings routing = new RoutingSettings();
     public final Limits limits;
     public final UpgradeGate levels;
-    private final LargeWrites large;
+    private final LargeRequestQueue large;
 
-    public LocalShards(ShardTable table, Limits limits) {
+    public LocalShards(ShardTable table, ServerMemory memory, Limits limits) {
+        this.memory = memory;
         this.table = table;
         this.limits = limits;
         this.levels = new UpgradeGate(table);
-        this.large = new LargeWrites(table);
+        this.large = new LargeRequestQueue(table, memory);
+    }
+
+    /** Returns the cluster as clients of Redis Cluster see it. They see replicas only if one server leads all shards of its group. */
+    public Topology topology() {
+        Topology topology = table.topology();
+        return routing.leadersTogether() ? topology : topology.withoutMasters();
     }
 
     public static void expectValue(Command command, byte[][] args, Reply reply) {

@@ -10,7 +10,7 @@ import io.raftkv.kvserver.pubsub.TrackedClient;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.LocalLeader;
 import io.raftkv.kvserver.route.LocalShards;
-import io.raftkv.kvserver.shard.Delivery;
+import io.raftkv.kvserver.shard.delivery.Delivery;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.ForwardedReply;
 import io.raftkv.resp.Reply;

@@ -5,7 +5,6 @@ import io.raftkv.access.AccessControl;
 import io.raftkv.access.User;
 import io.raftkv.access.UserGate;
 import io.raftkv.config.ServerConfig;
-import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.cluster.SharedSettings;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.PlainDatabases;
@@ -18,7 +17,7 @@ import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.route.Transaction;
 import io.raftkv.kvserver.sentinel.Sentinel;
-import io.raftkv.kvserver.shard.BlockingCall;
+import io.raftkv.kvserver.shard.request.BlockingCall;
 import io.raftkv.kvserver.tools.ClientPause;
 import io.raftkv.kvserver.tools.ToolCommands;
 import io.raftkv.resp.CommandSpec;
@@ -55,18 +54,16 @@ public final class KvHandler implements RespHandler {
      * @param config the settings at the start, which CONFIG returns and changes
      * @param shared stores the settings of the whole cluster
      */
-    public KvHandler(
-            ShardTable table, Limits limits, ServerConfig config, AccessControl access, SharedSettings shared) {
-        LocalShards shards = new LocalShards(table, limits);
+    public KvHandler(LocalShards shards, ServerConfig config, AccessControl access, SharedSettings shared) {
         sizes = new SizeGate(shards.levels);
         gate = new UserGate(access);
         gate.transactions(connection -> ClientState.of(connection).transaction != null);
         gate.databases(connection ->
                 PlainDatabases.forRights(ClientState.of(connection).nextDatabase()));
         gate.onChange(KvHandler::rightsChanged);
-        table.memory().countPassing(queuedBytes::sum);
-        activity = new ServerActivity(statistics, table.memory());
-        messages = new ClientMessages(table, limits, access.log(), statistics, monitors);
+        shards.memory.countPassing(queuedBytes::sum);
+        activity = new ServerActivity(statistics, shards.memory);
+        messages = new ClientMessages(shards.table, shards.limits, access.log(), statistics, monitors);
         tools = new ToolCommands(shards, config, shared, statistics, activity, monitors, pause, messages, gate);
         tables = new CommandTables(shards, messages, tools, statistics, monitors, gate);
     }

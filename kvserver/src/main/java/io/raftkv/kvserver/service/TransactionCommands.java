@@ -191,7 +191,7 @@ final class TransactionCommands {
         if (command == null) {
             throw new CommandException("ERR '" + subcommand(args).name()
                     + "' cannot be used in a transaction; docs/compatibility.md lists the differences from Redis");
-        } else if (shards.table.memory().state() != MemoryState.FREE) {
+        } else if (shards.memory.state() != MemoryState.FREE) {
             throw new CommandException(Errors.NO_MEMORY_REPLY.errorMessage()); // As in Redis, also if it needs none.
         }
         shards.levels.check(command);

@@ -4,6 +4,7 @@ import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.shard.request.DatabaseKey;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,6 +1,8 @@
 package io.raftkv.kvserver.shard;
 
 import io.raftkv.config.HostPort;
+import io.raftkv.kvserver.shard.request.Request;
+import io.raftkv.kvserver.shard.state.ShardIds;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.resp.RespValue;

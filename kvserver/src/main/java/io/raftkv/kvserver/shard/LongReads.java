@@ -3,6 +3,8 @@ package io.raftkv.kvserver.shard;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.kvserver.shard.request.Request;
+import io.raftkv.kvserver.shard.request.ShardRead;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.resp.RespValue;
 import java.util.concurrent.Executor;

@@ -2,6 +2,7 @@ package io.raftkv.kvserver.shard;
 
 import io.raftkv.kvserver.apply.Allowance;
 import io.raftkv.kvserver.apply.WriteParts;
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;

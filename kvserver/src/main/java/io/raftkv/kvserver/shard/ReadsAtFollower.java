@@ -1,5 +1,9 @@
 package io.raftkv.kvserver.shard;
 
+import io.raftkv.kvserver.resources.CacheBudget;
+import io.raftkv.kvserver.shard.request.Departures;
+import io.raftkv.kvserver.shard.request.Request;
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;

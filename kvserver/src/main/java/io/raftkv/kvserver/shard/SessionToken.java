@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.shard;
 
+import io.raftkv.kvserver.shard.state.ShardIds;
 import io.raftkv.raft.session.SessionReply;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;

@@ -19,9 +19,6 @@ public interface ShardDirectory {
     /** Returns the shard of each hash slot, as far as this server knows. The result stays the same object until a slot moves. */
     SlotOwners owners();
 
-    /** Returns the memory of this server. */
-    ServerMemory memory();
-
     /** Returns the reply to a request for a shard that this server does not lead. */
     RespValue redirect(int shard, int hashSlot);
 

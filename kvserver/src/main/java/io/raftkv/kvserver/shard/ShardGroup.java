@@ -8,6 +8,16 @@ import io.raftkv.kvserver.command.dump.ShardDump;
 import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.kvserver.resources.ServerMemory;
+import io.raftkv.kvserver.shard.loop.LongWriteThread;
+import io.raftkv.kvserver.shard.loop.ShardLoop;
+import io.raftkv.kvserver.shard.loop.ShardLoopGroup;
+import io.raftkv.kvserver.shard.loop.Unobserved;
+import io.raftkv.kvserver.shard.state.ShardIds;
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
+import io.raftkv.kvserver.shard.upkeep.KeyEviction;
+import io.raftkv.kvserver.shard.upkeep.KeyExpiry;
+import io.raftkv.kvserver.shard.upkeep.ReplicaComparison;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.EventLoop;
@@ -75,6 +85,7 @@ public final class ShardGroup {
             ShardStateMachine state,
             SessionMachine sessions,
             ShardDirectory directory,
+            ServerMemory memory,
             Listener listener,
             long sessionTtlMs) {
         EventLoop dataLoop = state.executor();
@@ -82,8 +93,8 @@ public final class ShardGroup {
         this.state = state;
         state.observers().add(absentKeys);
         this.sessions = sessions;
-        this.eviction = new KeyEviction(group, state, directory.memory());
-        this.service = new ShardService(group, state, sessions, directory, eviction);
+        this.eviction = new KeyEviction(group, state, memory);
+        this.service = new ShardService(group, state, sessions, directory, memory, eviction);
         this.keyExpiry = new KeyExpiry(group, state);
         this.comparison = new ReplicaComparison(group, state);
         this.listener = listener;
@@ -97,7 +108,7 @@ public final class ShardGroup {
             keyExpiry.start();
             eviction.start(service::retrySoon);
             comparison.start();
-            LongWrites longWrites = state.longWrites();
+            LongWriteThread longWrites = state.longWrites();
             if (longWrites != null) {
                 longWrites.onMuchWork(() -> group.takeSnapshot(Unobserved.INSTANCE));
             }
@@ -217,7 +228,7 @@ public final class ShardGroup {
 
     /** Returns the long write for which the shard waits, such as "EVAL for 12 s"; or an empty text. Threads: any. */
     public String longWrite() {
-        LongWrites longWrites = state.longWrites();
+        LongWriteThread longWrites = state.longWrites();
         return longWrites == null ? "" : longWrites.describe();
     }
 
@@ -323,7 +334,7 @@ public final class ShardGroup {
         }));
     }
 
-    ShardService service() {
+    public ShardService service() {
         return service;
     }
 

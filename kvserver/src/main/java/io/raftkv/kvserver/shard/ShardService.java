@@ -2,6 +2,17 @@ package io.raftkv.kvserver.shard;
 
 import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.kvserver.resources.ServerMemory;
+import io.raftkv.kvserver.shard.loop.LongWriteThread;
+import io.raftkv.kvserver.shard.request.BlockedRequests;
+import io.raftkv.kvserver.shard.request.BlockingCall;
+import io.raftkv.kvserver.shard.request.Departures;
+import io.raftkv.kvserver.shard.request.HeldRequests;
+import io.raftkv.kvserver.shard.request.Request;
+import io.raftkv.kvserver.shard.request.ShardRead;
+import io.raftkv.kvserver.shard.state.ShardIds;
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
+import io.raftkv.kvserver.shard.upkeep.KeyEviction;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;
@@ -27,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threads: the loop of the shard.
  */
-final class ShardService {
+public final class ShardService {
 
     /** Uses the leader's lease. In clusters with strict reads there is none, and the leader asks a majority. */
     static final ReadMode READ_MODE = ReadMode.LEASE;
@@ -52,7 +63,7 @@ final class ShardService {
     private final Departures departures;
     private final ShardReads reads;
     private final ReadsAtFollower followerReads;
-    private final ShardWrites writes;
+    private final WriteProposer writes;
     /** Reads that wait for an entry with the present time. */
     private List<Request> waitForTime = new ArrayList<>();
 
@@ -75,19 +86,19 @@ final class ShardService {
             ShardStateMachine state,
             SessionMachine sessions,
             ShardDirectory directory,
+            ServerMemory memory,
             KeyEviction eviction) {
         this.group = group;
         this.state = state;
         this.sessions = sessions;
         this.directory = directory;
-        this.held = new HeldRequests(directory.memory());
-        this.blocked = new BlockedRequests(group, state, directory.memory(), this::execute);
-        this.departures = new Departures(group.loop(), state, directory.memory());
+        this.held = new HeldRequests(memory);
+        this.blocked = new BlockedRequests(group, state, memory, this::execute);
+        this.departures = new Departures(group.loop(), state, memory);
         this.leader = new KnownLeader(group, directory);
         this.reads = new ShardReads(group, state, eviction);
-        this.followerReads = new ReadsAtFollower(
-                group, state, reads, departures, directory.memory().cache(), this::redirectOrHold);
-        this.writes = new ShardWrites(group, state, sessions, directory.memory(), eviction);
+        this.followerReads = new ReadsAtFollower(group, state, reads, departures, memory.cache(), this::redirectOrHold);
+        this.writes = new WriteProposer(group, state, sessions, memory, eviction);
     }
 
     /** Sets the listener that gets the connection of each write, after the reply was sent and before the next write is applied. */
@@ -96,7 +107,7 @@ final class ShardService {
     }
 
     /** Serves a request that has just arrived. */
-    void serve(Request request) {
+    public void serve(Request request) {
         assert group.loop().inLoop();
         long number = arrivals.getPlain() + 1;
         arrivals.lazySet(number);
@@ -160,7 +171,7 @@ final class ShardService {
                 request.repeatAt(view.timeMs());
                 waitForTime(request);
             } else {
-                call.hasFoundNothing = true;
+                call.foundNothing();
                 block(request, call);
             }
         } else if (call.end() != null) {
@@ -196,7 +207,7 @@ final class ShardService {
     }
 
     /** Ends a command that waits for its keys, whose {@link BlockingCall#end()} was set. */
-    void endWaiting(Request request, BlockingCall call) {
+    public void endWaiting(Request request, BlockingCall call) {
         if (held.remove(request)) {
             hold(request); // Which replies at once.
         } else {
@@ -237,8 +248,9 @@ final class ShardService {
             return;
         }
         RespValue instead = writes.propose(request, write, completion);
-        if (instead == ShardWrites.LATER || instead == ShardWrites.AFTER_EVICTION) {
-            refusal = instead == ShardWrites.LATER ? "earlier commands take long" : "eviction frees too little memory";
+        if (instead == WriteProposer.LATER || instead == WriteProposer.AFTER_EVICTION) {
+            refusal =
+                    instead == WriteProposer.LATER ? "earlier commands take long" : "eviction frees too little memory";
             hold(request);
         } else if (instead != null) {
             reply(request, instead);
@@ -294,7 +306,7 @@ final class ShardService {
         if (call != null) {
             blocked.executed(call, !value.isNull());
             if (value.isNull()) {
-                call.hasFoundNothing = true;
+                call.foundNothing();
                 block(request, call);
                 return;
             }
@@ -445,7 +457,7 @@ final class ShardService {
 
     private boolean isOverdue(Request request) {
         long waited = group.loop().nowNanos() - request.arrivalNanos();
-        LongWrites longWrites = state.longWrites();
+        LongWriteThread longWrites = state.longWrites();
         // The time of a long write is no overload. Writes that have arrived during it would overtake the refused ones.
         return leader.isSelf()
                 ? waited >= OVERLOAD_NANOS && (longWrites == null || !longWrites.hasEndedWithin(OVERLOAD_NANOS))

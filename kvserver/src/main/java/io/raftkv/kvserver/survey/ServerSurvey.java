@@ -4,6 +4,7 @@ import io.raftkv.kvserver.cluster.ServerReporter;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.migration.Migrator;
+import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.ServerLoad;
 import io.raftkv.protocol.ShardLoad;
@@ -29,6 +30,7 @@ public final class ServerSurvey implements ServerReporter.Survey {
     /** The overhead of the data is the lowest of so many measurements. A snapshot or a compaction raises it for a while. */
     private static final int KEPT_OVERHEADS = 30;
 
+    private final LocalShards local;
     private final ShardTable table;
     private final Migrator.Sizes limits;
     private final @Nullable Path disk;
@@ -40,12 +42,13 @@ public final class ServerSurvey implements ServerReporter.Survey {
 
     /** @param disk the data folder if the shards are on disk, otherwise null */
     public ServerSurvey(
-            ShardTable table,
+            LocalShards local,
             CommandStatistics statistics,
             Iterable<? extends Executor> eventLoops,
             Migrator.Sizes limits,
             @Nullable Path disk) {
-        this.table = table;
+        this.local = local;
+        this.table = local.table;
         this.limits = limits;
         this.disk = disk;
         this.traffic = new Traffic(statistics);
@@ -69,9 +72,9 @@ public final class ServerSurvey implements ServerReporter.Survey {
         long data = replicas.stream().mapToLong(shard -> shard.engine().bytes()).sum();
         long used = disk == null
                 ? replicas.stream().mapToLong(ShardGroup::heapBytes).sum()
-                : table.disk().dataBytes();
+                : local.disk.status().dataBytes();
         long capacity =
-                disk == null ? table.memory().maxBytes() : used + disk.toFile().getUsableSpace();
+                disk == null ? local.memory.maxBytes() : used + disk.toFile().getUsableSpace();
         return new ServerLoad(Math.max(1, capacity), lasting(used, data), data, disk != null, loops.cores(), (int)
                 (loops.takeNanos() / 1e6 / seconds));
     }

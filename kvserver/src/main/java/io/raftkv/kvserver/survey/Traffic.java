@@ -2,7 +2,7 @@ package io.raftkv.kvserver.survey;
 
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.metrics.CommandStatistics;
-import io.raftkv.kvserver.shard.DatabaseKey;
+import io.raftkv.kvserver.shard.request.DatabaseKey;
 import io.raftkv.protocol.KeySlot;
 import java.util.BitSet;
 import java.util.Map;

@@ -6,6 +6,7 @@ import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.dump.ShardDump;
+import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.SlotSets;
 import io.raftkv.raft.MemoryState;
@@ -54,6 +55,7 @@ final class BackupCommand implements CommandHandler {
     private static final Logger LOG = LoggerFactory.getLogger(BackupCommand.class);
 
     private final ShardTable table;
+    private final ServerMemory memory;
     private final Map<Long, BackupStream> streams = new ConcurrentHashMap<>();
     private final AtomicLong lastId = new AtomicLong();
     /** One thread for each stream. They end when they are idle. */
@@ -104,8 +106,9 @@ final class BackupCommand implements CommandHandler {
         }
     }
 
-    BackupCommand(ShardTable table) {
+    BackupCommand(ShardTable table, ServerMemory memory) {
         this.table = table;
+        this.memory = memory;
     }
 
     @Override
@@ -157,7 +160,7 @@ final class BackupCommand implements CommandHandler {
         if (group.isLoading()) {
             return "ERR the backup has ended, because this server gets a new copy of the shard; ask another server";
         }
-        return hadMemory && table.memory().state() != MemoryState.FREE
+        return hadMemory && memory.state() != MemoryState.FREE
                 ? "OOM the backup has ended, because it keeps old values in memory, and the server has reached 'maxmemory'"
                 : null;
     }
@@ -175,7 +178,7 @@ final class BackupCommand implements CommandHandler {
         ShardDump.Content content = request.content(ownership);
         streams.values().removeIf(BackupStream::isAbandoned);
         long id = lastId.incrementAndGet();
-        boolean hadMemory = table.memory().state() == MemoryState.FREE;
+        boolean hadMemory = memory.state() == MemoryState.FREE;
         BackupStream stream = new BackupStream(() -> obstacle(group, hadMemory));
         streams.put(id, stream);
         Fields facts = new Fields()

@@ -9,6 +9,7 @@ import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.Handlers;
+import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.KvCommands;
@@ -30,12 +31,14 @@ final class ClusterCommands {
 
     private static final int MAX_KEYS = 10_000;
 
+    private final LocalShards shards;
     private final ShardTable table;
     private final CommandStatistics statistics;
     private volatile @Nullable ClusterText cached;
 
-    ClusterCommands(ShardTable table, CommandStatistics statistics) {
-        this.table = table;
+    ClusterCommands(LocalShards shards, CommandStatistics statistics) {
+        this.shards = shards;
+        this.table = shards.table;
         this.statistics = statistics;
     }
 
@@ -62,15 +65,17 @@ final class ClusterCommands {
     }
 
     private String masterId() {
-        Topology topology = table.topology();
+        Topology topology = shards.topology();
         return Objects.requireNonNullElse(topology.master(), topology.self()).id();
     }
 
     /** Returns the replies for the current topology. They are cached, because all clients ask at once after a change. */
     private ClusterText text() {
-        Topology topology = table.topology();
+        Topology topology = shards.topology();
         ClusterText current = cached;
-        if (current == null || current.topology().change() != topology.change()) {
+        if (current == null
+                || current.topology().change() != topology.change()
+                || current.topology().masters().isEmpty() != topology.masters().isEmpty()) {
             current = new ClusterText(topology);
             cached = current;
         }

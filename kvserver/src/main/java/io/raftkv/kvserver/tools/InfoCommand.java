@@ -12,6 +12,7 @@ import io.raftkv.kvserver.metrics.ProcessFacts;
 import io.raftkv.kvserver.metrics.ServerActivity;
 import io.raftkv.kvserver.plain.PlainClient;
 import io.raftkv.kvserver.route.ClientState;
+import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.route.VisibleShards;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.raft.GroupStatus;
@@ -45,6 +46,7 @@ final class InfoCommand implements CommandHandler {
     private static final long[] NOTHING_ELSEWHERE = new long[2 * PlainDatabases.COUNT];
     private static final double[] PERCENTILES = {50, 99, 99.9};
 
+    private final LocalShards shards;
     private final ShardTable table;
     private final CommandStatistics statistics;
     private final ServerActivity activity;
@@ -58,12 +60,13 @@ final class InfoCommand implements CommandHandler {
      * @param port returns the port of these clients
      */
     InfoCommand(
-            ShardTable table,
+            LocalShards shards,
             CommandStatistics statistics,
             ServerActivity activity,
             boolean isCluster,
             IntSupplier port) {
-        this.table = table;
+        this.shards = shards;
+        this.table = shards.table;
         this.statistics = statistics;
         this.activity = activity;
         this.isCluster = isCluster;
@@ -157,7 +160,7 @@ final class InfoCommand implements CommandHandler {
 
     private void memory(Text text) {
         Runtime runtime = Runtime.getRuntime();
-        long used = table.memory().usedBytes();
+        long used = shards.memory.usedBytes();
         long peak = activity.peakMemory();
         long data = sum(group -> group.engine().bytes());
         long resident = ProcessFacts.residentBytes();
@@ -172,16 +175,16 @@ final class InfoCommand implements CommandHandler {
         if (resident > 0) {
             text.bytes("total_system_memory", ProcessFacts.machineBytes());
         }
-        text.bytes("maxmemory", table.memory().maxBytes())
+        text.bytes("maxmemory", shards.memory.maxBytes())
                 .line(
                         "maxmemory_policy",
-                        table.memory().cache().policyOf(text.database).toString())
+                        shards.memory.cache().policyOf(text.database).toString())
                 .line("heap_used", runtime.totalMemory() - runtime.freeMemory())
                 .line("heap_max", runtime.maxMemory());
     }
 
     private void disk(Text text) {
-        DiskStatus disk = table.disk();
+        DiskStatus disk = shards.disk.status();
         text.line("disk_shards", disk.shards())
                 .bytes("disk_data", disk.dataBytes())
                 .bytes("disk_pending_compaction", disk.compactionBytes())
@@ -214,7 +217,7 @@ final class InfoCommand implements CommandHandler {
     }
 
     private void replication(Text text) {
-        ReplicationRole role = ReplicationRole.of(table, isCluster);
+        ReplicationRole role = ReplicationRole.of(shards, isCluster);
         Topology.Node master = role.master();
         text.line("role", master == null ? "master" : "slave");
         if (master != null) {

@@ -3,6 +3,7 @@ package io.raftkv.kvserver.tools;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.metrics.ProcessFacts;
 import io.raftkv.kvserver.metrics.ServerActivity;
+import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.CommandHandler;
@@ -15,12 +16,14 @@ import io.raftkv.resp.SubcommandTable;
 /** Executes MEMORY. Threads: the loops of the connections. */
 final class MemoryCommands {
     private final ShardTable table;
+    private final ServerMemory memory;
     private final ServerActivity activity;
     private final CommandHandler usage;
 
     /** @param usage executes MEMORY USAGE */
-    MemoryCommands(ShardTable table, ServerActivity activity, CommandHandler usage) {
+    MemoryCommands(ShardTable table, ServerMemory memory, ServerActivity activity, CommandHandler usage) {
         this.table = table;
+        this.memory = memory;
         this.activity = activity;
         this.usage = usage;
     }
@@ -35,7 +38,7 @@ final class MemoryCommands {
     }
 
     private void stats(RespConnection connection, byte[][] args, Reply reply) {
-        long used = table.memory().usedBytes();
+        long used = memory.usedBytes();
         long keys = table.groups().stream().mapToLong(group -> group.keyCount()).sum();
         long data = dataBytes();
         reply.send(new Fields()
@@ -68,8 +71,8 @@ final class MemoryCommands {
     }
 
     private void doctor(RespConnection connection, byte[][] args, Reply reply) {
-        long used = table.memory().usedBytes();
-        long most = table.memory().maxBytes();
+        long used = memory.usedBytes();
+        long most = memory.maxBytes();
         long percent = 100 * used / most;
         String text = "Data and requests take " + used + " bytes, " + percent + " % of maxmemory.\n";
         if (percent >= 100) {

@@ -1,8 +1,8 @@
 package io.raftkv.kvserver.tools;
 
-import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.cluster.Topology;
 import io.raftkv.kvserver.cluster.Topology.Node;
+import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.resp.RespValue;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
  */
 record ReplicationRole(@Nullable Node master, List<Node> replicas) {
     /** At the plain port, each server is a master without replicas. */
-    static ReplicationRole of(ShardTable table, boolean isCluster) {
+    static ReplicationRole of(LocalShards shards, boolean isCluster) {
         if (!isCluster) {
             return new ReplicationRole(null, List.of());
         }
-        Topology topology = table.topology();
+        Topology topology = shards.topology();
         return new ReplicationRole(
                 topology.master(),
                 topology.replicasOf(topology.self()).stream()

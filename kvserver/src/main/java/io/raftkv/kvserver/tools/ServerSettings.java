@@ -3,12 +3,11 @@ package io.raftkv.kvserver.tools;
 import io.raftkv.access.UserGate;
 import io.raftkv.config.OperationSettings;
 import io.raftkv.config.ServerConfig;
-import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.metrics.ServerActivity;
 import io.raftkv.kvserver.pubsub.ChangeNotifier;
+import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.route.LocalShards;
-import io.raftkv.kvserver.shard.ServerMemory;
 
 /** Connects each setting that can change with the part of the server that uses it. */
 final class ServerSettings {
@@ -21,8 +20,7 @@ final class ServerSettings {
             ServerActivity activity,
             ChangeNotifier notifier,
             UserGate gate) {
-        ShardTable table = shards.table;
-        ServerMemory memory = table.memory();
+        ServerMemory memory = shards.memory;
         Settings settings = new Settings(config, memory.heapBytes());
         settings.useChanges(ServerConfig::maxMemory, limit -> memory.setMaxBytes(limit.of(memory.heapBytes())));
         // As a whole. Between two single changes, a database might be without its protection.
@@ -30,9 +28,9 @@ final class ServerSettings {
         settings.useChanges(
                 ServerConfig::maxConnections, max -> activity.connections().setMax(max));
         settings.use(ServerConfig::keyspaceEvents, notifier::setEventClasses);
-        settings.use(ServerConfig::followerReads, table::setReadsAtFollowers);
+        settings.use(ServerConfig::followerReads, shards.routing::setReadsAtFollowers);
         settings.use(ServerConfig::operation, now -> {
-            table.setLeadersTogether(now.leaders() == OperationSettings.Leaders.TOGETHER);
+            shards.routing.setLeadersTogether(now.leaders() == OperationSettings.Leaders.TOGETHER);
             activity.setTimeoutSeconds(now.timeout());
             activity.connections().setKeepAliveSeconds(now.tcpKeepalive());
             gate.control().log().setMaxLength(now.acllogMaxLen());

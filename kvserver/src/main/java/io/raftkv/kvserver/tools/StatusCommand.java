@@ -5,6 +5,7 @@ import io.raftkv.kvserver.cluster.LeaderBalancer;
 import io.raftkv.kvserver.cluster.Reconciler;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.migration.MigrationStatus;
+import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.shard.LeaderView;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.raft.Configuration;
@@ -25,13 +26,15 @@ import org.jspecify.annotations.Nullable;
 
 /** Executes RKV.STATUS, which returns a map for each shard of this server, open or waiting. Threads: any. */
 final class StatusCommand implements CommandHandler {
+    private final LocalShards local;
     private final ShardTable table;
     private final String zone;
 
     /** @param zone of this server; empty for none */
-    StatusCommand(ShardTable table, String zone) {
+    StatusCommand(LocalShards local, String zone) {
         this.zone = zone;
-        this.table = table;
+        this.local = local;
+        this.table = local.table;
     }
 
     @Override
@@ -41,7 +44,7 @@ final class StatusCommand implements CommandHandler {
                     "ADDRESSBOUND the server of this address is lost; one with another data folder waits for its place, see: ctl plan");
             return;
         }
-        Map<Integer, HostPort> preferred = LeaderBalancer.preferred(table);
+        Map<Integer, HostPort> preferred = LeaderBalancer.preferred(table, local.routing);
         SortedMap<Integer, RespValue> rows = new TreeMap<>();
         table.waiting().forEach((shard, reason) -> rows.put(shard, waiting(shard, reason)));
         table.groups().forEach(group -> rows.put(group.shard(), open(group, preferred.get(group.shard()))));
@@ -95,7 +98,7 @@ final class StatusCommand implements CommandHandler {
                 .add("session-bytes", group.sessions().resultBytes())
                 .add("waits-for-disk", group.engine().waitsForDisk() ? 1 : 0)
                 .add("long-write", group.longWrite())
-                .add("disk-nearly-full", table.isDiskNearlyFull() ? 1 : 0)
+                .add("disk-nearly-full", local.disk.isNearlyFull() ? 1 : 0)
                 .add("state", state(group, status.failure()))
                 .add("map-version", status.configuration().mapVersion())
                 .add("move", view.ready() ? Reconciler.waitsFor(table, group) : "")

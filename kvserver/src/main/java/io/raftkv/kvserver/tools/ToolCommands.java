@@ -30,6 +30,7 @@ import java.util.function.Supplier;
 /** Builds the commands by which operators, tools and client libraries observe and configure a server. Threads: any. */
 public final class ToolCommands {
 
+    private final LocalShards shards;
     private final ShardTable table;
     private final ServerConfig config;
     private final CommandStatistics statistics;
@@ -59,6 +60,7 @@ public final class ToolCommands {
             ClientPause pause,
             ClientMessages messages,
             UserGate gate) {
+        this.shards = shards;
         this.table = shards.table;
         this.config = config;
         this.statistics = statistics;
@@ -117,7 +119,7 @@ public final class ToolCommands {
         rows.register(new AclCommands(gate, rows).table());
         rows.register(new SlowLogCommands(statistics.slowLog()).table());
         rows.register(new LatencyCommands(statistics).table());
-        rows.register(new MemoryCommands(table, activity, memoryUsage).table());
+        rows.register(new MemoryCommands(table, shards.memory, activity, memoryUsage).table());
         HotKeysCommand hot = new HotKeysCommand(table, statistics);
         Handlers.add(rows, "rkv.hotkeys", Handlers.checked(hot::hotKeys));
         Handlers.add(rows, "rkv.traffic", hot::traffic);
@@ -133,12 +135,12 @@ public final class ToolCommands {
                 rows,
                 "role",
                 (connection, args, reply) ->
-                        reply.send(ReplicationRole.of(table, isCluster).toReply()));
+                        reply.send(ReplicationRole.of(shards, isCluster).toReply()));
         if (isCluster) {
-            rows.register(new ClusterCommands(table, statistics).table());
-            Handlers.add(rows, "rkv.status", new StatusCommand(table, zone));
+            rows.register(new ClusterCommands(shards, statistics).table());
+            Handlers.add(rows, "rkv.status", new StatusCommand(shards, zone));
             Handlers.add(rows, "rkv.transfer", new TransferCommand(table));
-            Handlers.add(rows, "rkv.backup", new BackupCommand(table));
+            Handlers.add(rows, "rkv.backup", new BackupCommand(table, shards.memory));
             Handlers.add(rows, "rkv.clients", plainClients::forPeer);
             Handlers.add(rows, "rkv.settings", settings::forPeer);
             Handlers.add(rows, "rkv.sentinel", sentinel::forPeer);
@@ -149,7 +151,7 @@ public final class ToolCommands {
 
     private InfoCommand info(boolean isCluster, int plainPort) {
         InfoCommand info = new InfoCommand(
-                table,
+                shards,
                 statistics,
                 activity,
                 isCluster,

@@ -3,7 +3,7 @@ package io.raftkv.kvserver.tools;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.route.ClientState;
-import io.raftkv.kvserver.shard.BlockingCall;
+import io.raftkv.kvserver.shard.request.BlockingCall;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;

@@ -6,9 +6,10 @@ import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.apply.AnswerCodec;
 import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.apply.SlotEntries;
+import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.FakeGroup;
 import io.raftkv.kvserver.shard.ShardGroup;
-import io.raftkv.kvserver.shard.ShardStateMachine;
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.protocol.ShardMap;
 import io.raftkv.protocol.SlotLayout;
 import io.raftkv.protocol.SlotRange;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class ReconcilerTest {
+    private final ServerMemory memory = new ServerMemory(1 << 30, 1 << 30);
     private final ShardTable table = new ShardTable(FakeGroup.SELF.server(), new HostPort("127.0.0.1", 7001));
     private final List<String> rounds = new ArrayList<>();
     private final Reconciler reconciler =
@@ -42,7 +44,8 @@ class ReconcilerTest {
         ShardStateMachine state = new ShardStateMachine(null);
         SessionMachine sessions = new SessionMachine(state, AnswerCodec.INSTANCE);
         group = new FakeGroup(1L << 32, new DirectEventLoop(), sessions);
-        shard = new ShardGroup(group, state, sessions, table, (changed, before) -> {}, SessionExpiry.DEFAULT_TTL_MS);
+        shard = new ShardGroup(
+                group, state, sessions, table, memory, (changed, before) -> {}, SessionExpiry.DEFAULT_TTL_MS);
         table.add(shard);
         shard.start();
     }
@@ -91,8 +94,8 @@ class ReconcilerTest {
         ShardStateMachine state = new ShardStateMachine(null, Ownership.first(1, 1));
         SessionMachine sessions = new SessionMachine(state, AnswerCodec.INSTANCE);
         FakeGroup ofTarget = new FakeGroup(1L << 32 | 1, new DirectEventLoop(), sessions);
-        ShardGroup target =
-                new ShardGroup(ofTarget, state, sessions, table, (changed, before) -> {}, SessionExpiry.DEFAULT_TTL_MS);
+        ShardGroup target = new ShardGroup(
+                ofTarget, state, sessions, table, memory, (changed, before) -> {}, SessionExpiry.DEFAULT_TTL_MS);
         table.add(target);
         target.start();
         apply(SlotEntries.detach(1, new SlotRange(100, 200, 1, 3)));

@@ -4,9 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.apply.AnswerCodec;
+import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.FakeGroup;
 import io.raftkv.kvserver.shard.ShardGroup;
-import io.raftkv.kvserver.shard.ShardStateMachine;
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.protocol.Genesis;
 import io.raftkv.protocol.ShardMap;
 import io.raftkv.raft.session.SessionExpiry;
@@ -26,12 +27,13 @@ class ShardTableTest {
     private static final String FOURTH = "127.0.0.1:7004";
     private static final RespValue MOVED = RespValue.error("MOVED 5 " + OTHER);
 
+    private final ServerMemory memory = new ServerMemory(1 << 30, 1 << 30);
     private final ShardTable table = new ShardTable(FakeGroup.SELF.server(), HostPort.parse(SELF));
     private final ShardStateMachine state = new ShardStateMachine(null);
     private final SessionMachine sessions = new SessionMachine(state, AnswerCodec.INSTANCE);
     private final FakeGroup group = new FakeGroup(1L << 32, new DirectEventLoop(), sessions);
-    private final ShardGroup shard =
-            new ShardGroup(group, state, sessions, table, (changed, before) -> {}, SessionExpiry.DEFAULT_TTL_MS);
+    private final ShardGroup shard = new ShardGroup(
+            group, state, sessions, table, memory, (changed, before) -> {}, SessionExpiry.DEFAULT_TTL_MS);
 
     /** Sets the registered leader of the only shard. */
     private void hear(String leader) {

@@ -2,7 +2,7 @@ package io.raftkv.kvserver.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.kvserver.shard.DatabaseKey;
+import io.raftkv.kvserver.shard.request.DatabaseKey;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;

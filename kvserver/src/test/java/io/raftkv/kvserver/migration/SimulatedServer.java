@@ -7,17 +7,18 @@ import io.raftkv.config.ServerConfig;
 import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.apply.StoredCommands;
 import io.raftkv.kvserver.cluster.ClusterState;
-import io.raftkv.kvserver.cluster.PeerConnector;
+import io.raftkv.kvserver.cluster.ReplicaMemory;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.resources.ServerMemory;
+import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.service.KvHandler;
 import io.raftkv.kvserver.service.LocalSettings;
 import io.raftkv.kvserver.service.LocalUsers;
 import io.raftkv.kvserver.shard.LeaderView;
-import io.raftkv.kvserver.shard.ServerMemory;
 import io.raftkv.kvserver.shard.ShardGroup;
-import io.raftkv.kvserver.shard.ShardIds;
 import io.raftkv.kvserver.shard.SimulatedMachine;
+import io.raftkv.kvserver.shard.state.ShardIds;
 import io.raftkv.protocol.Genesis;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Configuration;
@@ -71,6 +72,7 @@ final class SimulatedServer implements ShardGroup.Listener {
     final int id;
     final SimProcess process;
     final ShardTable table;
+    private final ServerMemory memory = new ServerMemory(MEMORY_BYTES, MEMORY_BYTES);
     /** By shard. */
     final List<Replica> replicas = new ArrayList<>();
 
@@ -94,16 +96,14 @@ final class SimulatedServer implements ShardGroup.Listener {
         clientLoop = world.chance(0.5) ? loop : new SimLoop(world, process, "clients");
         nettyLoop = Proxies.netty(clientLoop);
         node = openNode();
-        table = new ShardTable(
-                id,
-                SimulatedCoordinator.address(id),
-                new ServerMemory(MEMORY_BYTES, MEMORY_BYTES),
-                PeerConnector.PLAIN);
+        table = new ShardTable(id, SimulatedCoordinator.address(id));
+        ReplicaMemory.count(table, memory);
         LocalUsers users = new LocalUsers();
         AccessControl access = new AccessControl(users.present, users, new AccessLog(), false, false);
         ServerConfig config = ServerConfig.builder().set("ip", table.self()).build();
-        handler = new KvHandler(table, new Limits(1024, 1 << 16), config, access, new LocalSettings());
-        Migrator.start(table, cluster.sizes);
+        handler = new KvHandler(
+                new LocalShards(table, memory, new Limits(1024, 1 << 16)), config, access, new LocalSettings());
+        Migrator.start(table, memory, cluster.sizes);
     }
 
     private RaftNode openNode() throws IOException {
@@ -152,7 +152,13 @@ final class SimulatedServer implements ShardGroup.Listener {
                 .toList();
         RaftGroup group = node.openGroup(groupId, new ReplicaId(id, 1), Configuration.of(voters), machine.sessions());
         ShardGroup opened = new ShardGroup(
-                watched(shard, group), machine.state(), machine.sessions(), table, this, SessionExpiry.DEFAULT_TTL_MS);
+                watched(shard, group),
+                machine.state(),
+                machine.sessions(),
+                table,
+                memory,
+                this,
+                SessionExpiry.DEFAULT_TTL_MS);
         replicas.add(new Replica(opened, machine, machine.state().executor() == null ? loop : thread));
         table.add(opened);
         opened.start();

@@ -9,19 +9,20 @@ import io.raftkv.config.ServerConfig;
 import io.raftkv.kvserver.apply.AnswerCodec;
 import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.cluster.ClusterFiles;
-import io.raftkv.kvserver.cluster.PeerConnector;
+import io.raftkv.kvserver.cluster.ReplicaMemory;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.engine.CacheMemory;
 import io.raftkv.kvserver.engine.PageStore;
 import io.raftkv.kvserver.engine.StoredEngine;
-import io.raftkv.kvserver.shard.DataLoops;
+import io.raftkv.kvserver.resources.ServerMemory;
+import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.shard.FakeGroup;
-import io.raftkv.kvserver.shard.ServerMemory;
 import io.raftkv.kvserver.shard.ShardGroup;
-import io.raftkv.kvserver.shard.ShardLoop;
-import io.raftkv.kvserver.shard.ShardStateMachine;
 import io.raftkv.kvserver.shard.StoppedClockLoop;
+import io.raftkv.kvserver.shard.loop.DataLoops;
+import io.raftkv.kvserver.shard.loop.ShardLoop;
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.net.SocketIo;
 import io.raftkv.protocol.Genesis;
 import io.raftkv.protocol.ShardMap;
@@ -63,6 +64,7 @@ final class FakeServer implements AutoCloseable {
     }
 
     final ShardTable table;
+    final ServerMemory memory;
     final List<FakeGroup> groups = new ArrayList<>();
     private final List<StoppedClockLoop> clocks = new ArrayList<>();
     final EventLoopGroup loops = SocketIo.newLoops(2, new DefaultThreadFactory("test-loop", true));
@@ -126,7 +128,9 @@ final class FakeServer implements AutoCloseable {
             throws Exception {
         this.limits = limits;
         this.disk = disk;
-        table = new ShardTable(FakeGroup.SELF.server(), new HostPort("127.0.0.1", 7001), memory, PeerConnector.PLAIN);
+        table = new ShardTable(FakeGroup.SELF.server(), new HostPort("127.0.0.1", 7001));
+        this.memory = memory;
+        ReplicaMemory.count(table, memory);
         TreeMap<String, Long> servers = new TreeMap<>();
         servers.put("127.0.0.1:7001", FakeGroup.SELF.server());
         servers.put(other.toString(), FakeGroup.OTHER.server());
@@ -150,7 +154,7 @@ final class FakeServer implements AutoCloseable {
         }
         AccessControl access = new AccessControl(users.present, users, new AccessLog(), false, false);
         ServerConfig config = ServerConfig.builder().set("ip", table.self()).build();
-        KvHandler handler = new KvHandler(table, limits, config, access, settings);
+        KvHandler handler = new KvHandler(new LocalShards(table, memory, limits), config, access, settings);
         handler.notifier().servePlainClients();
         RespLimits requests = limits.maxValueBytes() > 8 << 20 ? limits.ofRequests() : RespLimits.DEFAULT;
         server = RespServer.builder()
@@ -196,6 +200,7 @@ final class FakeServer implements AutoCloseable {
                 state,
                 sessions,
                 table,
+                memory,
                 (changed, before) -> table.leaderChanged(changed),
                 SessionExpiry.DEFAULT_TTL_MS);
         table.add(opened);

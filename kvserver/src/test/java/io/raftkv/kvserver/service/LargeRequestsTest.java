@@ -110,7 +110,7 @@ class LargeRequestsTest {
         String[] once = {"RKV.ONCE", "k", session, "1", "1", "APPEND", "k", VALUE};
         assertThat(get(client.send(once))).isEqualTo(RespValue.integer(VALUE.length()));
         assertThat(get(client.send(once))).isEqualTo(RespValue.integer(VALUE.length()));
-        leader.table.memory().count(() -> (1 << 30) - 5L * VALUE.length());
+        leader.memory.count(() -> (1 << 30) - 5L * VALUE.length());
         assertThat(get(client.send(once))).isEqualTo(RespValue.integer(VALUE.length()));
         assertThat(get(client.send("APPEND", "k", VALUE))).isEqualTo(Errors.NO_MEMORY_REPLY);
     }
@@ -120,11 +120,11 @@ class LargeRequestsTest {
         leader.groups.get(0).keepBack();
         CompletableFuture<RespValue> large = connect(Way.CLUSTER).send("SET", "k", VALUE);
         await().until(() -> leader.groups.get(0).proposals() > 0);
-        leader.table.memory().count(() -> (1 << 30) - 3L * VALUE.length());
-        await().until(() -> leader.table.memory().state() == MemoryState.FULL);
+        leader.memory.count(() -> (1 << 30) - 3L * VALUE.length());
+        await().until(() -> leader.memory.state() == MemoryState.FULL);
         leader.groups.get(0).release();
         assertThat(get(large)).isEqualTo(RespValue.ok());
-        await().until(() -> leader.table.memory().state() == MemoryState.FREE);
+        await().until(() -> leader.memory.state() == MemoryState.FREE);
     }
 
     @Test

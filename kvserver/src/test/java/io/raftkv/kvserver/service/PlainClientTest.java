@@ -18,8 +18,8 @@ import io.raftkv.kvserver.route.LocalLeader;
 import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.route.PlainRoute;
 import io.raftkv.kvserver.route.Transaction;
-import io.raftkv.kvserver.shard.PipelineOrder;
 import io.raftkv.kvserver.shard.SessionToken;
+import io.raftkv.kvserver.shard.delivery.PipelineOrder;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespLimits;
 import io.raftkv.resp.RespValue;
@@ -35,8 +35,8 @@ class PlainClientTest {
     @Test
     void takesNoMemoryWhileItsKeysAreRemembered() throws Exception {
         try (FakeServer server = new FakeServer(1)) {
-            LocalLeader leader =
-                    new LocalLeader(new LocalShards(server.table, new Limits(1024, 1024)), new CommandStatistics());
+            LocalLeader leader = new LocalLeader(
+                    new LocalShards(server.table, server.memory, new Limits(1024, 1024)), new CommandStatistics());
             DatabaseShards shards = new DatabaseShards(server.table, server.loops.next(), leader);
             Remembered remembered = Remembered.of(new PlainClient(new PipelineOrder(), shards));
             await().until(() -> {

@@ -5,12 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.route.UpgradeGate;
 import io.raftkv.kvserver.shard.FakeGroup;
-import io.raftkv.kvserver.shard.ServerMemory;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.KvCommands;
@@ -52,9 +50,9 @@ class RoutingTest {
 
     /** Sends a request and waits until the shard holds it. Its waiting time starts then. */
     private CompletableFuture<RespValue> held(RespClient sender, String... request) {
-        long before = server.table.memory().heldBytes();
+        long before = server.memory.heldBytes();
         CompletableFuture<RespValue> reply = sender.send(request);
-        await().until(() -> server.table.memory().heldBytes() > before);
+        await().until(() -> server.memory.heldBytes() > before);
         return reply;
     }
 
@@ -69,8 +67,7 @@ class RoutingTest {
     /** Clients repeat a command after CLUSTERDOWN, but not after an error about the release. */
     @Test
     void doesNotKnowTheFeatureLevelBeforeTheShards() {
-        UpgradeGate gate = new UpgradeGate(new ShardTable(
-                FakeGroup.SELF.server(), FakeServer.OTHER, new ServerMemory(1 << 20, 1 << 30), PeerConnector.PLAIN));
+        UpgradeGate gate = new UpgradeGate(new ShardTable(FakeGroup.SELF.server(), FakeServer.OTHER));
         assertThatThrownBy(() -> gate.check("sadd", Feature.REDIS_7))
                 .hasMessageStartingWith("CLUSTERDOWN this server does not know");
     }
@@ -206,7 +203,7 @@ class RoutingTest {
             assertThat(get(replies.get(i))).isEqualTo(RespValue.integer(expected.length()));
         }
         assertThat(server.call("GET", "foo")).isEqualTo(RespValue.bulk(expected.toString()));
-        assertThat(server.table.memory().heldBytes()).isZero();
+        assertThat(server.memory.heldBytes()).isZero();
     }
 
     @Test
@@ -228,7 +225,7 @@ class RoutingTest {
         group.failWith(() -> new RaftException.Busy("the log is full", 50));
         CompletableFuture<RespValue> write = client.send("SET", "foo", "1");
         // Each attempt takes the request out for a moment.
-        long held = await().until(server.table.memory()::heldBytes, bytes -> bytes > 0);
+        long held = await().until(server.memory::heldBytes, bytes -> bytes > 0);
         // Waits for the loop of the shard, and then for the loop of the connection.
         CompletableFuture<RespValue> done = new CompletableFuture<>();
         server.table.groupOf(KeySlot.of("foo")).readLocally(view -> RespValue.ok(), done::complete);
@@ -239,7 +236,7 @@ class RoutingTest {
             replies.add(client.send("SET", "foo", "v".repeat(60_000)));
         }
         assertThat(get(server.client().send("PING"))).isEqualTo(RespValue.simple("PONG"));
-        await().until(() -> server.table.memory().heldBytes() == held);
+        await().until(() -> server.memory.heldBytes() == held);
         group.failWith(null);
         assertThat(get(write)).isEqualTo(RespValue.ok());
         for (CompletableFuture<RespValue> reply : replies) {

@@ -93,7 +93,7 @@ class ToolCommandsTest {
         assertThat(call("CONFIG GET timeout").asMap().get("timeout")).hasToString("Bulk[0]");
         assertThat(call("CONFIG SET timeout 7 maxmemory 2mb")).isEqualTo(RespValue.ok());
         assertThat(call("CONFIG GET timeout").asMap().get("timeout")).hasToString("Bulk[7]");
-        assertThat(server.table.memory().maxBytes()).isEqualTo(2 << 20);
+        assertThat(server.memory.maxBytes()).isEqualTo(2 << 20);
     }
 
     private String setting(String name) throws Exception {
@@ -137,14 +137,14 @@ class ToolCommandsTest {
 
     @Test
     void maxmemoryIsASizeOrAPartOfTheHeap() throws Exception {
-        long percent = server.table.memory().heapBytes() / 100;
+        long percent = server.memory.heapBytes() / 100;
         call("CONFIG SET maxmemory 2m");
         assertThat(setting("maxmemory")).isEqualTo("2000000");
         call("CONFIG SET maxmemory 10%");
-        assertThat(server.table.memory().maxBytes()).isEqualTo(10 * percent);
+        assertThat(server.memory.maxBytes()).isEqualTo(10 * percent);
         assertThat(call("CONFIG SET maxmemory 9999gb").errorMessage()).contains("argument must be between");
         call("CONFIG SET maxmemory 0");
-        assertThat(server.table.memory().maxBytes()).isEqualTo(70 * percent);
+        assertThat(server.memory.maxBytes()).isEqualTo(70 * percent);
     }
 
     @Test

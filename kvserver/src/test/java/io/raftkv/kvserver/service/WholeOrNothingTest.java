@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.engine.CrashingStore;
+import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.service.CommandGrammar.Form;
 import io.raftkv.kvserver.service.CommandGrammar.Generated;
-import io.raftkv.kvserver.shard.ServerMemory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -117,7 +117,7 @@ class WholeOrNothingTest {
             redis = toRedis;
             raftkv = toRaftkv;
             subscriber = listening;
-            memory = server.table.memory();
+            memory = server.memory;
             raftkv.call("CONFIG", "SET", "notify-keyspace-events", "EA");
             subscriber.call("PSUBSCRIBE", "*");
 

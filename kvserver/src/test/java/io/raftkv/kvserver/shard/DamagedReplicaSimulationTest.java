@@ -3,6 +3,7 @@ package io.raftkv.kvserver.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.session.SessionMachine;
 import io.raftkv.raft.sim.Client;

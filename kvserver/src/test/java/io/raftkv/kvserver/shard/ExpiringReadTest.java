@@ -3,6 +3,7 @@ package io.raftkv.kvserver.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.kvserver.apply.AnswerCodec;
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;

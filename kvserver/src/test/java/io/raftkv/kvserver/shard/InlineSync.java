@@ -1,5 +1,7 @@
 package io.raftkv.kvserver.shard;
 
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
+import io.raftkv.kvserver.shard.state.StoredState;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.DurableState;
 import io.raftkv.raft.EntryInfo;

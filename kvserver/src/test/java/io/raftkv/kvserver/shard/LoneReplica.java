@@ -3,6 +3,7 @@ package io.raftkv.kvserver.shard;
 import io.raftkv.kvserver.apply.AnswerCodec;
 import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.engine.Engine;
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.StateMachine.FrozenState;

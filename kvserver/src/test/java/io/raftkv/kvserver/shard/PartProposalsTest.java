@@ -10,6 +10,7 @@ import io.raftkv.kvserver.apply.WriteParts;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.protocol.Feature;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;

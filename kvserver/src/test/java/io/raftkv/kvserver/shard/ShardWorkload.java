@@ -8,6 +8,7 @@ import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.engine.Engine;
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.session.SessionCommand;

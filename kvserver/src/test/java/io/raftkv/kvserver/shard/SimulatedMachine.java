@@ -4,6 +4,8 @@ import io.raftkv.kvserver.apply.AnswerCodec;
 import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.engine.CacheMemory;
 import io.raftkv.kvserver.engine.StoredEngine;
+import io.raftkv.kvserver.shard.loop.ShardLoop;
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.raft.session.SessionMachine;
 import io.raftkv.raft.sim.Workload;
 import java.io.IOException;

@@ -14,6 +14,12 @@ import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.kvserver.resources.ServerMemory;
+import io.raftkv.kvserver.shard.delivery.Delivery;
+import io.raftkv.kvserver.shard.delivery.PipelineOrder;
+import io.raftkv.kvserver.shard.request.BlockingCall;
+import io.raftkv.kvserver.shard.request.ShardTask;
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.SlotOwners;
 import io.raftkv.raft.Bytes;
@@ -89,7 +95,13 @@ final class SimulatedShard implements Service<SimulatedShard.Sent> {
         this.group = group;
         this.state = state;
         this.shard = new ShardGroup(
-                group, state, sessions, directory, (changed, before) -> {}, SessionExpiry.DEFAULT_TTL_MS);
+                group,
+                state,
+                sessions,
+                directory,
+                directory.memory,
+                (changed, before) -> {},
+                SessionExpiry.DEFAULT_TTL_MS);
         shard.start();
     }
 
@@ -197,7 +209,7 @@ final class SimulatedShard implements Service<SimulatedShard.Sent> {
         shard.close();
     }
 
-    /** Returns an object that implements only the methods that {@link Request} calls. */
+    /** Returns an object that implements only the methods that {@code Request} calls. */
     private Reply reply(Sent sent, long fromMs, Completion completion) {
         return proxy(Reply.class, (name, args) -> switch (name) {
             case "send" -> {
@@ -281,11 +293,6 @@ final class SimulatedShard implements Service<SimulatedShard.Sent> {
         @Override
         public HostPort addressOf(long serverId) {
             return new HostPort("server", (int) serverId);
-        }
-
-        @Override
-        public ServerMemory memory() {
-            return memory;
         }
 
         @Override

@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.shard;
 
 import io.raftkv.kvserver.apply.Ownership;
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.session.SessionMachine;

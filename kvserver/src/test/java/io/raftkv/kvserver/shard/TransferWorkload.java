@@ -8,6 +8,7 @@ import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.shard.SimulatedShard.Executed;
 import io.raftkv.kvserver.shard.SimulatedShard.Transaction;
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.raft.session.SessionMachine;
 import io.raftkv.raft.sim.Client;
 import io.raftkv.raft.sim.Model;

@@ -72,6 +72,9 @@ public record OperationSettings(
             .builder()
             .build();
 
+    @Internal
+    public OperationSettings {}
+
     /** Which servers of a group lead its shards. */
     public enum Leaders {
         SPREAD,

@@ -1,5 +1,7 @@
 package io.raftkv.protocol;
 
+import io.raftkv.config.Internal;
+
 /**
  * Lists all that depends on the {@link FeatureLevel} of a cluster or a log entry. Code names the feature that it needs, never a number.
  *

@@ -1,5 +1,6 @@
 package io.raftkv.protocol;
 
+import io.raftkv.config.Internal;
 import io.raftkv.resp.RespValue;
 import java.util.List;
 import java.util.stream.LongStream;

@@ -1,6 +1,7 @@
 package io.raftkv.protocol;
 
 import io.raftkv.config.HostPort;
+import io.raftkv.config.Internal;
 import io.raftkv.resp.Fields;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;

@@ -10,7 +10,7 @@ import io.raftkv.coordinator.firstformat.OldCoordinator;
 import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.kvserver.apply.AnswerCodec;
 import io.raftkv.kvserver.firstformat.OldKvServer;
-import io.raftkv.kvserver.shard.ShardStateMachine;
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.RaftOptions;

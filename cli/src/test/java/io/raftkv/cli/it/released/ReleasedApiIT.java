@@ -3,11 +3,13 @@ package io.raftkv.cli.it.released;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.cli.it.Build;
+import io.raftkv.config.Internal;
 import io.raftkv.testkit.Releases;
 import japicmp.cmp.JApiCmpArchive;
 import japicmp.cmp.JarArchiveComparator;
 import japicmp.cmp.JarArchiveComparatorOptions;
 import japicmp.config.Options;
+import japicmp.filter.AnnotationBehaviorFilter;
 import japicmp.model.AccessModifier;
 import japicmp.model.JApiClass;
 import japicmp.model.JApiCompatibilityChangeType;
@@ -66,6 +68,7 @@ class ReleasedApiIT {
         // A class that implements an abstract method behaves as before if the method gets a default.
         options.addOverrideCompatibilityChange(new JarArchiveComparatorOptions.OverrideCompatibilityChange(
                 JApiCompatibilityChangeType.METHOD_ABSTRACT_NOW_DEFAULT, true, true, JApiSemanticVersionLevel.MINOR));
+        options.getFilters().getExcludes().add(new AnnotationBehaviorFilter("@" + Internal.class.getName()));
         options.getIgnoreMissingClasses()
                 .setIgnoreMissingClassRegularExpression(List.of(Pattern.compile("(?!io\\.raftkv\\.).*")));
         List<JApiClass> compared = new JarArchiveComparator(options)
@@ -98,14 +101,16 @@ class ReleasedApiIT {
                 .isEmpty();
     }
 
-    /** Returns the released classes of the public packages, and all others that their signatures expose. */
+    /** Returns the classes of a release of the public packages that it has not marked as internal, and all that their signatures expose. */
     private static Map<String, JApiClass> api(List<JApiClass> compared) {
         Map<String, JApiClass> released = new HashMap<>();
         Deque<String> open = new ArrayDeque<>(SINGLE_CLASSES);
         for (JApiClass type : compared) {
             type.getOldClass().ifPresent(old -> {
                 released.put(old.getName(), type);
-                if (PUBLIC_PACKAGES.contains(old.getPackageName()) && isVisible(old.getModifiers())) {
+                if (PUBLIC_PACKAGES.contains(old.getPackageName())
+                        && isVisible(old.getModifiers())
+                        && !old.hasAnnotation(Internal.class)) {
                     open.add(old.getName());
                 }
             });

@@ -1,0 +1,187 @@
+package io.raftkv.kvserver.apply;
+
+import io.raftkv.kvserver.command.script.ScriptRun;
+import io.raftkv.kvserver.engine.Engine;
+import io.raftkv.kvserver.engine.LimitException;
+import io.raftkv.kvserver.engine.Meter;
+import io.raftkv.raft.MemoryState;
+import io.raftkv.resp.RespValue;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Executes each write to its end, or not at all (docs/adr/0022). A write is first tried with small limits on the loop. If these do not
+ * suffice, it starts again as {@link LongWork}, with the limits of its {@link Allowance}.
+ *
+ * <p>A single command reaches a limit only before its first change. A transaction or a script, a <i>unit</i>, runs under a savepoint and is
+ * undone. So its events and messages wait until it has ended.
+ *
+ * <p>Threads: the loop of the shard.
+ */
+final class WriteAttempts {
+    /** A few ms. */
+    static final long QUICK_STEPS = 20_000;
+
+    /** All shards may take so much at the same time. */
+    private static final long QUICK_BYTES = 4 << 20;
+
+    /** Of the events and messages that wait. */
+    private static final long MAX_WAITING_BYTES = 4 << 20;
+
+    private static final int EFFECT_BYTES = 128;
+
+    private static final String UNCHANGED = "; nothing was changed";
+
+    private final Supplier<Runnable> rest;
+    private final LongWork longWork;
+    private final Meter meter;
+
+    /** Whether the write was too long for the loop, and is applied again. */
+    private boolean isRepeated;
+
+    private final List<Runnable> effects = new ArrayList<>();
+    private long effectBytes;
+    private boolean effectsWait;
+
+    /** @param rest saves the state outside the engine, and returns a task that restores it */
+    WriteAttempts(LongWork longWork, Supplier<Runnable> rest) {
+        this.longWork = longWork;
+        this.meter = new Meter(QUICK_BYTES, longWork::reserveMemory);
+        this.rest = rest;
+    }
+
+    /**
+     * A write that can be executed several times from the same state.
+     *
+     * @param isUnit whether it consists of several commands
+     * @param isLong whether it is known to be too long for the loop
+     */
+    record Write(String name, boolean isUnit, boolean isLong, Supplier<RespValue> body) {}
+
+    /** Returns the counts of the present or the last attempt. */
+    Meter meter() {
+        return meter;
+    }
+
+    /**
+     * Executes a write, however long it takes.
+     *
+     * @param addedBytes see {@link CommandLog#addedBytes}
+     */
+    RespValue execute(Write write, Allowance allowance, long addedBytes, Engine engine) {
+        RespValue reply = isRepeated ? null : executeQuickly(write, allowance, engine);
+        if (reply != null) {
+            return reply;
+        }
+        isRepeated = true;
+        longWork.begin(write.name());
+        isRepeated = false;
+        long bytes = Math.max(quickBytes(allowance), allowance.bytesLeft(addedBytes));
+        try {
+            return attempt(write, allowance, allowance.steps(), bytes, engine);
+        } catch (LimitException e) {
+            return refusal(e, allowance, bytes);
+        } finally {
+            longWork.end(Math.min(meter.steps(), allowance.steps()), meter.peakBytes());
+        }
+    }
+
+    /** Executes a write if it is short. Otherwise returns null, and nothing has changed. */
+    @Nullable
+    RespValue executeQuickly(Write write, Allowance allowance, Engine engine) {
+        if (write.isLong()) {
+            return null;
+        }
+        try {
+            return attempt(write, allowance, Math.min(QUICK_STEPS, allowance.steps()), quickBytes(allowance), engine);
+        } catch (LimitException e) {
+            return e == LimitException.STEPS || e == LimitException.BYTES ? null : refusal(e, allowance, 0);
+        }
+    }
+
+    private static long quickBytes(Allowance allowance) {
+        return Math.min(QUICK_BYTES, allowance.bytes());
+    }
+
+    private static RespValue refusal(LimitException limit, Allowance allowance, long bytes) {
+        String error = limit.getMessage();
+        if (limit == LimitException.STEPS) {
+            error = "ERR the command takes more than " + (long) allowance.steps() * ScriptRun.STEPS_PER_COMMAND_STEP
+                    + " steps (maxWriteSteps)";
+        } else if (limit == LimitException.BYTES) {
+            error = "OOM the command needs more than " + bytes + " bytes of memory (maxWriteBytes, or the free heap)";
+        }
+        return RespValue.error(error + UNCHANGED);
+    }
+
+    private RespValue attempt(Write write, Allowance allowance, long steps, long bytes, Engine engine) {
+        engine.measure(meter);
+        try {
+            meter.begin(steps, bytes);
+            if (!write.isUnit()) {
+                return write.body().get();
+            }
+            RespValue reply = runUnit(write, allowance, true, engine);
+            if (reply == null) {
+                meter.begin(steps, bytes);
+                reply = runUnit(write, allowance, false, engine);
+            }
+            return Objects.requireNonNull(reply);
+        } catch (LimitException e) {
+            meter.forgetGrowth();
+            throw e;
+        } finally {
+            engine.end();
+            engine.measure(null);
+        }
+    }
+
+    /** Returns null if the unit can end, but was undone because it has too many effects. They need not wait when it is repeated. */
+    private @Nullable RespValue runUnit(Write write, Allowance allowance, boolean waits, Engine engine) {
+        Runnable restore = rest.get();
+        Engine.Savepoint savepoint = engine.save();
+        effectsWait = waits;
+        effectBytes = 0;
+        RespValue reply;
+        try {
+            reply = write.body().get();
+            if (allowance.memory() == MemoryState.EXHAUSTED && meter.grown() > 0) {
+                throw new LimitException("OOM the command would add data, and the heap is nearly full (maxmemory)");
+            }
+        } catch (LimitException e) {
+            undo(savepoint, restore);
+            throw e;
+        } finally {
+            effectsWait = false;
+        }
+        if (effectBytes > MAX_WAITING_BYTES) {
+            undo(savepoint, restore);
+            return null;
+        }
+        savepoint.keep();
+        effects.forEach(Runnable::run);
+        effects.clear();
+        return reply;
+    }
+
+    private void undo(Engine.Savepoint savepoint, Runnable restore) {
+        savepoint.undo();
+        restore.run();
+        effects.clear();
+    }
+
+    /** Runs an effect that clients can see: now, or when the present unit is kept. It refers to so many bytes. */
+    void whenKept(long bytes, Runnable effect) {
+        if (!effectsWait) {
+            effect.run();
+            return;
+        }
+        effectBytes += EFFECT_BYTES + bytes;
+        if (effectBytes <= MAX_WAITING_BYTES) {
+            effects.add(effect);
+        }
+    }
+}

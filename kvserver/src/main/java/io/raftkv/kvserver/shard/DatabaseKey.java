@@ -1,6 +1,0 @@
-package io.raftkv.kvserver.shard;
-
-import io.raftkv.kvserver.engine.Key;
-
-/** A key in one of the databases of a shard. */
-public record DatabaseKey(int database, Key key) {}

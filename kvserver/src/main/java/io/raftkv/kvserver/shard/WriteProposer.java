@@ -1,0 +1,134 @@
+package io.raftkv.kvserver.shard;
+
+import io.raftkv.kvserver.apply.Allowance;
+import io.raftkv.kvserver.apply.CommandEncoder;
+import io.raftkv.kvserver.apply.WriteParts;
+import io.raftkv.kvserver.command.Errors;
+import io.raftkv.kvserver.resources.ServerMemory;
+import io.raftkv.kvserver.shard.loop.Unobserved;
+import io.raftkv.kvserver.shard.request.Request;
+import io.raftkv.kvserver.shard.state.ShardIds;
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
+import io.raftkv.kvserver.shard.upkeep.KeyEviction;
+import io.raftkv.raft.Bytes;
+import io.raftkv.raft.Completion;
+import io.raftkv.raft.MemoryState;
+import io.raftkv.raft.RaftGroup;
+import io.raftkv.raft.session.SessionMachine;
+import io.raftkv.resp.RespValue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Proposes the writes of one shard, as far as memory, disk and earlier slow writes allow.
+ *
+ * <p>Threads: the loop of the shard.
+ */
+final class WriteProposer {
+    /** The result of {@link #propose} for a write that must wait. */
+    static final RespValue LATER = RespValue.error("TRYAGAIN earlier commands take long");
+    /** The same, for a write that must wait for memory. */
+    static final RespValue AFTER_EVICTION = RespValue.error("TRYAGAIN keys are being evicted");
+
+    private final RaftGroup group;
+    private final ShardStateMachine state;
+    private final ServerMemory memory;
+    private final PartProposals parts;
+    private final KeyEviction eviction;
+    private final StepThrottle slow = new StepThrottle();
+
+    WriteProposer(
+            RaftGroup group,
+            ShardStateMachine state,
+            SessionMachine sessions,
+            ServerMemory memory,
+            KeyEviction eviction) {
+        this.eviction = eviction;
+        this.group = group;
+        this.state = state;
+        this.memory = memory;
+        this.parts = new PartProposals(group, state, sessions);
+    }
+
+    /**
+     * Proposes a write. {@link #applied} or {@link #refused} must follow its completion.
+     *
+     * @return null; or, if nothing was proposed, the reply, {@link #LATER} or {@link #AFTER_EVICTION}
+     */
+    @Nullable
+    RespValue propose(Request request, Bytes write, Completion completion) {
+        boolean takesMemory = request.task.takesMemory();
+        if (takesMemory && group.lacksDiskSpace()) {
+            // A held request would delay the deletions behind it.
+            return RespValue.error(
+                    "TRYAGAIN the command was not executed, because shard " + ShardIds.shardOf(group.id())
+                            + " needs a server whose disk is nearly full; delete data or free some space");
+        }
+        eviction.beforeWrite();
+        MemoryState room = memoryState();
+        if (room != MemoryState.FREE && request.task.blocking() == null && canEvictionHelp()) {
+            return AFTER_EVICTION; // Also a script, which may need memory.
+        } else if (takesMemory && room != MemoryState.FREE) {
+            Bytes refused = CommandEncoder.noMemoryInPlaceOf(write);
+            if (refused == null) {
+                return Errors.NO_MEMORY_REPLY;
+            }
+            group.propose(refused, completion);
+        } else if (WriteParts.isNeeded(write)) {
+            long copies = (ServerMemory.LARGE_WRITE_COPIES - 1L) * write.length(); // All but the new value.
+            parts.propose(write, allowance(room, copies), completion);
+        } else if (request.task.blocking() == null && !slow.begin(request, write)) {
+            return LATER; // A blocking command has its place among the others that wait, and takes few steps.
+        } else if (takesMemory) {
+            group.propose(allowance(room, 0).before(write), completion);
+        } else {
+            group.proposeUsingReserve(allowance(room, 0).before(write), completion);
+        }
+        return null;
+    }
+
+    /** Proposes a command of the server itself, whatever memory and disk allow for clients. */
+    void proposeOwn(Bytes command, Completion completion) {
+        if (WriteParts.isNeeded(command)) {
+            parts.propose(command, allowance(MemoryState.FREE, 0), completion);
+        } else {
+            group.proposeUsingReserve(command, completion);
+        }
+    }
+
+    /** A leader whose shards are on disk also evicts for followers that keep them in memory. */
+    private boolean canEvictionHelp() {
+        return memory.cache().canFreeMemory()
+                || memory.state() == MemoryState.FREE && memory.cache().hasCandidates();
+    }
+
+    private Allowance allowance(MemoryState room, long requestBytes) {
+        // Scripts may use the reserve of the disk to delete data, but must not add any.
+        boolean lacksDisk = room == MemoryState.FREE && group.lacksDiskSpace();
+        return memory.allowance(lacksDisk ? MemoryState.FULL : room, state.log().addedBytes(), requestBytes);
+    }
+
+    /** Returns the memory of this server. It counts as full if a server that a majority needs has no memory for more data. */
+    private MemoryState memoryState() {
+        MemoryState own = memory.state();
+        if (own != MemoryState.FREE || !group.lacksMemory()) {
+            return own;
+        }
+        // Makes the followers report their memory again, even if the group hibernates.
+        group.read(Unobserved.INSTANCE);
+        return MemoryState.FULL;
+    }
+
+    /** Notes that a write was applied. Returns whether writes that wait should be proposed now. */
+    boolean applied(Request request, Bytes write) {
+        slow.applied(request, write, state.log().lastSteps());
+        return slow.isLow();
+    }
+
+    void refused(Request request) {
+        slow.ended(request);
+    }
+
+    void leaderChanged() {
+        parts.removeUnused();
+    }
+}

@@ -1,0 +1,236 @@
+package io.raftkv.kvserver.shard.delivery;
+
+import io.raftkv.kvserver.shard.ShardFinder;
+import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.kvserver.shard.ShardService;
+import io.raftkv.kvserver.shard.request.BlockingCall;
+import io.raftkv.kvserver.shard.request.Request;
+import io.raftkv.kvserver.shard.request.ShardTask;
+import io.raftkv.protocol.SlotOwners;
+import io.raftkv.protocol.WrongShard;
+import io.raftkv.resp.Reply;
+import io.raftkv.resp.RespValue;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries a request from the loop of its connection to the loop of its shard, and the reply back.
+ *
+ * <p>Threads: the loop of the connection or the loop of the shard, one at a time.
+ */
+public final class Delivery extends Request implements PipelineOrder.Item, Runnable {
+    /** A slot moves once while a request waits. More turns mean that no shard has it. */
+    public static final int MAX_TURNS = 8;
+
+    /** The reply after so many turns. */
+    public static final RespValue NO_OWNER =
+            RespValue.error("TRYAGAIN the command was not executed, because no shard serves its slot now");
+
+    private final PipelineOrder order;
+    private final ShardFinder shards;
+    private final Reply reply;
+    /** Whether the connection belongs to several clients, which must not wait for this request. */
+    private final boolean isShared;
+
+    /** Null on the loop of the connection before the request has a shard. */
+    private @Nullable ShardService shard;
+    /** The replica that has received the request last. Belongs to the loop of the connection. */
+    private @Nullable ShardGroup target;
+
+    private boolean isTurnedAway;
+    private int turns;
+    /** Null until the shard has replied. */
+    private @Nullable RespValue value;
+
+    private boolean holdsClient;
+
+    /** Null if the client gets a redirection. */
+    private @Nullable Forwarding forwarding;
+
+    /** Gets the reply elsewhere. */
+    @FunctionalInterface
+    public interface Forwarding {
+        /** @param redirection the error of this server */
+        void forward(RespValue redirection, Consumer<RespValue> result);
+    }
+
+    /** Creates a request that takes its place among the others of its connection. */
+    public Delivery(PipelineOrder order, ShardFinder shards, ShardTask task, Reply reply) {
+        this(order, shards, task, reply, false);
+    }
+
+    /** Creates a request whose caller keeps the order of the client's commands. The connection may belong to several clients. */
+    public Delivery(ShardFinder shards, ShardTask task, Reply reply) {
+        this(new PipelineOrder(), shards, task, reply, task.blocking() != null);
+    }
+
+    private Delivery(PipelineOrder order, ShardFinder shards, ShardTask task, Reply reply, boolean isShared) {
+        super(task);
+        this.order = order;
+        this.shards = shards;
+        this.reply = reply;
+        this.isShared = isShared;
+    }
+
+    /** Sets a task that gets the reply elsewhere if the shard replies MOVED or WRONGSHARD. The request keeps its place in the order meanwhile. */
+    public void insteadOfRedirection(@Nullable Forwarding forward) {
+        forwarding = forward;
+    }
+
+    /** Submits the request. If it may wait for its keys, its client executes no further command before the reply. */
+    public void submit() {
+        if (mayWait() && !isShared) {
+            holdClient();
+            reply.connection().watchEnd();
+        }
+        if (task.shard() == ShardTask.BY_SLOT) {
+            order.routeBy(shards.owners());
+        }
+        order.submit(this);
+    }
+
+    /** Submits the request. The client executes no further command before the reply. */
+    public void submitAlone() {
+        holdClient();
+        submit();
+    }
+
+    @Override
+    public long[] positions() {
+        return task.positions();
+    }
+
+    /** Hands the request to its shard. */
+    @Override
+    public void start() {
+        start(order.routes());
+    }
+
+    private void start(SlotOwners routes) {
+        int number = task.shard() == ShardTask.BY_SLOT ? routes.shardOf(task.hashSlot()) : task.shard();
+        ShardGroup group = shards.group(number);
+        target = group;
+        if (group == null) {
+            replyWith(shards.redirect(number, task.hashSlot()));
+        } else {
+            shard = group.service();
+            // Netty wakes the other loop once for all requests of one loop iteration.
+            group.execute(this);
+        }
+    }
+
+    @Override
+    public void abandon() {
+        reply.nil();
+    }
+
+    @Override
+    public boolean mayWait() {
+        return task.blocking() != null;
+    }
+
+    /** Ends the waiting for the keys. The reply is null, unless the command is taking something just now. */
+    public void endWaiting() {
+        endWaiting(BlockingCall.TIMED_OUT);
+    }
+
+    @Override
+    public boolean endWaiting(RespValue end) {
+        BlockingCall call = task.blocking();
+        if (call == null) {
+            return false;
+        }
+        call.end(end);
+        ShardGroup group = target;
+        if (group != null) { // Otherwise the next shard finds that the waiting has ended.
+            group.execute(() -> group.service().endWaiting(this, call));
+        }
+        return true;
+    }
+
+    /** Continues on the loop to which the request was handed. */
+    @Override
+    public void run() {
+        if (value != null) {
+            deliver(value);
+        } else if (shard != null) {
+            shard.serve(this);
+        } else {
+            start();
+        }
+    }
+
+    @Override
+    public Reply reply() {
+        return reply;
+    }
+
+    @Override
+    public void holdClient() {
+        if (!holdsClient && !isShared) {
+            holdsClient = true;
+            reply.connection().pauseInput();
+        }
+    }
+
+    @Override
+    public boolean reserveReply(long bytes) {
+        ShardService current = shard;
+        shard = null; // Before the loop of the connection may run this request.
+        boolean isReserved = reply.reserve(bytes, this);
+        if (isReserved) {
+            shard = current; // The read may be repeated, see ShardService#waitForTime.
+        }
+        return isReserved;
+    }
+
+    @Override
+    public void replyWith(RespValue result) {
+        value = result;
+        if (reply.connection().eventLoop().inEventLoop()) {
+            deliver(result);
+        } else {
+            reply.connection().eventLoop().execute(this);
+        }
+    }
+
+    @Override
+    public void turnAway(RespValue wrongShard) {
+        isTurnedAway = task.shard() == ShardTask.BY_SLOT;
+        replyWith(wrongShard);
+    }
+
+    private void startAgain() {
+        isTurnedAway = false;
+        value = null;
+        leaveShard();
+        if (++turns > MAX_TURNS) {
+            replyWith(NO_OWNER);
+        } else {
+            start(shards.owners());
+        }
+    }
+
+    private void deliver(RespValue result) {
+        if (isTurnedAway) {
+            startAgain();
+            return;
+        }
+        Forwarding forward = forwarding;
+        if (forward != null && isRedirection(result)) {
+            forwarding = null;
+            forward.forward(result, this::deliver);
+            return;
+        }
+        reply.send(result);
+        order.finished(this);
+        if (holdsClient) {
+            reply.connection().resumeInput();
+        }
+    }
+
+    static boolean isRedirection(RespValue reply) {
+        return reply instanceof RespValue.Error error
+                && (error.code().equals("MOVED") || error.code().equals(WrongShard.CODE));
+    }
+}

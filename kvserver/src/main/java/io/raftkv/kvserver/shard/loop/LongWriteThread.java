@@ -1,0 +1,110 @@
+package io.raftkv.kvserver.shard.loop;
+
+import io.raftkv.kvserver.apply.LongWork;
+import io.raftkv.raft.ApplyElsewhere;
+import java.util.Locale;
+import java.util.OptionalLong;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Moves a shard to a thread of its own for a long write, and tells operators what it does there.
+ *
+ * <p>Threads: the loop of the shard, unless stated otherwise.
+ */
+public final class LongWriteThread implements LongWork {
+    /** Each write may take all free memory of the process, so one at a time may take much. */
+    private static final Semaphore MEMORY = new Semaphore(1, true);
+
+    /** A restart repeats so many steps in a few seconds. */
+    private static final long STEPS_PER_SNAPSHOT = 20_000_000;
+
+    /** A snapshot writes so many bytes in the time of a step. */
+    private static final int BYTES_PER_STEP = 32;
+
+    /** A restart must not repeat a write that needs more memory. Other shards may have filled the heap by then. */
+    private static final long REPEATABLE_BYTES = Runtime.getRuntime().maxMemory() / 10;
+
+    /** Half of the time between heartbeats. */
+    private static final long MAX_BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    private final ShardLoop loop;
+    private final LongSupplier dataBytes;
+    private Runnable takeSnapshot = () -> {};
+    private boolean hasMemory;
+    private long stepsSinceSnapshot;
+    private OptionalLong endedNanos = OptionalLong.empty();
+    private volatile @Nullable Running running;
+
+    private record Running(String name, long sinceNanos) {}
+
+    public LongWriteThread(ShardLoop loop, LongSupplier dataBytes) {
+        this.loop = loop;
+        this.dataBytes = dataBytes;
+    }
+
+    /** Sets what happens when a restart should not repeat the long writes, because of their time or their memory. */
+    public void onMuchWork(Runnable snapshot) {
+        takeSnapshot = snapshot;
+    }
+
+    @Override
+    public void begin(String name) {
+        leaveHome();
+        running = new Running(name, loop.nowNanos());
+    }
+
+    @Override
+    public void leaveHome() {
+        if (!loop.isAway()) {
+            throw new ApplyElsewhere(loop.away());
+        }
+    }
+
+    @Override
+    public void nextEntry() {
+        if (loop.busyNanos() > MAX_BUSY_NANOS) {
+            leaveHome();
+        }
+    }
+
+    @Override
+    public void reserveMemory() {
+        if (!hasMemory) {
+            MEMORY.acquireUninterruptibly();
+            hasMemory = true;
+        }
+    }
+
+    @Override
+    public void end(long steps, long peakBytes) {
+        running = null;
+        endedNanos = OptionalLong.of(loop.nowNanos());
+        if (hasMemory) {
+            hasMemory = false;
+            MEMORY.release();
+        }
+        stepsSinceSnapshot += steps;
+        if (peakBytes > REPEATABLE_BYTES
+                || stepsSinceSnapshot > STEPS_PER_SNAPSHOT + dataBytes.getAsLong() / BYTES_PER_STEP) {
+            stepsSinceSnapshot = 0;
+            loop.execute(takeSnapshot);
+        }
+    }
+
+    /** Returns whether the last long write has ended less than so long ago. */
+    public boolean hasEndedWithin(long nanos) {
+        return endedNanos.isPresent() && loop.nowNanos() - endedNanos.getAsLong() < nanos;
+    }
+
+    /** Returns the long write that runs, such as "EVAL for 12 s"; or an empty text. Threads: any. */
+    public String describe() {
+        Running now = running;
+        return now == null
+                ? ""
+                : now.name.toUpperCase(Locale.ROOT) + " for "
+                        + TimeUnit.NANOSECONDS.toSeconds(loop.nowNanos() - now.sinceNanos) + " s";
+    }
+}

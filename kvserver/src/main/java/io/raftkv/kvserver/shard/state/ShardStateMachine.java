@@ -1,0 +1,209 @@
+package io.raftkv.kvserver.shard.state;
+
+import io.raftkv.kvserver.apply.CommandLog;
+import io.raftkv.kvserver.apply.LongWork;
+import io.raftkv.kvserver.apply.Observers;
+import io.raftkv.kvserver.apply.Ownership;
+import io.raftkv.kvserver.command.script.Scripts;
+import io.raftkv.kvserver.engine.Engine;
+import io.raftkv.kvserver.engine.PageEngine;
+import io.raftkv.kvserver.firstformat.OldWrite;
+import io.raftkv.kvserver.shard.loop.LongWriteThread;
+import io.raftkv.kvserver.shard.loop.ShardLoop;
+import io.raftkv.protocol.FeatureLevel;
+import io.raftkv.raft.Bytes;
+import io.raftkv.raft.DurableState;
+import io.raftkv.raft.EntryInfo;
+import io.raftkv.raft.StateMachine;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the writes of a shard to its engine. {@link io.raftkv.raft.session.SessionMachine} wraps this machine, so that the
+ * writes of a session are executed once.
+ *
+ * <p>Threads: the loop of the shard, except {@link #load} and the writing of a frozen state. Any thread may read {@link
+ * #engine} for approximate numbers.
+ */
+public final class ShardStateMachine implements StateMachine {
+    private final CommandLog log;
+    private final Observers observers;
+
+    /** Null if all writes run on the event loop. */
+    private final @Nullable LongWriteThread longWrites;
+
+    private volatile PageEngine engine;
+    private volatile boolean isLoading;
+    private final @Nullable ShardLoop loop;
+    /** Null if the data is in memory. */
+    private final @Nullable StoredState stored;
+
+    /** @param loop null if the shard never leaves the event loop of its Raft group */
+    public ShardStateMachine(@Nullable ShardLoop loop) {
+        this(loop, Ownership.ALL);
+    }
+
+    /** @param first the hash slots of the shard before its first entry */
+    public ShardStateMachine(@Nullable ShardLoop loop, Ownership first) {
+        this.loop = loop;
+        this.longWrites = loop == null ? null : new LongWriteThread(loop, () -> engine().bytes());
+        this.log = new CommandLog(longWrites == null ? LongWork.IN_PLACE : longWrites, first);
+        this.observers = new Observers(log);
+        this.stored = null;
+        this.engine = new PageEngine();
+    }
+
+    /**
+     * Creates a state machine with its state on disk.
+     *
+     * @throws IOException if the disk has failed
+     */
+    public ShardStateMachine(ShardLoop loop, Ownership first, StoredState.Opener opener) throws IOException {
+        this.loop = loop;
+        this.longWrites = new LongWriteThread(loop, () -> 0); // A snapshot is only a checkpoint.
+        this.log = new CommandLog(longWrites, first);
+        this.observers = new Observers(log);
+        this.stored = new StoredState(loop, log, opener);
+        this.engine = stored.engine();
+    }
+
+    @Override
+    public @Nullable DurableState durableState() {
+        return stored;
+    }
+
+    /** Frees memory of deleted values, and space on the disk. Returns whether some is left. Must not be called while a command is applied. */
+    public boolean tidy(int maxSteps) {
+        return stored == null || isLoading ? engine.tidy(maxSteps) : stored.tidy(maxSteps);
+    }
+
+    /** Returns whether the data on disk could not be read or written. Then this replica stops at its next command. */
+    public boolean hasFailed() {
+        return stored != null && stored.hasFailed();
+    }
+
+    /** The replica will be closed. Then it does not wait for a full or slow disk any more. Threads: any. */
+    public void willClose() {
+        if (stored != null) {
+            stored.willClose();
+        }
+    }
+
+    /** Releases the files of a state machine whose Raft group could not be opened. */
+    public void abandon() {
+        if (stored != null) {
+            stored.abandon();
+        }
+    }
+
+    /** Returns the loop of the shard, or null for the event loop of its Raft group. */
+    @Override
+    public @Nullable ShardLoop executor() {
+        return loop;
+    }
+
+    /** Returns null if all writes run on the event loop. Threads: any. */
+    @Nullable
+    public LongWriteThread longWrites() {
+        return longWrites;
+    }
+
+    /** Returns the current engine. A received snapshot replaces it. */
+    public Engine engine() {
+        return engine;
+    }
+
+    /** Returns the receivers of the changes of later entries. */
+    public Observers observers() {
+        return observers;
+    }
+
+    /** Returns the execution of the log. */
+    public CommandLog log() {
+        return log;
+    }
+
+    /** Returns the highest feature level in the log until now. All servers of the cluster have it. */
+    public int featureLevel() {
+        return Math.max(engine.featureLevel(), log.highestLevel());
+    }
+
+    /** Returns a command by which the other replicas compare their data with that of this one, the leader. */
+    public Bytes mark() {
+        return log.mark();
+    }
+
+    /** Returns how the data differs from that of the leader, or null. Threads: any. */
+    @Nullable
+    public String difference() {
+        return log.difference();
+    }
+
+    public Scripts scripts() {
+        return log.scripts();
+    }
+
+    /** Returns whether a received snapshot is being loaded. The old state was dropped before. Threads: any. */
+    public boolean isLoading() {
+        return isLoading;
+    }
+
+    @Override
+    public Object apply(EntryInfo entry, Bytes command) {
+        if (stored != null) {
+            stored.beginCommand();
+        }
+        return OldWrite.isOne(command) ? OldWrite.apply(command, engine) : log.apply(entry, command, engine);
+    }
+
+    @Override
+    public FrozenState freeze() {
+        engine.setFeatureLevel(featureLevel());
+        Engine.Frozen frozen = engine.freeze();
+        CommandLog.State commands = log.freeze();
+        return new FrozenState() {
+            @Override
+            public void writeTo(OutputStream out) throws IOException {
+                commands.writeTo(out);
+                frozen.writeTo(out);
+            }
+
+            @Override
+            public void close() {
+                frozen.close();
+            }
+        };
+    }
+
+    @Override
+    public void clear() {
+        log.clear();
+        if (stored != null) {
+            try {
+                stored.clear();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+        if (stored != null && loop != null && !loop.inLoop()) {
+            engine = stored.engine(); // The replica is being opened, and may begin without a snapshot.
+        } else {
+            engine = new PageEngine();
+            isLoading = true;
+        }
+    }
+
+    @Override
+    public Runnable load(InputStream in) throws IOException {
+        Runnable commands = log.read(in);
+        PageEngine loaded = stored == null ? PageEngine.read(in, FeatureLevel.own()) : stored.load(in);
+        return () -> {
+            commands.run();
+            engine = loaded;
+            isLoading = false;
+        };
+    }
+}

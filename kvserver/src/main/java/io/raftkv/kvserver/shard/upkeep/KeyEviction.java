@@ -1,0 +1,229 @@
+package io.raftkv.kvserver.shard.upkeep;
+
+import io.raftkv.kvserver.apply.Evictions;
+import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.kvserver.engine.Engine;
+import io.raftkv.kvserver.engine.KeyUsage;
+import io.raftkv.kvserver.engine.View;
+import io.raftkv.kvserver.resources.CacheBudget;
+import io.raftkv.kvserver.resources.ServerMemory;
+import io.raftkv.kvserver.shard.loop.Unobserved;
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
+import io.raftkv.raft.Bytes;
+import io.raftkv.raft.Completion;
+import io.raftkv.raft.EventLoop;
+import io.raftkv.raft.RaftException;
+import io.raftkv.raft.RaftGroup;
+import io.raftkv.resp.RespValue;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Evicts keys of one shard as far as the {@link CacheBudget} requires. Every server of the group has one instance. All note the uses of keys
+ * that they see, and only the leader's proposes {@link Evictions}.
+ *
+ * <p>Threads: the loop of the shard; the methods of {@link CacheBudget.Share} any.
+ */
+public final class KeyEviction implements CacheBudget.Share, KeyUsage.Source {
+    private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    /** Without a policy. A server may have thousands of idle shards. */
+    private static final long IDLE_NANOS = 5 * CHECK_NANOS;
+    /** Followers do not say how much memory they lack. Then each check removes this part of the candidates. */
+    private static final int PART_FOR_FOLLOWERS = 100;
+    /** The table of uses takes at most this part of the heap. */
+    private static final int PART_FOR_USAGE = 32;
+
+    private final RaftGroup group;
+    private final ShardStateMachine state;
+    private final ServerMemory memory;
+    private final CacheBudget budget;
+    private final Victims victims = new Victims();
+    private final AtomicLong evicted = new AtomicLong();
+
+    private EventLoop.@Nullable Scheduled next;
+    /** Null until a policy or a client needs it. */
+    private volatile @Nullable KeyUsage usage;
+    /** As last measured; 0 before. */
+    private volatile double heapPerByte;
+    /** What is left to evict for followers. */
+    private long forFollowers;
+
+    private boolean isUnderWay;
+    private boolean isClosed;
+    private Runnable onRoom = () -> {};
+
+    public KeyEviction(RaftGroup group, ShardStateMachine state, ServerMemory memory) {
+        this.group = group;
+        this.state = state;
+        this.memory = memory;
+        this.budget = memory.cache();
+    }
+
+    /** @param listener called after keys were evicted */
+    public void start(Runnable listener) {
+        onRoom = listener;
+        budget.add(this);
+        planCheck();
+    }
+
+    private void planCheck() {
+        next = group.loop().schedule(budget.isOn() ? CHECK_NANOS : IDLE_NANOS, () -> {
+            if (!isClosed) {
+                planCheck();
+                check();
+            }
+        });
+    }
+
+    private void check() {
+        if (budget.isOn() || usage != null) {
+            usage();
+        }
+        if (budget.isOn()) {
+            measure();
+            boolean followersLack = group.isLeader() && group.lacksMemory() && budget.hasCandidates();
+            forFollowers = followersLack ? evictableBytes() / PART_FOR_FOLLOWERS + 1 : 0;
+            if (followersLack) {
+                group.read(Unobserved.INSTANCE); // Makes them report again.
+            }
+            evict();
+        }
+    }
+
+    /** Returns the table, with room for the present keys. A snapshot may have replaced the engine. */
+    @Override
+    public KeyUsage usage() {
+        KeyUsage table = usage == null
+                ? new KeyUsage(
+                        group.clusterTimeMs(), memory.heapBytes() / PART_FOR_USAGE, new SplittableRandom(0)::nextInt)
+                : usage;
+        usage = table;
+        table.resizeFor(state.engine().size());
+        state.engine().track(table);
+        return table;
+    }
+
+    public void leaderChanged() {
+        KeyUsage table = usage;
+        if (table != null) {
+            table.missedReadsUntil(group.clusterTimeMs());
+        }
+    }
+
+    private void measure() {
+        Engine engine = state.engine();
+        if (engine.hasOnlyLiveData() && engine.bytes() > 0) {
+            heapPerByte = (double) engine.heapBytes() / engine.bytes();
+        }
+    }
+
+    /** Called before each write. Cheap unless there is something to do. */
+    public void beforeWrite() {
+        if (budget.isOn() && !isUnderWay && memory.isNearlyFull()) {
+            evict();
+        }
+    }
+
+    private void evict() {
+        if (isUnderWay || isClosed || !group.isLeader() || state.hasFailed()) {
+            return;
+        }
+        measure();
+        long bytes = Math.max(forFollowers, budget.quotaOf(this, memory.countLiveBytes(), memory.maxBytes()));
+        Engine engine = state.engine();
+        int database = bytes == 0 ? -1 : victims.database(engine, budget);
+        if (database < 0) {
+            return;
+        }
+        long expected = 1 + (long) ((double) bytes * engine.size() / Math.max(1, engine.bytes()));
+        KeyUsage table = usage();
+        View view = engine.readAll(database, group.clusterTimeMs());
+        List<Evictions.Victim> chosen = victims.choose(view, budget.policyOf(database), table, bytes, expected);
+        if (!chosen.isEmpty()) {
+            forFollowers = Math.max(
+                    0,
+                    forFollowers
+                            - chosen.stream()
+                                    .mapToLong(victim -> view.bytes(victim.key()))
+                                    .sum());
+            propose(Evictions.encode(database, chosen));
+        }
+    }
+
+    private void propose(Bytes entry) {
+        isUnderWay = true;
+        group.proposeUsingReserve(entry, new Completion() {
+            @Override
+            public void succeeded(@Nullable Object result) {
+                isUnderWay = false;
+                evicted.addAndGet(result instanceof RespValue.Int removed ? removed.value() : 0);
+                group.loop()
+                        .execute(
+                                () -> { // Behind the rest of the entry.
+                                    evict();
+                                    onRoom.run();
+                                });
+            }
+
+            /** The leader repeats the attempt at its next check. */
+            @Override
+            public void failed(RaftException failure) {
+                isUnderWay = false;
+            }
+        });
+    }
+
+    @Override
+    public boolean isByFrequency(int database) {
+        return budget.policyOf(database).isByFrequency();
+    }
+
+    @Override
+    public long storedBytes() {
+        return state.engine().bytes();
+    }
+
+    @Override
+    public long evictableBytes() {
+        Engine engine = state.engine();
+        long keys = 0;
+        for (int database = 0; database <= PlainDatabases.COUNT; database++) {
+            keys += Victims.count(engine, database, budget.policyOf(database));
+        }
+        return (long) Math.ceil((double) engine.bytes() * keys / Math.max(1, engine.size()));
+    }
+
+    @Override
+    public long passingBytes() {
+        Engine engine = state.engine();
+        long spareUsage = Math.max(0, heapBytes() - KeyUsage.maxBytesFor(engine.size()));
+        return spareUsage + Math.max(0, engine.heapBytes() - (long) (heapPerByte() * engine.bytes()));
+    }
+
+    @Override
+    public double heapPerByte() {
+        return heapPerByte == 0 ? 1 : heapPerByte;
+    }
+
+    /** Returns the memory of the table of uses. Threads: any. */
+    public long heapBytes() {
+        KeyUsage table = usage;
+        return table == null ? 0 : table.heapBytes();
+    }
+
+    /** Returns the number of keys that this server has evicted as a leader. Threads: any. */
+    public long evictedKeys() {
+        return evicted.get();
+    }
+
+    public void close() {
+        isClosed = true;
+        budget.remove(this);
+        if (next != null) {
+            next.cancel();
+        }
+    }
+}

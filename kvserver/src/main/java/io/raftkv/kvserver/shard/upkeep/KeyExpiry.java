@@ -1,0 +1,117 @@
+package io.raftkv.kvserver.shard.upkeep;
+
+import io.raftkv.kvserver.apply.CommandEncoder;
+import io.raftkv.kvserver.apply.CommandLog;
+import io.raftkv.kvserver.engine.View;
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
+import io.raftkv.raft.Completion;
+import io.raftkv.raft.EventLoop;
+import io.raftkv.raft.RaftException;
+import io.raftkv.raft.RaftGroup;
+import io.raftkv.resp.RespValue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Removes expired keys and fields. They are absent for all commands at once; their removal frees the memory. Every server of the group has one
+ * instance, and only the leader's acts.
+ *
+ * <p>Threads: the loop of the shard.
+ */
+public final class KeyExpiry {
+    /** How long the memory of an expired key may remain in use, when the leader has nothing else to do. */
+    private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /** The interval while no key has a deadline and no memory is to be freed. A server may have thousands of idle shards. */
+    private static final long IDLE_NANOS = 5 * CHECK_NANOS;
+
+    /** Steps by which the memory of deleted values is freed at each check. */
+    private static final int TIDY_STEPS = 50_000;
+
+    private final RaftGroup group;
+    private final ShardStateMachine state;
+    private EventLoop.@Nullable Scheduled next;
+    private final AtomicLong expired = new AtomicLong();
+    private final AtomicLong expiredFields = new AtomicLong();
+    /** Whether the leader has seen a deadline at its last check. */
+    private boolean hasDeadlines;
+
+    private boolean isTidy = true;
+    private boolean isUnderWay;
+    private boolean isClosed;
+
+    public KeyExpiry(RaftGroup group, ShardStateMachine state) {
+        this.group = group;
+        this.state = state;
+    }
+
+    /** Starts the periodic check. It continues while the group hibernates. */
+    public void start() {
+        boolean isIdle = isTidy && !hasDeadlines && state.engine().expiringKeys() == 0;
+        next = group.loop().schedule(isIdle ? IDLE_NANOS : CHECK_NANOS, () -> {
+            if (!isClosed) {
+                try {
+                    check();
+                } finally {
+                    start(); // Also if the data is damaged.
+                }
+            }
+        });
+    }
+
+    private void check() {
+        isTidy = !state.tidy(TIDY_STEPS);
+        // A leader whose data is damaged stops when it applies this command. Otherwise it could continue as long as
+        // there are only reads.
+        if (!isUnderWay && group.isLeader() && (state.hasFailed() || isDue())) {
+            isUnderWay = true;
+            group.proposeUsingReserve(CommandEncoder.expire(), new Completion() {
+                @Override
+                public void succeeded(@Nullable Object result) {
+                    isUnderWay = false;
+                    long keys = result instanceof RespValue.Int removed ? removed.value() : 0;
+                    long fields = 0;
+                    if (result instanceof RespValue.Array both) {
+                        keys = both.asList().get(0).asLong();
+                        fields = both.asList().get(1).asLong();
+                    }
+                    expired.addAndGet(keys);
+                    expiredFields.addAndGet(fields);
+                    if (!isClosed && keys + fields == CommandLog.MAX_EXPIRED) {
+                        check();
+                    }
+                }
+
+                /** The leader repeats the attempt at its next check. */
+                @Override
+                public void failed(RaftException failure) {
+                    isUnderWay = false;
+                }
+            });
+        }
+    }
+
+    private boolean isDue() {
+        long deadlineMs = state.engine().nextDeadlineMs();
+        hasDeadlines = deadlineMs != View.NO_DEADLINE;
+        return deadlineMs <= group.clusterTimeMs();
+    }
+
+    /** Returns the number of fields that this server has removed as a leader. A hash that expires whole counts as one. Threads: any. */
+    public long expiredFields() {
+        return expiredFields.get();
+    }
+
+    /** Returns the number of keys that this server has removed as a leader. Threads: any. */
+    public long expiredKeys() {
+        return expired.get();
+    }
+
+    public void close() {
+        isClosed = true;
+        if (next != null) {
+            next.cancel();
+        }
+    }
+}
