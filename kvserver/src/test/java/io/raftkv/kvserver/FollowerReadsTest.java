@@ -89,6 +89,27 @@ class FollowerReadsTest {
         }
     }
 
+    /** Clients add up the keys of all masters. */
+    @Test
+    void aMasterWithoutShardsShowsNoKeysUntilItIsAReplica() throws Exception {
+        try (TestCluster cluster = new TestCluster(folder, 3, 1).startAll();
+                Jedis leader = connect(cluster.address(0));
+                Jedis other = connect(cluster.address(1))) {
+            await().untilAsserted(() -> assertThat(leader.clusterNodes()).containsPattern("myself,master .* 0-16383"));
+            await().untilAsserted(() -> assertThat(other.clusterNodes()).contains("myself,master", " 0-16383"));
+            leader.set("a", "1");
+            assertThat(other.dbSize()).isZero();
+            assertThat(other.keys("*")).isEmpty();
+            assertThat(other.scan("0").getResult()).isEmpty();
+            assertThat(other.randomKey()).isNull();
+            assertThat(other.info("keyspace")).doesNotContain("keys=1");
+
+            other.configSet("leaders", "together");
+            await().untilAsserted(() -> assertThat(other.clusterNodes()).contains("myself,slave"));
+            assertThat(other.dbSize()).isOne();
+        }
+    }
+
     /** Clients that read only from replicas do not follow MOVED, and ask a replica for all keys of its master. */
     @Test
     void aReplicaAnswersEveryReadOfItsMaster() throws Exception {

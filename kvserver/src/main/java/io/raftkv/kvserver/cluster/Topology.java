@@ -28,19 +28,14 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: immutable.
  *
  * @param change the number of the last change of the table that is included
- * @param mapVersion the version of the shard map
+ * @param map as of that change
  * @param nodes all servers, by address
  * @param shards by shard
  * @param owners the shard of each hash slot
- * @param masters the server for which clients see another one as a replica, by that replica
+ * @param masters the server for which clients see another one as a replica, by that replica; empty except after {@link #withMasters}
  */
 public record Topology(
-        long change,
-        long mapVersion,
-        List<Node> nodes,
-        List<Shard> shards,
-        SlotOwners owners,
-        Map<Node, Node> masters) {
+        long change, ShardMap map, List<Node> nodes, List<Shard> shards, SlotOwners owners, Map<Node, Node> masters) {
     public Topology {
         nodes = List.copyOf(nodes);
         shards = List.copyOf(shards);
@@ -106,11 +101,6 @@ public record Topology(
         return nodes.stream().filter(node -> master.equals(masters.get(node))).toList();
     }
 
-    /** Returns this topology with each server as a master. */
-    public Topology withoutMasters() {
-        return new Topology(change, mapVersion, nodes, shards, owners, Map.of());
-    }
-
     static Topology of(ShardTable table, long change) {
         ClusterState state = table.state();
         Map<String, Node> nodes = new TreeMap<>();
@@ -141,12 +131,16 @@ public record Topology(
         List<Node> shown = nodes.values().stream()
                 .filter(node -> node.alive() || wanted.contains(node.address()))
                 .toList();
-        return new Topology(
-                change, state.map().version(), shown, shards, table.owners(), masters(state.map(), shards, nodes));
+        return new Topology(change, state.map(), shown, shards, table.owners(), Map.of());
     }
 
-    /** Redis has one role for each node. So a server is a replica only if it leads nothing. Its master leads the first shard of its group. */
-    private static Map<Node, Node> masters(ShardMap map, List<Shard> shards, Map<String, Node> nodes) {
+    /**
+     * Returns this topology with replicas. Redis has one role for each node. So a server is a replica only if it leads nothing. Its master
+     * leads the first shard of its group.
+     */
+    public Topology withMasters() {
+        Map<HostPort, Node> byAddress = new HashMap<>();
+        nodes.forEach(node -> byAddress.put(node.address(), node));
         Map<Integer, Node> byGroup = new HashMap<>();
         Set<Node> leaders = new HashSet<>();
         for (Shard shard : shards) {
@@ -155,16 +149,16 @@ public record Topology(
                 leaders.add(shard.leader());
             }
         }
-        Map<Node, Node> masters = new HashMap<>();
+        Map<Node, Node> found = new HashMap<>();
         byGroup.forEach((gid, master) -> {
             for (String address : map.groups().getOrDefault(gid, List.of())) {
-                Node node = nodes.get(HostPort.parse(address).toString());
+                Node node = byAddress.get(HostPort.parse(address));
                 if (node != null && !leaders.contains(node)) {
-                    masters.put(node, master);
+                    found.put(node, master);
                 }
             }
         });
-        return masters;
+        return new Topology(change, map, nodes, shards, owners, found);
     }
 
     private static Shard shardOf(

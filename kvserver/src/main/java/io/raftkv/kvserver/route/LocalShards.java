@@ -35,6 +35,7 @@ public final class LocalShards {
     public final Limits limits;
     public final UpgradeGate levels;
     private final LargeRequestQueue large;
+    private volatile @Nullable Topology withMasters;
 
     public LocalShards(ShardTable table, ServerMemory memory, Limits limits) {
         this.memory = memory;
@@ -44,10 +45,21 @@ public final class LocalShards {
         this.large = new LargeRequestQueue(table, memory);
     }
 
-    /** Returns the cluster as clients of Redis Cluster see it. They see replicas only if one server leads all shards of its group. */
+    /**
+     * Returns the cluster as clients of Redis Cluster see it. They see replicas only if one server leads all shards of its group. The result
+     * stays the same object until a change.
+     */
     public Topology topology() {
         Topology topology = table.topology();
-        return routing.leadersTogether() ? topology : topology.withoutMasters();
+        if (!routing.leadersTogether()) {
+            return topology;
+        }
+        Topology cached = withMasters;
+        if (cached == null || cached.change() != topology.change()) {
+            cached = topology.withMasters();
+            withMasters = cached;
+        }
+        return cached;
     }
 
     public static void expectValue(Command command, byte[][] args, Reply reply) {

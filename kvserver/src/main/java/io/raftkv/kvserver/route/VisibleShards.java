@@ -22,9 +22,9 @@ public final class VisibleShards {
     /** Null unless this server is a replica. */
     private final Topology.@Nullable Node master;
 
-    public VisibleShards(ShardTable table) {
-        this.table = table;
-        this.topology = table.topology();
+    public VisibleShards(LocalShards shards) {
+        this.table = shards.table;
+        this.topology = shards.topology();
         this.master = topology.master();
     }
 

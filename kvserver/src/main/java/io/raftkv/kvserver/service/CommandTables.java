@@ -124,13 +124,13 @@ final class CommandTables {
     }
 
     private void addCluster(CommandTable rows, DatabaseSelection databases) {
-        ScanCommands scans = new ScanCommands(shards.table, shards.levels);
+        ScanCommands scans = new ScanCommands(shards);
         Handlers.add(rows, "scan", scans::scan);
         Handlers.add(rows, "keys", scans::keys);
         Handlers.add(rows, "dbsize", scans::count);
         Handlers.add(rows, "rkv.scan", scans::clusterScan);
         Handlers.add(rows, "clusterscan", Handlers.checked(new ClusterScanCommand(shards.table)));
-        Handlers.add(rows, "randomkey", new RandomKeyCommand(shards.table));
+        Handlers.add(rows, "randomkey", new RandomKeyCommand(shards));
         FlushCommand flush = new FlushCommand(new AllShards(shards, leader, false));
         Handlers.add(rows, "flushall", flush);
         Handlers.add(rows, "flushdb", flush);

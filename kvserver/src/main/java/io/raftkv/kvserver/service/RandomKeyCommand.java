@@ -1,10 +1,10 @@
 package io.raftkv.kvserver.service;
 
 import io.raftkv.kvserver.apply.SlotEntries;
-import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.route.ClientState;
+import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.route.VisibleShards;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.raft.Completion;
@@ -27,16 +27,16 @@ final class RandomKeyCommand implements CommandHandler {
     /** How often a shard is asked, because the chosen key may have expired. */
     private static final int MAX_TRIES = 100;
 
-    private final ShardTable table;
+    private final LocalShards local;
 
-    RandomKeyCommand(ShardTable table) {
-        this.table = table;
+    RandomKeyCommand(LocalShards local) {
+        this.local = local;
     }
 
     @Override
     public void command(RespConnection connection, byte[][] args, Reply reply) {
         ClientState.orderOf(connection).barrier(reply::nil, done -> {
-            VisibleShards visible = new VisibleShards(table);
+            VisibleShards visible = new VisibleShards(local);
             List<ShardGroup> shards = new ArrayList<>(visible.all());
             // A follower may not have applied the first key yet.
             shards.removeIf(shard -> !visible.areFollowed()

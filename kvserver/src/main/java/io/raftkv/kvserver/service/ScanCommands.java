@@ -10,7 +10,7 @@ import io.raftkv.kvserver.engine.Position;
 import io.raftkv.kvserver.engine.TooManyStepsException;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.route.ClientState;
-import io.raftkv.kvserver.route.UpgradeGate;
+import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.route.VisibleShards;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.delivery.Delivery;
@@ -44,16 +44,16 @@ final class ScanCommands {
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final ShardTable table;
-    private final UpgradeGate levels;
+    private final LocalShards local;
 
-    ScanCommands(ShardTable table, UpgradeGate levels) {
-        this.table = table;
-        this.levels = levels;
+    ScanCommands(LocalShards local) {
+        this.table = local.table;
+        this.local = local;
     }
 
     void scan(RespConnection connection, byte[][] args, Reply reply) {
         try {
-            ScanRequest request = ScanRequest.parse(args, !Feature.REDIS_8.isIn(levels.level()));
+            ScanRequest request = ScanRequest.parse(args, !Feature.REDIS_8.isIn(local.levels.level()));
             ClientState.orderOf(connection)
                     .barrier(reply::nil, done -> new Scan(request, reply, done).from(request.cursor()));
         } catch (CommandException e) {
@@ -67,7 +67,7 @@ final class ScanCommands {
 
     private void keys(byte[] pattern, Reply reply, Runnable done) {
         long most = reply.connection().maxReplyBytes();
-        long bytes = new VisibleShards(table)
+        long bytes = new VisibleShards(local)
                 .all().stream().mapToLong(group -> group.engine().bytes()).sum();
         // The keys take less memory than the data. Their number is not known before the walk.
         if (reply.reserve(Math.min(bytes, most), () -> keys(pattern, reply, done))) {
@@ -106,7 +106,7 @@ final class ScanCommands {
 
     void count(RespConnection connection, byte[][] args, Reply reply) {
         ClientState.orderOf(connection).barrier(reply::nil, done -> {
-            VisibleShards shards = new VisibleShards(table);
+            VisibleShards shards = new VisibleShards(local);
             if (shards.areFollowed() || shards.areMigrating()) {
                 new Scan(new KeyCount(), reply, done).from(0);
             } else {
@@ -156,7 +156,7 @@ final class ScanCommands {
             this.request = request;
             this.reply = reply;
             this.done = done;
-            this.shards = new VisibleShards(table);
+            this.shards = new VisibleShards(local);
         }
 
         void from(long position) {

@@ -70,12 +70,11 @@ final class ClusterCommands {
     }
 
     /** Returns the replies for the current topology. They are cached, because all clients ask at once after a change. */
+    @SuppressWarnings("ReferenceEquality") // To compare thousands of shards would cost what the cache saves.
     private ClusterText text() {
         Topology topology = shards.topology();
         ClusterText current = cached;
-        if (current == null
-                || current.topology().change() != topology.change()
-                || current.topology().masters().isEmpty() != topology.masters().isEmpty()) {
+        if (current == null || current.topology() != topology) {
             current = new ClusterText(topology);
             cached = current;
         }

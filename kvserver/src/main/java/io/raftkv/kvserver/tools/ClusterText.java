@@ -126,7 +126,7 @@ final class ClusterText {
                 .append(node.alive() ? " " : ",fail ")
                 .append(master == null ? "-" : master.id())
                 .append(" 0 0 ")
-                .append(topology.mapVersion())
+                .append(topology.map().version())
                 .append(node.alive() ? " connected" : " disconnected");
         for (Range range : rangesOf(node)) {
             out.append(' ').append(range.first());
@@ -194,8 +194,8 @@ final class ClusterText {
                 + "\r\ncluster_slots_fail:" + slots[Service.DOWN.ordinal()]
                 + "\r\ncluster_known_nodes:" + topology.nodes().size()
                 + "\r\ncluster_size:" + masters
-                + "\r\ncluster_current_epoch:" + topology.mapVersion()
-                + "\r\ncluster_my_epoch:" + topology.mapVersion()
+                + "\r\ncluster_current_epoch:" + topology.map().version()
+                + "\r\ncluster_my_epoch:" + topology.map().version()
                 + "\r\ncluster_stats_messages_sent:0"
                 + "\r\ncluster_stats_messages_received:0"
                 + "\r\ntotal_cluster_links_buffer_limit_exceeded:0"

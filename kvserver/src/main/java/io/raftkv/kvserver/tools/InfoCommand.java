@@ -279,7 +279,7 @@ final class InfoCommand implements CommandHandler {
     private void keyspace(Text text, int database, int inEngine) {
         long keys = text.keysElsewhere[2 * database];
         long expiring = text.keysElsewhere[2 * database + 1];
-        for (ShardGroup group : isCluster ? new VisibleShards(table).all() : table.groups()) {
+        for (ShardGroup group : isCluster ? new VisibleShards(shards).all() : table.groups()) {
             keys += group.engine().size(inEngine);
             expiring += group.engine().expiringKeys(inEngine);
         }

@@ -132,7 +132,7 @@ final class Selector {
         return line(commands.toString());
     }
 
-    /** Returns the rules for some commands, see {@link User#line(java.util.Collection)}. */
+    /** Returns the rules for some commands, see {@link User#line(java.util.Collection, boolean)}. */
     String line(List<GuardedCommand> some, boolean forbidsOthers) {
         return line(commands.rulesFor(some, forbidsOthers));
     }

@@ -70,7 +70,7 @@ public final class Library {
                 throw e;
             }
             run = new ScriptRun(null);
-            functions = run.register(script, level);
+            functions = run.register(script, Feature.REDIS_8.level());
         }
         if (functions.isEmpty()) {
             throw new ScriptException("ERR No functions registered");
