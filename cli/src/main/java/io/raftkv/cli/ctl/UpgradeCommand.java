@@ -32,7 +32,7 @@ final class UpgradeCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         FeatureLevels levels = session.coordinator().levels();
-        session.print(format == OutputOptions.Format.JSON ? json(levels) : text(levels));
+        session.print(format == OutputOptions.Format.JSON ? json(levels) : text(levels, versions()));
         return ExitCode.OK;
     }
 
@@ -42,11 +42,20 @@ final class UpgradeCommand implements Callable<Integer> {
         session.print(summary(session.coordinator().levels()));
     }
 
-    private static String text(FeatureLevels levels) {
+    private VersionReport versions() {
+        return new VersionReport(session.processes(session.shownView()));
+    }
+
+    private static String text(FeatureLevels levels, VersionReport versions) {
         Table table = new Table("ADDRESS", "KIND", "LEVEL");
         levels.coordinators().forEach((address, level) -> table.row(address, "coordinator", level));
         levels.servers().forEach((address, level) -> table.row(address, "server", level));
-        return summary(levels) + "\n" + table + next(levels);
+        if (!versions.isMixed()) {
+            return summary(levels) + "\n" + table + next(levels);
+        }
+        // Two releases can have the same level. Such an upgrade needs no finish.
+        String head = levels.isUnfinished() ? summary(levels) : "the cluster has feature level " + levels.cluster();
+        return head + "\n" + table + "\n" + String.join("\n", versions.lines()) + next(levels);
     }
 
     /** Describes an upgrade in one line. */

@@ -6,6 +6,7 @@ import io.raftkv.config.ConfigBuilder;
 import io.raftkv.config.ConfigException;
 import io.raftkv.config.ConfigTable;
 import io.raftkv.config.SettingRow;
+import io.raftkv.config.SettingScope;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -15,6 +16,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.TypeConversionException;
 
 /**
  * A command that runs one node. Its configuration comes from a file and from options; each setting is an option too.
@@ -59,14 +61,26 @@ abstract class NodeCommand<C extends Record> implements Callable<Integer> {
 
     private OptionSpec option(SettingRow row) {
         boolean isFlag = row.label().isEmpty();
-        Stream<String> ofRedis = row.redisName().equals(row.name()) ? Stream.of() : Stream.of("--" + row.redisName());
-        return OptionSpec.builder(Stream.concat(Stream.of(row.option()), ofRedis)
-                        .distinct()
-                        .toArray(String[]::new))
-                .type(isFlag ? boolean.class : String.class)
+        boolean hasRedisName =
+                row.scope() != SettingScope.START || !row.redisName().equals(row.name());
+        Stream<String> names = hasRedisName ? Stream.of(row.option(), "--" + row.redisName()) : Stream.of(row.option());
+        OptionSpec.Builder option = OptionSpec.builder(names.distinct().toArray(String[]::new));
+        if (isFlag) {
+            option.converters(text -> flag(row, text));
+        }
+        return option.type(isFlag ? Boolean.class : String.class)
                 .paramLabel(row.label())
                 .description(help(row))
                 .build();
+    }
+
+    /** Reads the value of {@code --flag=no}. Without a value, picocli passes {@code true}. */
+    private static Object flag(SettingRow row, String text) {
+        try {
+            return row.parseRedis(text);
+        } catch (IllegalArgumentException e) {
+            throw new TypeConversionException("'" + text + "' is not allowed; allowed: yes, no, true or false");
+        }
     }
 
     /** Returns the first sentence about a setting and the default, with options in place of names in files. */
@@ -102,7 +116,7 @@ abstract class NodeCommand<C extends Record> implements Callable<Integer> {
             ConfigBuilder<C> builder = source == null ? defaults() : settings.read(source);
             for (SettingRow row : options()) {
                 Object value = spec.findOption(row.option()).getValue();
-                if (value != null && !value.equals(false)) {
+                if (value != null) {
                     builder.set(row.name(), value);
                 }
             }

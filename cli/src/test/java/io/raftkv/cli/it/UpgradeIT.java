@@ -95,6 +95,10 @@ class UpgradeIT {
             restartWith(Build.PRESENT, scripts, coordinators.get(0), servers.get(0));
             restartWith(Build.PRESENT, scripts, coordinators.get(1), servers.get(1));
 
+            assertThat(cluster.ctl("upgrade"))
+                    .contains("versions are mixed")
+                    .doesNotContain("no upgrade is in progress");
+
             // With each engine, the release opens snapshots and logs of this build.
             takeSnapshots();
             restartWith(release, scripts, coordinators.get(0), servers.get(0));

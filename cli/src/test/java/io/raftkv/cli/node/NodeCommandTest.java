@@ -58,6 +58,23 @@ class NodeCommandTest {
     }
 
     @Test
+    void optionsHaveTheNamesAndValuesOfFiles() throws Exception {
+        String file = Files.writeString(folder.resolve("s.yaml"), "ip: :7001\nfollower-reads: yes\n")
+                .toString();
+        assertThat(config(Map.of(), file).followerReads()).isTrue();
+        assertThat(config(Map.of(), file, "--follower-reads=no").followerReads())
+                .isFalse();
+        assertThat(config(Map.of(), "--follower-reads", "--listen", ":1").followerReads())
+                .isTrue();
+        assertThat(config(Map.of(), "--insecure", file).insecure()).isTrue();
+        assertThatThrownBy(() -> config(Map.of(), file, "--follower-reads=maybe"))
+                .hasMessageContaining("yes, no, true or false");
+        assertThat(config(Map.of(), file, "--maxmemory", "1gb", "--notify-keyspace-events", "Ex", "--maxclients", "5"))
+                .isEqualTo(config(
+                        Map.of(), file, "--max-memory", "1gb", "--keyspace-events", "Ex", "--max-connections", "5"));
+    }
+
+    @Test
     void errorsNameTheOption() {
         assertThatThrownBy(() -> config(Map.of())).hasMessageStartingWith("--listen: is missing; allowed: host:port");
         assertThatThrownBy(() -> config(Map.of(), "--listen", ":1", "--election-min-ms", "100"))
