@@ -50,8 +50,12 @@
     <junit.version>5.14.4</junit.version>
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
+    <!-- Page faults are slow on virtual machines. Only Linux has the flag for huge pages. -->
+    <tests.heap>-XX:+UseSerialGC -Xmx1g -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</tests.heap>
+    <!-- The report of a leaked buffer shows its allocation and this many of its uses. Recording uses takes a sixth of the CPU time. -->
+    <leaks.uses>0</leaks.uses>
     <!-- Extra JVM flags for forked tests; a module may add to it. -->
-    <surefire.argLine>-XX:+UseSerialGC -Xmx1g -Dio.netty.leakDetection.level=paranoid -Djdk.attach.allowAttachSelf=true</surefire.argLine>
+    <surefire.argLine>${tests.heap} -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=${leaks.uses} -Djdk.attach.allowAttachSelf=true</surefire.argLine>
     <!-- The quick tests end before the optimizing compiler has paid for its CPU time. -->
     <surefire.compiler>-XX:TieredStopAtLevel=1</surefire.compiler>
     <!-- Modules whose tests wait little set 1: each JVM needs some seconds to warm up. -->
@@ -59,7 +63,7 @@
     <!-- Tests with this tag are slow, or need another program. -->
     <excludedGroups>full</excludedGroups>
     <!-- Those share the cores with a dozen processes that they test. -->
-    <failsafe.argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx1g -Djdk.attach.allowAttachSelf=true</failsafe.argLine>
+    <failsafe.argLine>${tests.heap} -XX:TieredStopAtLevel=1 -Djdk.attach.allowAttachSelf=true</failsafe.argLine>
   </properties>
 
   <dependencyManagement>
@@ -344,8 +348,8 @@
         <version>3.12.0</version>
         <configuration>
           <java>
+            <!-- Also removes unused imports. -->
             <palantirJavaFormat><version>2.80.0</version></palantirJavaFormat>
-            <removeUnusedImports/>
           </java>
         </configuration>
         <executions>
