@@ -121,6 +121,36 @@
       <properties><excludedGroups/><surefire.compiler/><surefire.forks>2</surefire.forks></properties>
     </profile>
     <profile>
+      <!-- ./mvnw -Psimulations test: the long tests that run on virtual time. The classes have a folder of their own, so that another
+           build can run meanwhile. -->
+      <id>simulations</id>
+      <properties>
+        <groups>full &amp; simulation</groups>
+        <excludedGroups/>
+        <surefire.compiler/>
+        <surefire.forks>2</surefire.forks>
+        <spotless.check.skip>true</spotless.check.skip>
+      </properties>
+      <build>
+        <directory>${project.basedir}/target/simulations</directory>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <configuration><compilerArgs combine.self="override"><arg>-proc:none</arg></compilerArgs></configuration>
+              </execution>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration><compilerArgs combine.self="override"><arg>-proc:none</arg></compilerArgs></configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- ./mvnw -Dtest=NAME test: a test that is named runs, whatever its tag is. -->
       <id>chosen-tests</id>
       <activation><property><name>test</name></property></activation>

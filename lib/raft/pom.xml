@@ -29,6 +29,10 @@
       <properties><plantedBugs.phase>test</plantedBugs.phase></properties>
     </profile>
     <profile>
+      <id>simulations</id>
+      <properties><plantedBugs.phase>test</plantedBugs.phase></properties>
+    </profile>
+    <profile>
       <!-- ./mvnw -Dtest=NAME test: runs chosen tests once. -->
       <id>chosen-tests</id>
       <activation><property><name>test</name></property></activation>

@@ -28,6 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Under a steady load the actions of the planner end, in a balanced cluster, and no shard returns. A failure names its seed. */
+@Tag("simulation")
 class BalanceSimulationTest {
     private static final Logger LOG = LoggerFactory.getLogger(BalanceSimulationTest.class);
 

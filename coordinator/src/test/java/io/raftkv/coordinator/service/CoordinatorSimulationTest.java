@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
  * Simulates coordinator nodes, except JGroups, on virtual time: with crashes, partitions, slow disks and changes of the nodes.
  */
 @Tag("full")
+@Tag("simulation")
 class CoordinatorSimulationTest {
     @Test
     void staysConsistentWhileNodesFailAndAreReplaced() throws Exception {

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /** Lets random faults and false alarms meet the planner. A failure names its seed. */
 @Tag("full")
+@Tag("simulation")
 class PlannerSimulationTest {
     private static final int AFTER_SECONDS = 60;
 

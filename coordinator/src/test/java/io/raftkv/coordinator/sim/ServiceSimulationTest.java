@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 /** Runs {@link ServiceSimulation}. {@code -Dsim.seeds=N} sets the number of runs, and {@code -Dsim.seed=N} prints the faults of one. */
+@Tag("simulation")
 class ServiceSimulationTest {
     private final Logger log = (Logger) LoggerFactory.getLogger("io.raftkv");
     private final Level level = log.getLevel();
@@ -86,8 +87,8 @@ class ServiceSimulationTest {
     @Tag("full")
     @CsvSource({
         "session-ids-from-one, 1, both",
-        "leave-of-a-shared-address, 3, member",
-        "loss-behind-slow-callbacks, 8, both act as the leader by epoch",
+        "leave-of-a-shared-address, 5, member",
+        "loss-behind-slow-callbacks, 24, both act as the leader by epoch",
         "lease-from-the-reply, 2, both",
         "no-list-after-a-gap, 15, should be"
     })

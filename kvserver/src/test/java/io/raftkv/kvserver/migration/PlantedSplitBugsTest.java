@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Shows that the tests of splits fail with each bug in {@code src/test/resources/planted}. */
 @ExtendWith(QuietLog.class)
+@Tag("simulation")
 class PlantedSplitBugsTest {
     private static final Path FOLDER = Path.of("src", "test", "resources", "planted");
     private static final int MAX_RUNS = 100;

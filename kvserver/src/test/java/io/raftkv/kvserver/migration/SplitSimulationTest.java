@@ -10,6 +10,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Runs {@link SplitSimulation}. {@code -Dsim.seeds=M -Dsim.first=N} selects the runs, and {@code -Dsim.seed=N} prints the events of one. */
 @ExtendWith(QuietLog.class)
+@Tag("simulation")
 class SplitSimulationTest {
     @Test
     void splitsAndMergesKeepTheKeyspaceLinearizable() {

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
  * outcome is unknown.
  */
 @Tag("full")
+@Tag("simulation")
 class BlockingSimulationTest {
     @Test
     void eachElementIsDeliveredOnceUnderFaults() throws Exception {

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
  * replicas report none.
  */
 @Tag("full")
+@Tag("simulation")
 class DamagedReplicaSimulationTest {
     private static final Pattern DIFFERENCE = Pattern.compile(".* differs from that of the leader at entry (\\d+);.*");
     private static final AtomicLong REPORTED = new AtomicLong();

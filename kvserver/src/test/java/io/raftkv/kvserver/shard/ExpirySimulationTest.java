@@ -10,6 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Simulates the expiry of keys and fields with wrong clocks and the faults of {@link ShardSimulationTest}. Requests pass through {@link ShardService}. */
 @Tag("full")
+@Tag("simulation")
 class ExpirySimulationTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})

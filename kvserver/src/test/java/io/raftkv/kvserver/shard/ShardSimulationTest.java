@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
  * processes pause and clocks are up to 5 % wrong.
  */
 @Tag("full")
+@Tag("simulation")
 class ShardSimulationTest {
     @Test
     void redisCommandsAreLinearizableUnderFaults() throws Exception {

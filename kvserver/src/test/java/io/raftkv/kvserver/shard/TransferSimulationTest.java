@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
  * ShardSimulationTest}.
  */
 @Tag("full")
+@Tag("simulation")
 class TransferSimulationTest {
     @Test
     void nothingIsLostOrDoubledBetweenKeysUnderFaults() throws Exception {

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
  * Damages a data folder in many ways. At the next start the server has all votes and entries, or detects that data is
  * missing, or refuses to start (faults L11, L12, S2, S3, S4).
  */
+@Tag("simulation")
 class DamageOutcomesTest {
     private enum Outcome {
         /** The content is unchanged. */

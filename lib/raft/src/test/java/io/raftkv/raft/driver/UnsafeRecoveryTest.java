@@ -27,6 +27,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("simulation")
 class UnsafeRecoveryTest {
     private static final long GROUP = 7;
 

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
  * starting with {@code sim.first}, or {@code sim.seed} to execute a single run and print it.
  */
 @Tag("full")
+@Tag("simulation")
 class DamageSimulationTest {
     private static final int SEEDS = Math.max(4, Integer.getInteger("sim.seeds", 200) / 4);
     private static final long FIRST = Long.getLong("sim.first", 1);

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
  * commands on another thread. {@link Simulator} lists the system properties.
  */
 @Tag("full")
+@Tag("simulation")
 class DurableStateSimulationTest {
     private static final Simulator SIMULATOR =
             Simulator.of(() -> new SessionWorkload(true), DurableStateSimulationTest.class);

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
  * Simulator} lists the system properties.
  */
 @Tag("full")
+@Tag("simulation")
 class SessionSimulationTest {
     private static final Simulator SIMULATOR = Simulator.of(SessionWorkload::new, SessionSimulationTest.class);
 

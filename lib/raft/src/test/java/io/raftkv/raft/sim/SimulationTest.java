@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 
 /** Runs many seeds with a small key-value store. {@link Simulator} lists the system properties. */
+@Tag("simulation")
 class SimulationTest {
     private static final Simulator SIMULATOR = Simulator.of(KvWorkload::new, SimulationTest.class);
     private static final int SEEDS = 500;

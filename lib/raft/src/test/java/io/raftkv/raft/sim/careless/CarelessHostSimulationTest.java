@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
  * run and prints its events.
  */
 @Tag("full")
+@Tag("simulation")
 class CarelessHostSimulationTest {
     private static final int SEEDS = 50;
 

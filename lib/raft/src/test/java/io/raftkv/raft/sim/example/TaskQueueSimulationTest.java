@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Shows how to simulate your own state machine, and that the simulator finds its mistakes. */
 @Tag("full")
+@Tag("simulation")
 class TaskQueueSimulationTest {
     private static final List<Long> SEEDS =
             LongStream.rangeClosed(1, 10).boxed().toList();

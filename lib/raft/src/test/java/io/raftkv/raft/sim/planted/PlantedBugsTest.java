@@ -39,6 +39,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  * </ul>
  */
 @Tag("full")
+@Tag("simulation")
 class PlantedBugsTest {
     private static final String ONLY = "planted";
     private static final String SEED = "sim.seed";
