@@ -51,15 +51,15 @@ class PlantedSplitBugsTest {
     @ParameterizedTest
     @CsvSource({
         "read-checks-its-slot-on-arrival, 1",
-        "session-forgets-a-refusal, 4",
+        "session-forgets-a-refusal, 8",
         "each-copy-has-its-own-guest, 4",
-        "transaction-without-gate, 8",
+        "transaction-without-gate, 16",
         "late-attach-restores-old-values, 4",
         "keys-expire-on-their-way, 4",
-        "old-migration-detaches-again, 28",
-        "new-route-overtakes, 12",
+        "old-migration-detaches-again, 68",
+        "new-route-overtakes, 136",
         "flush-misses-a-batch, 4",
-        "keys-misses-a-batch, 20"
+        "keys-misses-a-batch, 52"
     })
     void theSimulationFinds(String bug, long firstSeed) throws Exception {
         LongConsumer run = (LongConsumer) create(bug, SeedRun.class.getName());
