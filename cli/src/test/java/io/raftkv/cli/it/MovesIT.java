@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Three coordinators and nine servers as processes: shards move while they are written to, and while processes are killed.
- * Properties: {@code chaos.rounds} (1), {@code chaos.seed} (random; printed).
+ * Properties: {@code chaos.rounds} (1), {@code chaos.seed} (random; printed), {@code chaos.restartAll} (false).
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Timeout(1_800)
@@ -167,7 +167,7 @@ class MovesIT {
     /** Each process transfers its leaderships before it ends. */
     @Test
     @Order(3)
-    void nobodyNoticesThatAllProcessesAreRestarted() throws Exception {
+    void nobodyNoticesThatProcessesAreRestarted() throws Exception {
         try (CountingLoad load = new CountingLoad(cluster.coordinators());
                 Outages outages = new Outages(cluster.coordinators(), SHARDS);
                 RedisLoad redis = new RedisLoad(cluster.serverPorts());
@@ -176,7 +176,7 @@ class MovesIT {
             redis.awaitUndisturbed(300);
             System.out.println("while nothing was restarted: " + outages.worst());
             List<Integer> all = new ArrayList<>(cluster.coordinatorPorts());
-            all.addAll(cluster.serverPorts());
+            all.addAll(serversToRestart());
             for (int port : all) {
                 cluster.terminate(port);
                 load.await(20);
@@ -190,11 +190,21 @@ class MovesIT {
             load.stopAndCheck();
             redis.stopAndCheck(reader);
             System.out.println(redis);
-            System.out.println(load.writes() + " writes while all processes were restarted; the longest took "
-                    + load.longestMs() + " ms; " + unserved);
+            System.out.println(load.writes() + " writes while " + all.size()
+                    + " processes were restarted; the longest took " + load.longestMs() + " ms; " + unserved);
             assertThat(load.failures()).isEmpty();
             outages.check();
         }
+    }
+
+    /** Returns the group of shard 0. The other groups would repeat the same steps. */
+    private static List<Integer> serversToRestart() {
+        if (Boolean.getBoolean("chaos.restartAll")) {
+            return cluster.serverPorts();
+        }
+        cluster.awaitShards();
+        int first = cluster.serverPorts().indexOf(cluster.leaders().get(0)) / 3 * 3;
+        return cluster.serverPorts().subList(first, first + 3);
     }
 
     private static void changeTheMap(SplittableRandom random) {
