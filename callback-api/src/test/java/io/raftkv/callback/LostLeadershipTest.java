@@ -62,6 +62,10 @@ class LostLeadershipTest {
         lead(cluster.config());
         fallBehind(CallbackExecutor.MAX_WAITING + 1);
         await().until(() -> client.leadership().isVacant());
+        // The same task of the client's loop posts the loss a moment later.
+        CompletableFuture<Void> isPosted = new CompletableFuture<>();
+        client.coordinator().requests().engine().run(() -> isPosted.complete(null));
+        Patience.get(isPosted);
         slowCallback.release();
         assertThat(told.next()).startsWith("session-lost");
         client.close();
