@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.ServerConfig;
+import io.raftkv.testkit.GeneratedPage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -93,19 +94,14 @@ class SampleFilesTest {
         }
     }
 
-    /** With {@code -Draftkv.rewrite=true} this test writes the page. Review the difference like code. */
     @Test
     void theReferenceIsCurrent() throws IOException {
-        Path file = CONFIG.resolve("REFERENCE.md");
         String text = String.join(
                 "\n",
                 HEAD,
                 CoordinatorConfig.SETTINGS.reference(),
                 ServerConfig.SETTINGS.reference(),
                 ClientConfig.SETTINGS.reference());
-        if (Boolean.getBoolean("raftkv.rewrite")) {
-            Files.writeString(file, text);
-        }
-        assertThat(file).hasContent(text);
+        GeneratedPage.check("config/REFERENCE.md", text);
     }
 }

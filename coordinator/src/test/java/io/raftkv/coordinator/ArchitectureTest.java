@@ -51,6 +51,7 @@ class ArchitectureTest {
                         "org.slf4j..")
                 .check(CLASSES);
         assertThat(ReplayedCode.unrepeatableUses("coordinator.state.*", ""))
+                .as("replayed code must give each replica the same result; list a use only if no result depends on it")
                 .containsExactlyInAnyOrder(
                         "protocol.FeatureLevel: System.getProperty", // Lets tests stop a replica.
                         // No result depends on the order of these maps and sets.

@@ -63,6 +63,7 @@ class ArchitectureTest {
         String onlyBeforeTheProposal =
                 "config.ServerConfig|resp.(RespConnection|ClientCommands)|kvserver.apply.RightsEncoder";
         assertThat(ReplayedCode.unrepeatableUses(roots, onlyBeforeTheProposal))
+                .as("replayed code must give each replica the same result; list a use only if no result depends on it")
                 .containsExactlyInAnyOrder(
                         "kvserver.command.Args: ThreadLocalRandom", // For reads outside the log.
                         "lua.LuaString: ThreadLocalRandom", // Seeds hashes. Tables keep the order of insertion.

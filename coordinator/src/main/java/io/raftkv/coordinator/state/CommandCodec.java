@@ -9,7 +9,7 @@ import io.raftkv.raft.Bytes;
 /**
  * Encodes commands for the log.
  *
- * <pre>u8 {@linkplain Command#level level} | u8 tag | fields of the command</pre>
+ * <pre>u8 level of the {@linkplain Command#feature feature} | u8 tag | fields of the command</pre>
  *
  * <p>Threads: any; no state.
  */

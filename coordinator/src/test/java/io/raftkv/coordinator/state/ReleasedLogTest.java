@@ -8,6 +8,11 @@ import io.raftkv.raft.Bytes;
 import io.raftkv.testkit.RecordedLog;
 import io.raftkv.testkit.Releases;
 import java.io.IOException;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -45,6 +50,25 @@ class ReleasedLogTest {
             Command command = CommandCodec.decode(Bytes.wrap(step.command()), FeatureLevel.NEWEST);
             assertThat(CommandCodec.encode(command).toArray()).as(step.text()).isEqualTo(step.command());
         }
+    }
+
+    /** Nodes of the release could not decode a new command with their level. */
+    @Test
+    void aNewCommandHasALaterLevel() throws IOException {
+        String commit = Releases.newest();
+        Set<Class<?>> released = RecordedLog.read(Releases.file(commit, FILE)).steps().stream()
+                .map(step -> CommandCodec.decode(Bytes.wrap(step.command()), FeatureLevel.NEWEST)
+                        .getClass())
+                .collect(Collectors.toSet());
+        Random random = new Random(1);
+        assertThat(Stream.generate(() -> RandomCommands.next(random, SHARDS))
+                        .limit(5_000)
+                        .filter(command -> command.feature().isIn(Releases.level(commit)))
+                        .map(Command::getClass)
+                        .filter(kind -> !released.contains(kind))
+                        .distinct())
+                .as("commands that %s lacks; their feature() must return a Feature of a later level", commit)
+                .isEmpty();
     }
 
     @ParameterizedTest

@@ -263,10 +263,10 @@ public final class ClusterRoute implements Route {
     }
 
     /** Executes commands that have no keys. So no shard must execute them. */
-    private static RespValue runWithoutKeys(List<Queued> commands) {
+    private RespValue runWithoutKeys(List<Queued> commands) {
         View empty = new PageEngine().read(0, Clock.systemUTC().millis());
         return RespValue.array(commands.stream()
-                .map(queued -> queued.command().run(empty, new Args(queued.args(), Feature.REDIS_7.level())))
+                .map(queued -> queued.command().run(empty, new Args(queued.args(), shards.levels.level())))
                 .toList());
     }
 }

@@ -153,7 +153,10 @@ final class FakeServer implements AutoCloseable {
             open(shard);
         }
         AccessControl access = new AccessControl(users.present, users, new AccessLog(), false, false);
-        ServerConfig config = ServerConfig.builder().set("ip", table.self()).build();
+        ServerConfig config = ServerConfig.builder()
+                .set("ip", table.self())
+                .set("maxKeyBytes", limits.maxKeyBytes())
+                .build();
         KvHandler handler = new KvHandler(new LocalShards(table, memory, limits), config, access, settings);
         handler.notifier().servePlainClients();
         RespLimits requests = limits.maxValueBytes() > 8 << 20 ? limits.ofRequests() : RespLimits.DEFAULT;

@@ -93,7 +93,9 @@ class LargeValuesTest {
         missing.removeAll(ALWAYS_SMALL);
         missing.removeAll(NOT_IN_REDIS);
         cases.forEach(lines -> lines.forEach(line -> missing.remove(line.name())));
-        assertThat(missing).isEmpty();
+        assertThat(missing)
+                .as("add a case to large-commands.txt, or the name to ALWAYS_SMALL or NOT_IN_REDIS")
+                .isEmpty();
     }
 
     @Tag("full")

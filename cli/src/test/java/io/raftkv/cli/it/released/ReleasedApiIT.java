@@ -9,7 +9,7 @@ import japicmp.cmp.JApiCmpArchive;
 import japicmp.cmp.JarArchiveComparator;
 import japicmp.cmp.JarArchiveComparatorOptions;
 import japicmp.config.Options;
-import japicmp.filter.AnnotationBehaviorFilter;
+import japicmp.filter.BehaviorFilter;
 import japicmp.model.AccessModifier;
 import japicmp.model.JApiClass;
 import japicmp.model.JApiCompatibilityChangeType;
@@ -68,7 +68,8 @@ class ReleasedApiIT {
         // A class that implements an abstract method behaves as before if the method gets a default.
         options.addOverrideCompatibilityChange(new JarArchiveComparatorOptions.OverrideCompatibilityChange(
                 JApiCompatibilityChangeType.METHOD_ABSTRACT_NOW_DEFAULT, true, true, JApiSemanticVersionLevel.MINOR));
-        options.getFilters().getExcludes().add(new AnnotationBehaviorFilter("@" + Internal.class.getName()));
+        BehaviorFilter isInternal = member -> member.hasAnnotation(Internal.class);
+        options.getFilters().getExcludes().add(isInternal);
         options.getIgnoreMissingClasses()
                 .setIgnoreMissingClassRegularExpression(List.of(Pattern.compile("(?!io\\.raftkv\\.).*")));
         List<JApiClass> compared = new JarArchiveComparator(options)
