@@ -8,6 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -59,7 +61,7 @@ final class PortWaiter {
                     + "; waiting until the port is free, which is at most 60 s after the connection ends."
                     + " To find the connection: ss -tanp sport = :" + address.port());
             do {
-                Thread.sleep(PAUSE_MS);
+                new CountDownLatch(1).await(PAUSE_MS, TimeUnit.MILLISECONDS);
             } while (isHeld(address));
         }
     }

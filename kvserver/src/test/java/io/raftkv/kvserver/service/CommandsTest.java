@@ -2,6 +2,7 @@ package io.raftkv.kvserver.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftkv.admin.BuildInfo;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -55,7 +56,11 @@ class CommandsTest {
                 RespValue answer = server.call(words(line.substring(2).replace("$s", session)));
                 session = line.startsWith("> RKV.SESSION OPEN {") ? answer.asText() : session;
                 actual.add(line);
-                actual.addAll(render(answer, "").replace(session, "$s").lines().toList());
+                actual.addAll(render(answer, "")
+                        .replace(session, "$s")
+                        .replace("RaftKV " + BuildInfo.OWN.version(), "RaftKV $version")
+                        .lines()
+                        .toList());
             }
         }
         assertThat(String.join("\n", actual)).isEqualTo(String.join("\n", expected));
