@@ -33,8 +33,27 @@ class ReleasedDataIT {
     @TempDir
     Path folder;
 
+    /** Each engine and each layout of the databases. */
+    private static final List<Kind> QUICK = List.of(new Kind("memory", "spread"), new Kind("rocksdb", "together"));
+
     static Stream<Arguments> clusters() {
-        return Releases.commits().stream().flatMap(commit -> Kind.ALL.stream().map(kind -> Arguments.of(commit, kind)));
+        return ofEachRelease(QUICK);
+    }
+
+    static Stream<Arguments> otherClusters() {
+        return ofEachRelease(
+                Kind.ALL.stream().filter(kind -> !QUICK.contains(kind)).toList());
+    }
+
+    private static Stream<Arguments> ofEachRelease(List<Kind> kinds) {
+        return Releases.commits().stream().flatMap(commit -> kinds.stream().map(kind -> Arguments.of(commit, kind)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("otherClusters")
+    @Tag("full")
+    void theOtherDataFoldersOpenToo(String commit, Kind kind) throws Exception {
+        dataFoldersOpenWholeAndAcceptWrites(commit, kind);
     }
 
     @ParameterizedTest
