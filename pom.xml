@@ -14,6 +14,7 @@
 
   <modules>
     <module>lib/testkit</module>
+    <module>lib/ledger</module>
     <module>lib/net</module>
     <module>lib/admin</module>
     <module>lib/resp</module>
@@ -86,6 +87,7 @@
       <dependency><groupId>io.raftkv</groupId><artifactId>access</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftkv</groupId><artifactId>lua</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftkv</groupId><artifactId>rdb</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.raftkv</groupId><artifactId>ledger</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftkv</groupId><artifactId>kvclient</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftkv</groupId><artifactId>kvserver</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>

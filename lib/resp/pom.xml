@@ -12,6 +12,7 @@
   <description>RESP2 and RESP3 over Netty: codec, server and client</description>
 
   <dependencies>
+    <dependency><groupId>io.raftkv</groupId><artifactId>ledger</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>net</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-transport</artifactId></dependency>

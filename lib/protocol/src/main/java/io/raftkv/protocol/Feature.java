@@ -33,10 +33,12 @@ public enum Feature {
     DATABASE_RIGHTS(4, "Rules that limit a user to databases."),
     FOLLOWER_READS(4, "Followers serve reads after `READONLY`."),
     SENTINEL(4, "All servers name one master to clients of Sentinel."),
-    SHARED_CLIENT_LIST(4, "`CLIENT LIST` and `CLIENT KILL` at the plain port cover all servers.");
+    SHARED_CLIENT_LIST(4, "`CLIENT LIST` and `CLIENT KILL` at the plain port cover all servers."),
+
+    GROWTH_AT_THE_LIMIT(5, "While the heap is nearly full, each command that would add data is refused.");
 
     /** The level of the last row. */
-    static final int NEWEST_LEVEL = 4;
+    static final int NEWEST_LEVEL = 5;
 
     // For fields that were released as constant expressions.
     static final int LEVEL_OF_0_1 = 1;

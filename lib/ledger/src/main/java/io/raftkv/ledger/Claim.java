@@ -1,0 +1,64 @@
+package io.raftkv.ledger;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Work that waits for memory. Meanwhile caches shrink, keys are evicted, and other work gets only its guarantees, until the pool has room for
+ * the largest claim. The owner calls {@link #poll} until the claim is decided, or calls {@link #cancel}.
+ *
+ * <p>Threads: one at a time.
+ */
+public final class Claim {
+    /** The time between two calls of {@link #poll}. */
+    public static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    /** Longer than clients may hold memory without progress. Two servers that wait for each other's memory continue after this time. */
+    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(15);
+
+    /** The result of {@link #poll}. */
+    public enum Outcome {
+        /** The account has the bytes. The owner must release them. */
+        GRANTED,
+        WAITING,
+        /** The memory can never be free, or was not free in time. */
+        REFUSED
+    }
+
+    private final Account account;
+    private final Ledger ledger;
+    private final long bytes;
+    private final long sinceNanos;
+
+    Claim(Account account, long bytes, long nowNanos) {
+        this.account = account;
+        this.ledger = account.ledger();
+        this.bytes = bytes;
+        this.sinceNanos = nowNanos;
+    }
+
+    public long bytes() {
+        return bytes;
+    }
+
+    /** Takes the memory if the pool has it. */
+    public Outcome poll(long nowNanos) {
+        if (account.tryTake(bytes, ledger.freeBytes())) {
+            cancel();
+            return Outcome.GRANTED;
+        } else if (nowNanos - sinceNanos > PATIENCE_NANOS || bytes > account.guaranteedBytes() + Math.max(0, ledger.obtainableBytes())) {
+            cancel();
+            return Outcome.REFUSED;
+        }
+        ledger.await(this);
+        return Outcome.WAITING;
+    }
+
+    public void cancel() {
+        ledger.stopAwaiting(this);
+    }
+
+    /** See {@link Account#refusal}. */
+    public String refusal() {
+        return account.refusal(bytes);
+    }
+}

@@ -1,0 +1,157 @@
+package io.raftkv.ledger;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+
+/**
+ * The memory of one process, in named accounts. An account has a small guaranteed part, and borrows the rest from one pool. So the limits of
+ * all users of memory add up to the {@linkplain #capacity capacity}, whatever their mix is.
+ *
+ * <pre>
+ * heap = room for the collector + capacity
+ * capacity = guarantees + borrowed + free
+ * </pre>
+ *
+ * <p>Threads: any.
+ */
+public final class Ledger {
+    /** With a smaller heap, the guarantees and one request of the largest size may not fit. */
+    public static final long LEAST_HEAP_BYTES = 128 << 20;
+
+    /** The system property by which tests name an account that counts nothing. */
+    private static final String UNCOUNTED = "raftkv.uncounted";
+    /** G1 keeps this part of the heap free, to copy objects into. */
+    private static final int COLLECTOR_PART = 10;
+
+    private final long heapBytes;
+    private final List<Account> accounts = new CopyOnWriteArrayList<>();
+    /** The sum of max(used, guarantee) over all accounts. */
+    private final AtomicLong committed = new AtomicLong();
+    /** The highest value of {@link #committed} since {@link #takePeak}. */
+    private final AtomicLong peak = new AtomicLong();
+
+    /** Guarded by this object. */
+    private final Set<Claim> claims = new HashSet<>();
+
+    private final Account unknown;
+    private volatile long wanted;
+    private volatile long capacity;
+    private volatile LongSupplier evictable = () -> 0;
+
+    /** @param heapBytes the largest size of the heap */
+    public Ledger(long heapBytes) {
+        this.heapBytes = heapBytes;
+        this.capacity = heapBytes - heapBytes / COLLECTOR_PART;
+        this.unknown = open("unknown", Account.Kind.PASSING, 0);
+    }
+
+    /** Returns a ledger for the heap of this process. */
+    public static Ledger ofHeap() {
+        return new Ledger(Runtime.getRuntime().maxMemory());
+    }
+
+    /** Adds an account. Its name appears in errors and metrics. */
+    public Account open(String name, Account.Kind kind, long guaranteedBytes) {
+        Account account = new Account(this, name, kind, guaranteedBytes, !name.equals(System.getProperty(UNCOUNTED)));
+        accounts.add(account);
+        commit(guaranteedBytes);
+        return account;
+    }
+
+    /** Returns all accounts, in the order in which they were opened. */
+    public List<Account> accounts() {
+        return List.copyOf(accounts);
+    }
+
+    /** Returns the account for the memory that only the {@link Backstop} has noticed. */
+    public Account unknown() {
+        return unknown;
+    }
+
+    public long heapBytes() {
+        return heapBytes;
+    }
+
+    /** Returns the part of the heap that the accounts may use together. */
+    public long capacity() {
+        return capacity;
+    }
+
+    /** Leaves less room for the collector if the operator wants so many bytes for data: half of the rest. */
+    public void fit(long dataBytes) {
+        capacity = heapBytes - Math.min(heapBytes / COLLECTOR_PART, (heapBytes - dataBytes) / 2);
+    }
+
+    /** Sets the source of the lasting bytes that the process can free when a {@link Claim} waits. */
+    public void evictBy(LongSupplier bytes) {
+        evictable = bytes;
+    }
+
+    /** Returns the size of the pool. It is negative if memory that cannot be refused has overdrawn it. */
+    public long freeBytes() {
+        return capacity - committed.get();
+    }
+
+    /** Returns the size of the largest {@link Claim} that waits, or 0. */
+    public long wantedBytes() {
+        return wanted;
+    }
+
+    /** Returns the part of the pool that no {@link Claim} waits for. May be negative. */
+    public long spareBytes() {
+        return freeBytes() - wanted;
+    }
+
+    /** Returns the bytes of all accounts. */
+    public long usedBytes() {
+        return accounts.stream().mapToLong(Account::usedBytes).sum();
+    }
+
+    /** Returns the size of the pool after all work has ended and all caches were dropped. */
+    public long lastingFreeBytes() {
+        long free = capacity;
+        for (Account account : accounts) {
+            free -= account.guaranteedBytes() + (account.kind() == Account.Kind.LASTING ? account.borrowedBytes() : 0);
+        }
+        return free;
+    }
+
+    /** Returns the most that a claim can get, however long it waits. */
+    long obtainableBytes() {
+        return lastingFreeBytes() + evictable.getAsLong();
+    }
+
+    void commit(long bytes) {
+        long now = committed.addAndGet(bytes);
+        if (now > peak.get()) {
+            peak.accumulateAndGet(now, Math::max);
+        }
+    }
+
+    /** Returns the most that the known accounts have had since the last call. */
+    long takePeak() {
+        return peak.getAndSet(committed.get()) - unknown.usedBytes();
+    }
+
+    synchronized void await(Claim claim) {
+        claims.add(claim);
+        wanted = Math.max(wanted, claim.bytes());
+    }
+
+    synchronized void stopAwaiting(Claim claim) {
+        if (claims.remove(claim)) {
+            wanted = claims.stream().mapToLong(Claim::bytes).max().orElse(0);
+        }
+    }
+
+    /** Returns a size for messages, such as "1.5 MiB". */
+    public static String text(long bytes) {
+        return String.format(Locale.ROOT, "%.1f MiB", bytes / (double) (1 << 20));
+    }
+}
