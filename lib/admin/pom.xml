@@ -14,6 +14,7 @@
   <properties><surefire.forks>1</surefire.forks></properties>
 
   <dependencies>
+    <dependency><groupId>io.raftkv</groupId><artifactId>ledger</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>net</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>

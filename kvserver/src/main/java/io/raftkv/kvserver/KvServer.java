@@ -27,6 +27,7 @@ import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.service.KvHandler;
 import io.raftkv.kvserver.survey.ServerSurvey;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.net.SocketIo;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.raft.log.FileDisk;
@@ -83,12 +84,17 @@ public final class KvServer implements AutoCloseable {
     private @Nullable AdminServer admin;
     private @Nullable RespServer server;
 
-    private KvServer(ServerConfig config, ClientConfig coordinator, ProcessSecurity security, ServerFolder folder) {
+    private KvServer(
+            ServerConfig config,
+            ClientConfig coordinator,
+            ProcessSecurity security,
+            ServerFolder folder,
+            Ledger ledger) {
         this.config = config;
         this.security = security;
         this.folder = folder;
-        long heapBytes = Runtime.getRuntime().maxMemory();
-        ServerMemory memory = new ServerMemory(config.maxMemory().of(heapBytes), heapBytes);
+        long heapBytes = ledger.heapBytes();
+        ServerMemory memory = new ServerMemory(config.maxMemory().of(heapBytes), ledger);
         memory.limitWrites(config.maxWriteSteps(), config.maxWriteBytes().of(heapBytes));
         PeerConnector peers = new PeerConnector(security.toMembers());
         this.table = new ShardTable(folder.serverId(), config.announce(), peers);
@@ -132,6 +138,11 @@ public final class KvServer implements AutoCloseable {
      * @throws IOException if the data folder is damaged or in use; the message says what to do
      */
     public static KvServer start(ServerConfig config) throws IOException {
+        return start(config, Ledger.ofHeap());
+    }
+
+    /** Like {@link #start(ServerConfig)}, for a process with a ledger. All servers of one process must share it. */
+    public static KvServer start(ServerConfig config, Ledger ledger) throws IOException {
         config.checkExposure(); // Wrong settings must be reported before the data folder is touched.
         FeatureLevel.own();
         ReplicaManager.raftOptions(config);
@@ -139,7 +150,7 @@ public final class KvServer implements AutoCloseable {
         ProcessSecurity security = ProcessSecurity.open(config.tls(), config.password(), config.insecure());
         OldKvServer.convert(new FileDisk(config.data()), PROGRAM);
         ServerFolder folder = ServerFolder.open(config.data(), PROGRAM);
-        KvServer server = new KvServer(config, coordinator, security, folder);
+        KvServer server = new KvServer(config, coordinator, security, folder, ledger);
         try {
             server.open();
             return server;
@@ -192,6 +203,7 @@ public final class KvServer implements AutoCloseable {
 
     private void selectEvents(KvHandler handler) {
         handler.usePeerLoop(loops.next());
+        handler.startRelief(loops.next());
         if (config.shareKeyspaceEvents()) {
             handler.notifier().shareEvents();
         }
@@ -207,6 +219,7 @@ public final class KvServer implements AutoCloseable {
                 .otherProtocol(NettyTransport.FIRST_BYTE, replicas::accept)
                 .bossAndWorkers(loops)
                 .handler(handler)
+                .ledger(shards.memory.ledger())
                 .tls(security.tls(), config.tls().tlsOnly())
                 .limits(shards.limits.ofRequests())
                 .maxConnections(config.maxConnections());

@@ -3,13 +3,13 @@ package io.raftkv.kvserver;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.raftkv.admin.LedgerLender;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.config.StorageEngine;
 import io.raftkv.kvserver.apply.Allowance;
 import io.raftkv.kvserver.apply.AnswerCodec;
 import io.raftkv.kvserver.apply.Ownership;
-import io.raftkv.kvserver.cluster.ReplicaMemory;
 import io.raftkv.kvserver.cluster.ShardOpener;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Limits;
@@ -35,7 +35,6 @@ import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.RaftOptions;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.driver.Invitation;
-import io.raftkv.raft.driver.NodeStatus;
 import io.raftkv.raft.driver.RaftNode;
 import io.raftkv.raft.server.RaftServer;
 import io.raftkv.raft.server.ServerFolder;
@@ -74,8 +73,6 @@ final class ReplicaManager implements ShardOpener {
     private static final int DRAIN_MS = 3_000;
 
     private static final String SHARDS_ON_DISK = "shards-on-disk";
-    /** The part of {@code maxmemory} for frequently used pages of shards on disk. */
-    private static final int PAGES_PART = 3;
 
     /** The system property by which tests run all shards on data loops. */
     private static final String DATA_LOOPS = "raftkv.dataLoops";
@@ -86,6 +83,7 @@ final class ReplicaManager implements ShardOpener {
     private final ServerFolder folder;
     private final ShardTable table;
     private final ServerMemory memory;
+    private final LedgerLender lender;
     private final ServerDisk disk;
     private final EventLoopGroup loops;
     private final Executor control;
@@ -126,26 +124,12 @@ final class ReplicaManager implements ShardOpener {
         this.folder = folder;
         this.table = local.table;
         this.memory = local.memory;
+        this.lender = new LedgerLender(memory.ledger(), memory::pausesWrites);
         this.disk = local.disk;
         this.loops = loops;
         this.control = control;
         this.onFailure = onFailure;
         this.listener = new Listener(new LeaderChangeLog(table, loops));
-        ReplicaMemory.count(table, memory);
-        memory.countPassing(this::entryBytes);
-    }
-
-    /**
-     * Returns the bytes of pending commands, and of cached entries above {@link RaftOptions#maxCachedBytes}, which have their
-     * own part of the heap.
-     */
-    private long entryBytes() {
-        RaftServer running = server;
-        if (running == null) {
-            return 0;
-        }
-        NodeStatus status = running.node().status();
-        return status.heldBytes() + Math.max(0, status.cachedBytes() - options.maxCachedBytes);
     }
 
     @Override
@@ -155,7 +139,7 @@ final class ReplicaManager implements ShardOpener {
         }
         Path onDisk = config.data().resolve(SHARDS_ON_DISK);
         if (config.engine() == StorageEngine.ROCKSDB || Files.exists(onDisk)) {
-            ShardStores opened = new ShardStores(onDisk, () -> memory.maxBytes() / PAGES_PART);
+            ShardStores opened = new ShardStores(onDisk, memory.newPageCache());
             stores = opened;
             disk.followShards(opened::status);
             dataLoops = dataLoops == null ? new DataLoops() : dataLoops;
@@ -172,7 +156,8 @@ final class ReplicaManager implements ShardOpener {
                 .dataFolder(folder)
                 .transport(links, NettyLoop.all(loops))
                 .options(options)
-                .memory(memory::state)
+                .memory(memory::reportedState)
+                .memoryLender(lender)
                 .metrics(counters)
                 .onInvited(this::invited)
                 .onFailure(onFailure)
@@ -210,7 +195,10 @@ final class ReplicaManager implements ShardOpener {
             o.maxCommandBytes = maxCommandBytes + Allowance.MAX_BYTES;
             o.maxPendingBytes = Math.max(o.maxPendingBytes, 2L * maxCommandBytes);
             o.maxLogQueueBytes = Math.max(o.maxLogQueueBytes, 2L * maxCommandBytes);
-            o.maxHeldBytes = Math.max(o.maxHeldBytes, 2L * maxCommandBytes);
+            o.maxHeldBytes = Long.MAX_VALUE; // The ledger decides.
+            // These bytes are outside the heap, where the limit is also its size.
+            o.maxPeerQueueBytes =
+                    Math.min(o.maxPeerQueueBytes, Runtime.getRuntime().maxMemory() / 32);
             o.snapshotBytesPerSecond = config.fillBytesPerSecond();
         });
     }
@@ -306,14 +294,14 @@ final class ReplicaManager implements ShardOpener {
         Ownership first = Ownership.first(shard, table.state().map().owners().founders());
         ShardStores disk = stores;
         if (disk == null || config.engine() == StorageEngine.MEMORY && !disk.contains(groupId)) {
-            return new ShardStateMachine(loop, first);
+            return new ShardStateMachine(loop, first, memory);
         }
         if (config.engine() == StorageEngine.MEMORY) {
             LOG.warn(
                     "shard {}: the data stays on disk, although the engine is 'memory'; move the shard away and back to change that",
                     shard);
         }
-        return new ShardStateMachine(loop, first, rest -> disk.open(groupId, rest));
+        return new ShardStateMachine(loop, first, memory, rest -> disk.open(groupId, rest));
     }
 
     /** Notes that a leader has added a replica on this server, and opens it on the control thread. */

@@ -7,6 +7,8 @@ import io.raftkv.config.ConfigException;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.kvserver.KvServer;
+import io.raftkv.ledger.HeapWatch;
+import io.raftkv.ledger.Ledger;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -35,7 +37,9 @@ public final class ServerCommand extends NodeCommand<ServerConfig> {
                         config.admin().listen())
                 .filter(Objects::nonNull)
                 .toList();
-        KvServer server = PortWaiter.start(ports, console.err()::println, () -> KvServer.start(config));
+        Ledger ledger = Ledger.ofHeap();
+        HeapWatch.start(ledger);
+        KvServer server = PortWaiter.start(ports, console.err()::println, () -> KvServer.start(config, ledger));
         console.err().println("server listening " + server.address());
         return ForegroundProcess.run(console, "server " + server.address(), server, server.failure());
     }

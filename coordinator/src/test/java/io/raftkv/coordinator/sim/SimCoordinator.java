@@ -9,6 +9,7 @@ import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.coordinator.state.Node;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.raft.Configuration;
+import io.raftkv.raft.MemoryLender;
 import io.raftkv.raft.MemoryState;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.RaftMetrics;
@@ -121,6 +122,7 @@ final class SimCoordinator {
                     RaftObserver.NONE,
                     RaftMetrics.NONE,
                     () -> MemoryState.FREE,
+                    MemoryLender.UNLIMITED,
                     (group, replica) -> {},
                     failure -> world.failure(process + " stopped: " + failure)));
             return node.openGroup(1, voters.get(id - 1), Configuration.of(voters), sessions);

@@ -4,6 +4,7 @@ import io.netty.channel.EventLoopGroup;
 import io.raftkv.access.PageGate;
 import io.raftkv.admin.CertificateMetrics;
 import io.raftkv.admin.HealthPage;
+import io.raftkv.admin.LedgerMetrics;
 import io.raftkv.admin.LoopCheck;
 import io.raftkv.admin.Metrics;
 import io.raftkv.admin.MetricsPage;
@@ -79,6 +80,7 @@ public final class ServerPages {
         new ShardMetrics(table).addTo(metrics);
         metrics.gauge("raftkv_memory_used_bytes", "Memory for data and requests.", local.memory.usedBytes());
         metrics.gauge("raftkv_memory_max_bytes", "The setting maxmemory.", local.memory.maxBytes());
+        LedgerMetrics.add(metrics, local.memory.ledger());
         metrics.counter(
                 "raftkv_evicted_keys_total",
                 "Keys that this server has evicted while it led their shard.",

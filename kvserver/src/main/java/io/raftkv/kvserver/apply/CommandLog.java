@@ -377,7 +377,7 @@ public final class CommandLog {
         longWork.begin(
                 "a large write"); // Before the first change, because this method may be repeated on another thread.
         try {
-            longWork.reserveMemory();
+            longWork.reserveMemory(WriteParts.length(args));
             Bytes whole = WriteParts.assemble(entry, args, engine);
             WriteParts.drop(entry, engine);
             return whole == null ? WriteParts.INCOMPLETE : apply(entry, whole, allowance, engine);

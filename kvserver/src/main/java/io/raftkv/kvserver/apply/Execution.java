@@ -160,7 +160,12 @@ sealed class Execution permits EarlyExecution {
         if (command.needsMemory() && log.growth.isTooFast()) {
             return Errors.NO_MEMORY_REPLY;
         }
-        return whole(command.spec().name(), command.isScript(), length, mayBeLong, () -> execute(call));
+        // Some commands are allowed above maxmemory, and add rows. As a unit, such a command is undone if it has grown.
+        boolean isUnit = command.isScript()
+                || allowance.memory() == MemoryState.EXHAUSTED
+                        && command.isWrite()
+                        && Feature.GROWTH_AT_THE_LIMIT.isIn(level);
+        return whole(command.spec().name(), isUnit, length, mayBeLong, () -> execute(call));
     }
 
     private @Nullable RespValue whole(

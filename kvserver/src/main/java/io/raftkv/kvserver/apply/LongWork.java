@@ -31,8 +31,12 @@ public interface LongWork {
      */
     default void nextEntry() {}
 
-    /** The long write needs much memory. May wait until other shards have ended such writes. */
-    default void reserveMemory() {}
+    /**
+     * The long write needs much memory: so many bytes outside the engine. May wait until other shards have ended such writes.
+     *
+     * @throws io.raftkv.kvserver.engine.NoRoomException if this server has less
+     */
+    default void reserveMemory(long bytes) {}
 
     /** The long write has ended, after so many steps, and with at most so much memory. */
     default void end(long steps, long peakBytes) {}

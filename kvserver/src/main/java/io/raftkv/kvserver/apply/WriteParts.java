@@ -126,10 +126,15 @@ public final class WriteParts {
         return RespValue.ok();
     }
 
+    /** Returns the length of the write in the arguments of a last entry. */
+    static int length(byte[][] args) {
+        return (int) Decimal.valueOf(args[3]);
+    }
+
     /** Returns the command of a last entry, or null if a part is missing. Changes nothing. */
     static @Nullable Bytes assemble(EntryInfo entry, byte[][] args, Engine engine) {
         long id = Decimal.valueOf(args[2]);
-        int length = (int) Decimal.valueOf(args[3]);
+        int length = length(args);
         for (int number = 0; number < countOf(length); number++) {
             if (!engine.read(DATABASE, entry.clusterTimeMs()).contains(key(id, number))) {
                 return null;

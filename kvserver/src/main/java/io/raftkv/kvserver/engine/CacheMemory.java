@@ -3,6 +3,7 @@ package io.raftkv.kvserver.engine;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
@@ -18,6 +19,7 @@ public final class CacheMemory {
     private static final long MIN_CHANGED_BYTES = 1 << 20;
 
     private final LongSupplier maxBytes;
+    private final LongConsumer counter;
     private final LongSupplier nanoTime;
     private final AtomicLong usedBytes = new AtomicLong();
     private final AtomicInteger engines = new AtomicInteger();
@@ -33,11 +35,15 @@ public final class CacheMemory {
 
     /** @param nanoTime the clock for waits. Data never depends on it */
     public CacheMemory(long maxBytes, LongSupplier nanoTime) {
-        this(() -> maxBytes, nanoTime);
+        this(() -> maxBytes, more -> {}, nanoTime);
     }
 
-    /** @param maxBytes may change; each engine follows at its next command, or when it tidies up */
-    public CacheMemory(LongSupplier maxBytes, LongSupplier nanoTime) {
+    /**
+     * @param maxBytes may change; each engine follows at its next command, or when it tidies up
+     * @param counter receives each change of {@link #usedBytes}
+     */
+    public CacheMemory(LongSupplier maxBytes, LongConsumer counter, LongSupplier nanoTime) {
+        this.counter = counter;
         this.maxBytes = maxBytes;
         this.nanoTime = nanoTime;
     }
@@ -95,6 +101,7 @@ public final class CacheMemory {
 
     void add(long bytes) {
         usedBytes.addAndGet(bytes);
+        counter.accept(bytes);
     }
 
     /** Returns what each engine may use in any case. */

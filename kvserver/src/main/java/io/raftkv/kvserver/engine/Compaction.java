@@ -3,7 +3,7 @@ package io.raftkv.kvserver.engine;
 import java.util.SortedMap;
 
 /**
- * Moves pages out of slabs that are mostly empty, so that the memory of these slabs is released. Without this, deleted keys leave some
+ * Moves pages out of the emptiest slabs, so that the memory of these slabs is released. Without this, deleted keys leave some
  * pages in each slab.
  *
  * <p>A pass goes over all trees in small steps, by rank. It may miss pages or visit them twice when the trees change meanwhile.
@@ -17,10 +17,6 @@ final class Compaction {
     private final TreeEditor rows;
 
     private boolean isRunning;
-    /** The free and the used bytes after the last pass. While both change little, another pass would release nothing. */
-    private long lastFreeBytes;
-
-    private long lastUsedBytes;
 
     /** The place of the pass. */
     private int database;
@@ -39,26 +35,21 @@ final class Compaction {
 
     /** Returns whether a pass is running or would release memory. A frozen state would keep the old pages, so no pass runs meanwhile. */
     boolean isUseful() {
-        if (pages.holdsAny()) {
-            return false;
-        }
-        long free = pages.freeBytes();
-        long used = pages.usedBytes();
-        return isRunning || free > used / 4 && (free > 2 * lastFreeBytes || used < lastUsedBytes / 2);
+        return !pages.holdsAny() && (isRunning || pages.needsCompaction());
     }
 
     /** Visits up to {@code maxSteps} leaves. */
     void run(SortedMap<Integer, Database> databases, int maxSteps) {
         if (!isRunning) {
             isRunning = true;
+            pages.beginCompaction();
             goTo(0);
         }
         for (int steps = maxSteps; steps > 0; steps--) {
             SortedMap<Integer, Database> rest = databases.tailMap(database);
             if (rest.isEmpty()) {
                 isRunning = false;
-                lastFreeBytes = pages.freeBytes();
-                lastUsedBytes = pages.usedBytes();
+                pages.endCompaction();
                 return;
             }
             Database next = rest.values().iterator().next();

@@ -69,7 +69,7 @@ final class DeletedValues {
     void freeUnheld() {
         while (!places.isEmpty()) {
             tidy(UNDONE_AT_ONCE, true);
-            pages.relieve();
+            pages.settle();
         }
     }
 

@@ -74,6 +74,11 @@ public interface Engine {
         return true;
     }
 
+    /** Returns whether a frozen state is open. Threads: between commands. */
+    default boolean isFrozen() {
+        return false;
+    }
+
     /** Returns the number of steps of the last command, equal on all replicas. */
     long lastSteps();
 
@@ -145,6 +150,11 @@ public interface Engine {
     /** Returns the bytes in the heap of this server, with old values that a frozen state needs. Threads: any. */
     long heapBytes();
 
+    /** Returns the part of {@link #heapBytes} that only frozen states need. Threads: any. */
+    default long oldBytes() {
+        return 0;
+    }
+
     /** Returns the bytes of the heap that are reserved for later values. Threads: any. */
     long freeBytes();
 
@@ -158,6 +168,9 @@ public interface Engine {
 
         /** Writes the state. Threads: one background thread. */
         void writeTo(OutputStream out) throws IOException;
+
+        /** Promises that only {@link #close} follows. So a command that waits for memory can release the pages before. Threads: any. */
+        default void endReading() {}
 
         /** Releases the state. No other method may run. */
         @Override

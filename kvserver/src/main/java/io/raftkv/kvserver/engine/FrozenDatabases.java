@@ -42,6 +42,11 @@ final class FrozenDatabases implements Engine.Frozen {
     }
 
     @Override
+    public void endReading() {
+        pages.endReading(hold);
+    }
+
+    @Override
     public void close() {
         pages.close(hold);
     }

@@ -3,6 +3,7 @@ package io.raftkv.kvserver.engine;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Pages in the heap. Another thread may read the pages of a frozen state at the same time, for these reasons:
@@ -24,7 +25,22 @@ final class HeapPages extends Pages {
 
     private static final int SAVEPOINTS_PER_SLAB = 1_024;
 
+    /** Smaller changes of the size are reported only by {@link #settle}. */
+    private static final int GRAIN_BYTES = 16 << 10;
+    /** Without a shortage, a compaction returns at least this part of the used bytes; with one, the second part. */
+    private static final int COMPACTED_PART = 4;
+
+    private static final int COMPACTED_PART_IF_SHORT = 64;
+
     private final Slabs slabs = new Slabs();
+    private final HeapRoom room;
+    private final AtomicLong oldBytes = new AtomicLong();
+    /** The used and the old bytes that {@link #room} knows. */
+    private long countedBytes;
+
+    private long countedOldBytes;
+    /** The free bytes that the last compaction has left, or fewer. */
+    private long leftBytes;
     /** The difference between two generations. */
     private final long step;
 
@@ -33,12 +49,13 @@ final class HeapPages extends Pages {
     /** The slab whose pages become younger next. */
     private int nextSlab;
 
-    HeapPages() {
-        this(1);
+    HeapPages(HeapRoom room) {
+        this(room, 1);
     }
 
     /** @param step the difference between two generations; more than 1 only in tests, which cannot wait for billions of frozen states */
-    HeapPages(long step) {
+    HeapPages(HeapRoom room, long step) {
+        this.room = room;
         this.step = step;
     }
 
@@ -85,6 +102,79 @@ final class HeapPages extends Pages {
     @Override
     void free(long place) {
         slabs.free(place);
+    }
+
+    @Override
+    void keep(long place) {
+        oldBytes.setRelease(oldBytes.getPlain() + slabs.bytesOf(place));
+    }
+
+    @Override
+    void freeKept(long place) {
+        oldBytes.setRelease(oldBytes.getPlain() - slabs.bytesOf(place));
+        free(place);
+    }
+
+    @Override
+    void endReading(Hold hold) {
+        super.endReading(hold);
+        room.readerEnded();
+    }
+
+    /** Waits only for readers, which end without any further command. */
+    @Override
+    void relieve() {
+        long growth = usedBytes() - countedBytes;
+        if (Math.abs(growth) < GRAIN_BYTES && Math.abs(oldBytes() - countedOldBytes) < GRAIN_BYTES) {
+            return;
+        }
+        settle();
+        if (growth > 0) {
+            while (oldBytes() > 0 && room.awaitReader()) {
+                closeRead();
+                tidy(Integer.MAX_VALUE);
+                settle();
+            }
+            if (slabs.takeGrowth()) {
+                room.grew();
+            }
+        }
+    }
+
+    @Override
+    void settle() {
+        countedBytes = usedBytes();
+        countedOldBytes = oldBytes();
+        leftBytes = Math.min(leftBytes, freeBytes());
+        long returnable = returnableBytes() > countedBytes / COMPACTED_PART_IF_SHORT ? returnableBytes() : 0;
+        room.count(countedBytes - countedOldBytes, freeBytes() - returnable, countedOldBytes + returnable);
+    }
+
+    private long returnableBytes() {
+        return freeBytes() - leftBytes;
+    }
+
+    @Override
+    boolean needsCompaction() {
+        long returnable = returnableBytes();
+        return returnable > usedBytes() / COMPACTED_PART
+                || returnable > usedBytes() / COMPACTED_PART_IF_SHORT && room.isShort();
+    }
+
+    @Override
+    void beginCompaction() {
+        slabs.chooseSparse();
+    }
+
+    @Override
+    void endCompaction() {
+        slabs.keepSparse();
+        leftBytes = freeBytes();
+    }
+
+    @Override
+    long oldBytes() {
+        return oldBytes.getAcquire();
     }
 
     @Override

@@ -10,7 +10,7 @@ import java.lang.management.ManagementFactory;
 final class LargeArrays {
     private static final int HEADER_BYTES = 16;
     /** 0 for a collector without regions. */
-    private static final long REGION_BYTES = regionBytes();
+    static final long REGION_BYTES = regionBytes();
 
     private LargeArrays() {}
 

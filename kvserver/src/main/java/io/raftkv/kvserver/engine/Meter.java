@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.engine;
 
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +19,7 @@ public final class Meter {
     private static final long MAX = 1L << 60;
 
     private final long largeBytes;
-    private final Runnable onLarge;
+    private final LongConsumer onLarge;
 
     private long maxSteps;
     private long maxBytes;
@@ -33,13 +34,17 @@ public final class Meter {
     private long peak;
 
     private boolean hasChanged;
-    private boolean isLarge;
+    /** {@link #onLarge} is called above these bytes. */
+    private long nextReport;
 
     /** Null without a savepoint. */
     private @Nullable NewPages newPages;
 
-    /** @param onLarge runs once for each write that needs more than {@code largeBytes}, before it takes them; may wait */
-    public Meter(long largeBytes, Runnable onLarge) {
+    /**
+     * @param onLarge receives the memory outside the engine of a write that needs more than {@code largeBytes}, before the write takes it, and
+     *     again when it has grown; may wait
+     */
+    public Meter(long largeBytes, LongConsumer onLarge) {
         this.largeBytes = largeBytes;
         this.onLarge = onLarge;
     }
@@ -55,7 +60,7 @@ public final class Meter {
         grown = 0;
         peak = 0;
         hasChanged = false;
-        isLarge = false;
+        nextReport = largeBytes;
     }
 
     /** Returns the steps until now. */
@@ -154,9 +159,9 @@ public final class Meter {
         peak = Math.max(peak, Math.min(bytes, maxBytes));
         if (bytes > maxBytes && mayStop()) {
             throw LimitException.BYTES;
-        } else if (bytes > largeBytes && bytes <= maxBytes && !isLarge) {
-            isLarge = true;
-            onLarge.run();
+        } else if (bytes > nextReport && bytes <= maxBytes) {
+            nextReport = bytes + largeBytes / 4;
+            onLarge.accept(copied + held + ofScript);
         }
     }
 }

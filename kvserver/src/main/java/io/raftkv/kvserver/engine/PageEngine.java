@@ -38,7 +38,12 @@ public final class PageEngine implements Engine {
 
     /** Creates an engine in the heap. */
     public PageEngine() {
-        this(new HeapPages());
+        this(HeapRoom.UNLIMITED);
+    }
+
+    /** Creates an engine in the heap that counts its memory. Its commands and {@link #load} may throw {@link NoRoomException}. */
+    public PageEngine(HeapRoom room) {
+        this(new HeapPages(room));
     }
 
     PageEngine(Pages pages) {
@@ -185,6 +190,11 @@ public final class PageEngine implements Engine {
     }
 
     @Override
+    public boolean isFrozen() {
+        return pages.holdsAny();
+    }
+
+    @Override
     public long lastSteps() {
         return tx.steps.taken();
     }
@@ -265,11 +275,12 @@ public final class PageEngine implements Engine {
     @Override
     public boolean tidy(int maxSteps) {
         end();
-        pages.relieve();
+        pages.settle();
         int steps = free(maxSteps);
         if (steps > 0 && compaction.isUseful()) {
             compaction.run(databases, steps);
         }
+        pages.settle();
         return !deleted.isEmpty() || !pages.isTidy() || compaction.isUseful();
     }
 
@@ -312,6 +323,11 @@ public final class PageEngine implements Engine {
     @Override
     public long heapBytes() {
         return pages.usedBytes();
+    }
+
+    @Override
+    public long oldBytes() {
+        return pages.oldBytes();
     }
 
     @Override

@@ -41,6 +41,8 @@ abstract class Pages {
         private final long generation;
         /** Pages that the writer released while this state was the newest one. */
         private final PlaceList released = new PlaceList();
+        /** Whether the reader needs no further page. */
+        private volatile boolean isRead;
 
         private Hold(long generation) {
             this.generation = generation;
@@ -89,10 +91,30 @@ abstract class Pages {
     void edit(long place) {}
 
     /**
-     * Called between changes. May write changed pages to a disk, and wait for it. Afterwards, each page has to be {@linkplain #edit prepared} again
+     * Called between changes. May write changed pages to a disk, and wait for it or for memory. Afterwards, each page has to be {@linkplain #edit prepared} again
      * before it is changed.
      */
     void relieve() {}
+
+    /** Like {@link #relieve}, outside a command. Reports the memory, and never waits for it. */
+    void settle() {
+        relieve();
+    }
+
+    /** Frees a page that {@link #keep} has received. */
+    void freeKept(long place) {
+        free(place);
+    }
+
+    /** Returns whether a compaction would return enough memory to be worth its work. */
+    boolean needsCompaction() {
+        return false;
+    }
+
+    /** Chooses the pages that {@link #isSparse} reports until {@link #endCompaction}. */
+    void beginCompaction() {}
+
+    void endCompaction() {}
 
     /** Returns whether {@link #relieve} waits for a disk, or has done so in the last seconds. Threads: any. */
     boolean waitsForDisk() {
@@ -160,7 +182,7 @@ abstract class Pages {
         }
     }
 
-    /** Returns whether the slab of a page is mostly empty, and the page would move to another slab. */
+    /** Returns whether a compaction empties the slab of a page. */
     boolean isSparse(long place) {
         return false;
     }
@@ -179,6 +201,16 @@ abstract class Pages {
             findLastHeld();
             closed.add(hold);
         }
+    }
+
+    /** See {@link Engine.Frozen#endReading}. Threads: any. */
+    void endReading(Hold hold) {
+        hold.isRead = true;
+    }
+
+    /** Ends the holds whose readers have ended. */
+    final void closeRead() {
+        holds.stream().filter(hold -> hold.isRead).toList().forEach(this::close);
     }
 
     /** Returns the number of pages that were reserved or released until now, for tests. */
@@ -202,7 +234,7 @@ abstract class Pages {
                 if (older != null && generationOf(place) <= older.generation) {
                     older.released.add(place);
                 } else {
-                    free(place);
+                    freeKept(place);
                 }
             }
             if (hold.released.isEmpty()) {
@@ -236,6 +268,11 @@ abstract class Pages {
 
     /** Returns the bytes of the heap that pages take, with pages that only frozen states need. Threads: any. */
     abstract long usedBytes();
+
+    /** Returns the part of {@link #usedBytes} that only frozen states need. Threads: any. */
+    long oldBytes() {
+        return 0;
+    }
 
     /** Returns the bytes of the heap that are reserved for later pages. Threads: any. */
     abstract long freeBytes();

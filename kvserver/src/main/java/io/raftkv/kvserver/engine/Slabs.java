@@ -6,8 +6,10 @@ import java.nio.ByteOrder;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntUnaryOperator;
@@ -33,8 +35,11 @@ final class Slabs {
     /** Larger slots would leave much of a slab empty. */
     static final int MAX_SLOT_BYTES = 32 << 10;
 
-    /** Less than half of the smallest region of G1, which gives whole regions to what is larger. */
-    private static final int MAX_SLAB_BYTES = 256 << 10;
+    /** A region of G1 holds whole slabs, and the rest of it stays empty. So a slab is a small part of a region. */
+    private static final int MAX_SLAB_BYTES =
+            (int) Math.max(64 << 10, Math.min(256 << 10, LargeArrays.REGION_BYTES / 16)) - 64;
+    /** A new slab has this part of the bytes of its size class. So an engine with few values has few free slots. */
+    private static final int NEW_SLAB_PART = 8;
 
     private static final int MIN_SLAB_BYTES = 4 << 10;
     /** Before each value: its length, or what the caller of {@link #reserve} writes there; in a free slot the next free one. */
@@ -54,6 +59,8 @@ final class Slabs {
     private final SizeClass[] classes = new SizeClass[SLOT_BYTES.length];
     private final ArrayDeque<Integer> freeNumbers = new ArrayDeque<>();
     private int count;
+    /** Whether an array was added since {@link #takeGrowth}. */
+    private boolean hasGrown;
     /** By number of the slab; null for a value that is a slab by itself, and for an unused number. */
     private @Nullable Slab[] slabs = new Slab[16];
     /**
@@ -216,10 +223,33 @@ final class Slabs {
         return place >>> SLOT_BITS;
     }
 
-    /** Returns whether less than half of a slab is used, and its slots fit into other slabs of this size. */
+    /** Returns the heap that a value takes. */
+    long bytesOf(long place) {
+        Slab slab = slabs[number(place)];
+        return slab == null ? LargeArrays.heapBytes(array(place).length) : slab.sizeClass.slotBytes;
+    }
+
+    /** Returns whether more of the heap was needed since the last call. */
+    boolean takeGrowth() {
+        boolean had = hasGrown;
+        hasGrown = false;
+        return had;
+    }
+
+    /** Chooses the emptiest slabs, as many as the others have room for. They get no further values until {@link #keepSparse}. */
+    void chooseSparse() {
+        Arrays.stream(classes).forEach(SizeClass::chooseSparse);
+    }
+
+    /** Uses the chosen slabs again that have not become empty. */
+    void keepSparse() {
+        Arrays.stream(classes).forEach(SizeClass::keepSparse);
+    }
+
+    /** Returns whether a value lies in a slab that {@link #chooseSparse} has chosen. */
     boolean isSparse(long place) {
         Slab slab = slabs[number(place)];
-        return slab != null && slab.sizeClass.isSparse(slab);
+        return slab != null && slab.isSparse;
     }
 
     /** Bytes of the heap that values take, with the rest of their slots. Threads: any. */
@@ -258,6 +288,7 @@ final class Slabs {
 
     /** Returns its number. */
     private int register(byte[] array) {
+        hasGrown = true;
         Integer free = freeNumbers.poll();
         int number = free == null ? count++ : free;
         if (number == slabs.length) {
@@ -281,6 +312,8 @@ final class Slabs {
         private @Nullable Slab current;
         /** Others with room. */
         private final LinkedHashSet<Slab> withRoom = new LinkedHashSet<>();
+        /** Those that a compaction empties. */
+        private final LinkedHashSet<Slab> sparse = new LinkedHashSet<>();
 
         private long bytes;
 
@@ -321,9 +354,7 @@ final class Slabs {
                 others.remove();
                 return slab;
             }
-            // A new slab is as large as all present ones of this size together, so that an engine with few values needs
-            // little memory.
-            long size = Math.max(MIN_SLAB_BYTES, Math.min(MAX_SLAB_BYTES, bytes));
+            long size = Math.max(MIN_SLAB_BYTES, Math.min(MAX_SLAB_BYTES, bytes / NEW_SLAB_PART));
             byte[] array = new byte[(int) Math.max(slotBytes, size / slotBytes * slotBytes)];
             bytes += array.length;
             account(0, array.length);
@@ -333,9 +364,32 @@ final class Slabs {
             return slab;
         }
 
-        boolean isSparse(Slab slab) {
-            // The current slab receives the pages that move.
-            return slab != current && 2 * slab.used * slotBytes < slab.bytes.length;
+        void chooseSparse() {
+            if (current != null && !current.isFull()) {
+                withRoom.add(current);
+            }
+            current = null;
+            List<Slab> emptiestFirst = withRoom.stream()
+                    .sorted(Comparator.comparingDouble(slab -> (double) slab.used / slab.slots()))
+                    .toList();
+            long room = emptiestFirst.stream()
+                    .mapToLong(slab -> slab.slots() - slab.used)
+                    .sum();
+            for (Slab slab : emptiestFirst) {
+                // Its free slots are lost, and its values take as many others.
+                if (slab.slots() <= room) {
+                    room -= slab.slots();
+                    slab.isSparse = true;
+                    withRoom.remove(slab);
+                    sparse.add(slab);
+                }
+            }
+        }
+
+        void keepSparse() {
+            sparse.forEach(slab -> slab.isSparse = false);
+            withRoom.addAll(sparse);
+            sparse.clear();
         }
 
         void free(Slab slab, int slot) {
@@ -343,7 +397,7 @@ final class Slabs {
             slab.give(slot);
             account(-slotBytes, slotBytes);
             if (slab.used == 0) {
-                withRoom.remove(slab);
+                (slab.isSparse ? sparse : withRoom).remove(slab);
                 if (slab == current) {
                     current = null;
                 }
@@ -363,6 +417,7 @@ final class Slabs {
         final byte[] bytes;
         final SizeClass sizeClass;
         int used;
+        boolean isSparse;
         /** The first slot that was freed, and the first one that was never used. */
         private int free = NO_SLOT;
 
@@ -372,6 +427,10 @@ final class Slabs {
             this.number = number;
             this.bytes = bytes;
             this.sizeClass = sizeClass;
+        }
+
+        int slots() {
+            return bytes.length / sizeClass.slotBytes;
         }
 
         boolean isFull() {

@@ -168,7 +168,8 @@ final class SlotSender extends Stepper {
     }
 
     private void detach(Migration migration, Batches.Choice batch) {
-        boolean fits = batch.memory() <= 4 * sizes.batchBytes() || memory.hasRoomFor(batch.memory());
+        boolean fits = batch.memory() <= 4 * sizes.batchBytes()
+                || batch.memory() <= memory.ledger().lastingFreeBytes();
         if ((batch.isLarge() || !fits) && !migration.isMerge()) {
             LOG.warn(
                     "shard {}: slot {} stays, because it is too large for a split, or for the free memory",

@@ -77,7 +77,7 @@ public final class ShardClient {
             Runnable again = () -> read(new ShardWork.Read(bytes, work.commands()), reply, result);
             if (bytes > most) {
                 result.accept(ShardRead.tooLarge(bytes, most));
-            } else if (reply.reserve(bytes, again)) {
+            } else if (reply.reserve(bytes, again, result)) {
                 again.run();
             }
         });

@@ -6,6 +6,7 @@ import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.request.ShardRead;
+import io.raftkv.ledger.Account;
 import io.raftkv.resp.RespValue;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -23,12 +24,14 @@ public final class ChangeNotifier {
     private final PubSub pubsub;
     private final ScriptEffects scripts;
     private final KeyspaceEvents events;
-    private final ClientCaches caches = new ClientCaches();
+    private final ClientCaches caches;
     /** By Raft group, because a shard can leave this server and return. */
     private final Map<ShardGroup, ShardChanges> shards = new ConcurrentHashMap<>();
 
-    public ChangeNotifier(ShardTable table, PubSub pubsub, PeerMessages peers, ScriptEffects scripts) {
+    public ChangeNotifier(
+            ShardTable table, Account tracking, PubSub pubsub, PeerMessages peers, ScriptEffects scripts) {
         this.table = table;
+        this.caches = new ClientCaches(tracking);
         this.pubsub = pubsub;
 
         this.scripts = scripts;
@@ -65,6 +68,13 @@ public final class ChangeNotifier {
         ShardChanges changes = shards.remove(group);
         if (changes != null) {
             changes.forgetAll();
+        }
+    }
+
+    /** Drops tracked keys if the ledger needs their memory, also in shards that no client reads now. */
+    public void relieve() {
+        if (caches.isFull()) {
+            shards.forEach((group, changes) -> group.execute(changes::relieve));
         }
     }
 

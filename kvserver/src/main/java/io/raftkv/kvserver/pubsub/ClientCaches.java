@@ -1,35 +1,48 @@
 package io.raftkv.kvserver.pubsub;
 
+import io.raftkv.kvserver.engine.Key;
+import io.raftkv.ledger.Account;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The clients of this server that keep values in caches of their own, and the number of keys that the server remembers for all of them.
+ * The clients of this server that keep values in caches of their own, and the keys that the server remembers for all of them.
  *
  * <p>Threads: any.
  */
 final class ClientCaches {
-    /**
-     * As {@code tracking-table-max-keys} of Redis, but a key counts once for each client. Above it, clients get invalidations for the keys
-     * that they have read first.
-     */
-    private static final int MAX_ITEMS = 1_000_000;
+    /** Memory of a key in the table, besides its bytes, with its first reader. */
+    private static final int KEY_BYTES = 128;
+    /** Memory of each further reader. */
+    private static final int READER_BYTES = 96;
+
+    private final Account account;
 
     private final AtomicLong items = new AtomicLong();
     private final List<TrackedClient> broadcasts = new CopyOnWriteArrayList<>();
 
-    /** Counts keys of one or more clients. */
-    void count(int more) {
-        items.addAndGet(more);
+    ClientCaches(Account account) {
+        this.account = account;
+    }
+
+    /** Counts the change of the number of readers of a key. */
+    void count(Key key, int before, int after) {
+        items.addAndGet(after - before);
+        account.add(bytesOf(key, after) - bytesOf(key, before));
+    }
+
+    private static long bytesOf(Key key, int readers) {
+        return readers == 0 ? 0 : KEY_BYTES + key.bytes().length + (readers - 1L) * READER_BYTES;
     }
 
     long items() {
         return items.get();
     }
 
+    /** Returns whether clients must get invalidations for the keys that they have read first. */
     boolean isFull() {
-        return items.get() > MAX_ITEMS;
+        return items.get() > 0 && account.mustShrink();
     }
 
     /** Returns the clients that get invalidations by the prefix of a key. */

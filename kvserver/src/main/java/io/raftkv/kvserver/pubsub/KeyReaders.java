@@ -16,7 +16,7 @@ import java.util.Set;
 final class KeyReaders {
     private final ClientCaches caches;
     /** The key that was read first is first. */
-    private final Map<Key, Set<TrackedClient>> readers = new LinkedHashMap<>();
+    private Map<Key, Set<TrackedClient>> readers = new LinkedHashMap<>();
 
     KeyReaders(ClientCaches caches) {
         this.caches = caches;
@@ -26,24 +26,31 @@ final class KeyReaders {
         return readers.isEmpty();
     }
 
-    /** Notes that a client reads keys now. If there are too many keys, the clients of the oldest ones get an invalidation. */
+    /** Notes that a client reads keys now. If the ledger needs the memory, the clients of the oldest ones get an invalidation. */
     void add(TrackedClient client, Key[] keys) {
         for (Key key : keys) {
             Set<TrackedClient> before = readers.get(key);
             if (before == null) {
                 readers.put(key, Collections.singleton(client));
-                caches.count(1);
+                caches.count(key, 0, 1);
             } else if (!before.contains(client)) {
                 Set<TrackedClient> more = before.size() == 1 ? new HashSet<>(before) : before;
                 more.add(client);
                 readers.put(key, more);
-                caches.count(1);
+                caches.count(key, more.size() - 1, more.size());
             }
         }
-        while (caches.isFull() && readers.size() > keys.length) {
+        // More keys go than come, but few at a time: each one is a message, and the loop has other work.
+        dropOldest(Math.min(readers.size() - keys.length, 2L * keys.length));
+    }
+
+    /** Invalidates up to so many keys, as long as the ledger needs their memory. Returns whether it needs more. */
+    boolean dropOldest(long most) {
+        for (long i = 0; i < most && !readers.isEmpty() && caches.isFull(); i++) {
             Key oldest = readers.keySet().iterator().next();
             remove(oldest).forEach(reader -> reader.invalidate(List.of(oldest)));
         }
+        return !readers.isEmpty() && caches.isFull();
     }
 
     /** Removes a key, and returns its readers. */
@@ -52,18 +59,18 @@ final class KeyReaders {
         if (clients == null) {
             return Set.of();
         }
-        caches.count(-clients.size());
+        caches.count(key, clients.size(), 0);
         return clients;
     }
 
     /** Removes all keys, and returns their readers. */
     Set<TrackedClient> removeAll() {
         Set<TrackedClient> clients = new HashSet<>();
-        readers.values().forEach(ofKey -> {
+        readers.forEach((key, ofKey) -> {
             clients.addAll(ofKey);
-            caches.count(-ofKey.size());
+            caches.count(key, ofKey.size(), 0);
         });
-        readers.clear();
+        readers = new LinkedHashMap<>(); // A cleared map keeps its table.
         return clients;
     }
 }

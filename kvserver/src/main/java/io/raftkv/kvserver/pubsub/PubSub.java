@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.pubsub;
 
 import io.raftkv.kvserver.pubsub.Subscriptions.Kind;
+import io.raftkv.ledger.Account;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.raft.Bytes;
 import io.raftkv.resp.Broadcaster;
@@ -30,10 +31,7 @@ public final class PubSub {
     private static final int MAX_STEPS = 1_000_000;
 
     /** Memory of a subscription, besides its name. */
-    private static final long NAME_BYTES = 200;
-
-    private static final long MAX_NAME_BYTES =
-            Math.max(64 << 20, Runtime.getRuntime().maxMemory() / 16);
+    public static final long NAME_BYTES = 200;
 
     private final Channels channels = new Channels();
     private final Channels patterns = new Channels();
@@ -43,7 +41,7 @@ public final class PubSub {
     private final Channels plainShardChannels = new Channels();
 
     /** Memory of all subscriptions. */
-    private final AtomicLong nameBytes = new AtomicLong();
+    private final Account account;
 
     /** All open connections by id. */
     private final Map<Long, Subscriptions> clients = new ConcurrentHashMap<>();
@@ -56,6 +54,10 @@ public final class PubSub {
     private final DropLog tooManySteps = new DropLog(
             "clients with patterns may miss messages, because it takes too many steps to compare the channel with the patterns");
     private final DropLog behind = new DropLog("clients miss messages, because an event loop is too far behind");
+
+    public PubSub(Account account) {
+        this.account = account;
+    }
 
     private static byte[] ascii(String text) {
         return text.getBytes(StandardCharsets.US_ASCII);
@@ -75,15 +77,6 @@ public final class PubSub {
     /** Returns an open connection by its id, or null. */
     public @Nullable Subscriptions client(long id) {
         return clients.get(id);
-    }
-
-    /** Returns the error for new subscriptions if they would take too much memory, or null. */
-    public @Nullable String refusal(List<Bytes> names) {
-        long more = names.stream().mapToLong(PubSub::bytesOf).sum();
-        return nameBytes.get() + more <= MAX_NAME_BYTES
-                ? null
-                : "ERR the subscriptions of all clients would take more than " + MAX_NAME_BYTES
-                        + " bytes at this server; end some of them";
     }
 
     private static long bytesOf(Bytes name) {
@@ -106,7 +99,7 @@ public final class PubSub {
     public int subscribe(Subscriptions client, Kind kind, Bytes name) {
         synchronized (client) { // Both places must agree, also if the shard moves or the connection ends now.
             if (client.add(kind, name)) {
-                nameBytes.addAndGet(bytesOf(name));
+                account.add(bytesOf(name));
                 registry(client.isPlain(), kind).add(name, client);
                 subscriptions.addAndGet(kind == Kind.SHARD_CHANNEL ? 0 : 1);
             }
@@ -119,7 +112,7 @@ public final class PubSub {
         synchronized (client) {
             boolean isRemoved = client.remove(kind, name);
             if (isRemoved) {
-                nameBytes.addAndGet(-bytesOf(name));
+                account.release(bytesOf(name));
                 registry(client.isPlain(), kind).remove(name, client);
                 subscriptions.addAndGet(kind == Kind.SHARD_CHANNEL ? 0 : -1);
             }

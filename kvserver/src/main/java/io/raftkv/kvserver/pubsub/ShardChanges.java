@@ -28,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loop of the shard.
  */
 final class ShardChanges implements CommandLog.Observer {
+    private static final int DROPPED_AT_ONCE = 2_000;
+
     private final ShardGroup group;
     private final KeyspaceEvents events;
     private final ClientCaches caches;
@@ -47,6 +49,7 @@ final class ShardChanges implements CommandLog.Observer {
     private final List<Invalidation> due = new ArrayList<>();
 
     private boolean leads;
+    private boolean isRelieving;
     /** The last entry before this replica became the leader. Earlier leaders have reported its effects. */
     private long oldIndex;
 
@@ -139,6 +142,21 @@ final class ShardChanges implements CommandLog.Observer {
             return; // It gets an invalidation for each change.
         }
         readers(client.isPlain()).add(client, keys);
+    }
+
+    /** Invalidates the oldest keys while the ledger needs their memory, some thousand in each task of the loop. */
+    void relieve() {
+        if (isRelieving) {
+            return;
+        }
+        boolean ofCluster = clusterReaders.dropOldest(DROPPED_AT_ONCE);
+        isRelieving = plainReaders.dropOldest(DROPPED_AT_ONCE) || ofCluster;
+        if (isRelieving) {
+            group.group().loop().schedule(0, () -> {
+                isRelieving = false;
+                relieve();
+            });
+        }
     }
 
     private KeyReaders readers(boolean isPlain) {

@@ -18,8 +18,6 @@ import java.util.stream.IntStream;
  * <p>Threads: any.
  */
 public final class CacheBudget {
-    /** Eviction keeps the data at this percentage of their limit, so that writes rarely wait for it. */
-    static final int TARGET_PERCENT = 90;
 
     private final List<Share> shares = new CopyOnWriteArrayList<>();
     private volatile EvictionSettings settings = EvictionSettings.NONE;
@@ -93,11 +91,6 @@ public final class CacheBudget {
         return isOn() && Feature.EVICTION.isIn(level.getAsInt()) && sum(Share::evictableBytes) > 0;
     }
 
-    /** Returns whether a policy keeps the memory of this server below its limit. */
-    boolean limitsMemory() {
-        return !isOnDisk && isOn();
-    }
-
     /** Returns whether eviction can free memory of this server. */
     public boolean canFreeMemory() {
         return !isOnDisk && hasCandidates();
@@ -111,15 +104,15 @@ public final class CacheBudget {
     /**
      * Returns the logical bytes that a shard should evict now.
      *
-     * @param liveBytes the memory of the server that is lastingly in use
+     * @param excessBytes see {@link ServerMemory#excessBytes}
      */
-    public long quotaOf(Share share, long liveBytes, long maxBytes) {
+    public long quotaOf(Share share, long excessBytes) {
         if (!hasCandidates() || isOnDisk && settings.maxdiskMb() == 0) {
             return 0;
         }
         double excess = isOnDisk
                 ? sum(Share::storedBytes) - ((long) settings.maxdiskMb() << 20)
-                : (liveBytes - maxBytes / 100 * TARGET_PERCENT) / share.heapPerByte();
+                : (excessBytes - passingBytes()) / share.heapPerByte();
         return (long) Math.ceil(Math.max(0, excess) * share.evictableBytes() / Math.max(1, sum(Share::evictableBytes)));
     }
 }

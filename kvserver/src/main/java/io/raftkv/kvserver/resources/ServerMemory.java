@@ -1,84 +1,123 @@
 package io.raftkv.kvserver.resources;
 
 import io.raftkv.kvserver.apply.Allowance;
+import io.raftkv.kvserver.engine.CacheMemory;
+import io.raftkv.ledger.Account;
+import io.raftkv.ledger.Account.Kind;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.raft.MemoryState;
-import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongSupplier;
 
 /**
- * Counts the memory of one server. Each user of memory reports its bytes, because the garbage collector notices a full heap late and
- * only by pauses. Above {@code maxmemory}, writes that need memory are refused. The rest of the heap is for the young generation,
- * for cached log entries and for buffers.
+ * The accounts of a KV server in the ledger of its process, and the decisions that follow from them (docs/adr/0033). Lasting memory decides
+ * whether writes are refused, and keys are evicted. Passing memory only lets work wait.
  *
- * <p>Threads: any.
+ * <pre>
+ * lasting memory leaves less than         then
+ *   a tenth of the limit of the data      a cache evicts
+ *   the room for work                     writes that need memory are refused: FULL
+ *   half of that room                     all writes that would add data are refused: EXHAUSTED
+ *   two thirds of the collector's room    the replica that grows is closed
+ * </pre>
+ *
+ * <p>Threads: any. All methods are cheap.
  */
 public final class ServerMemory {
-    /** Enough for a few of the largest commands, even with a small heap. */
-    private static final long MIN_HELD_BYTES = 24L << 20;
+    /** The heap of a server without data and clients: tables, the buffers of the log, Netty and JMX. */
+    private static final long BASE_BYTES = 12 << 20;
+    /** Data leave this much for requests and replies, so that the largest value can be read; or a 32nd of the heap. */
+    private static final long WORK_BYTES = 10 << 20;
 
-    /** How long a sum is reused. Clients write only a few megabytes in this time. */
-    private static final long REFRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final int WORK_PART = 32;
+    private static final long GUARANTEED_BYTES = 256 << 10;
+    /** Eviction keeps the data at this percentage of their limit, so that writes rarely wait for it. */
+    private static final int TARGET_PERCENT = 90;
+    /** The part of {@code maxmemory} for frequently used pages of shards on disk. */
+    private static final int PAGES_PART = 3;
+    /** With fewer pages in memory, a command would wait for the disk at each step. */
+    private static final long LEAST_PAGES_BYTES = 2 << 20;
+    /** The leaders of this server get so long to make room, before the other servers are asked. */
+    private static final long OWN_EVICTION_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /** A write may fill the heap up to this percentage. The garbage collector needs the rest. */
-    private static final int WRITE_PERCENT = 85;
+    /** Keys, sessions and scripts. */
+    final Account data;
 
-    /** What a server needs besides the memory that is counted here. */
-    private static final long UNCOUNTED_BYTES = 16 << 20;
+    final Account freeSlots;
+    /** The pages that only frozen states hold, and the free slots that a compaction can return. */
+    final Account oldPages;
+    /** What a long write has outside the engine, such as the values of a script. */
+    final Account longWrites;
+    /** Requests that wait for a leader or for room, and the copies of transactions that are executed. */
+    public final Account heldRequests;
 
-    /** A write may always take this part of the heap, so that it can free memory. */
-    private static final int LEAST_WRITE_PART = 32;
+    public final Account blockedClients;
+    /** Queued commands and watched keys. */
+    public final Account transactions;
 
-    /** Data and the copies of a large write may fill the heap up to this percentage, the default of {@code maxmemory}. */
-    private static final int LARGE_WRITE_PERCENT = 70;
+    public final Account subscriptions;
+    /** The keys that clients with caches have read. */
+    public final Account tracking;
 
-    /** The arguments, the encoded write, its parts, the assembled write, the arguments of the replica, and the new value. */
-    public static final int LARGE_WRITE_COPIES = 6;
+    private final Account pages;
+    private final Ledger ledger;
+    private final long workBytes;
+    private final CacheBudget cache = new CacheBudget();
+    /** The sum of all demands, and of those among them that count against {@code maxmemory}. */
+    private final AtomicLong demanded = new AtomicLong();
 
-    private final long heapBytes;
+    private final AtomicLong demandedAsData = new AtomicLong();
+    /** When {@link #reportedState} last found room for all claims and demands. */
+    private volatile long satisfiedNanos = System.nanoTime();
+
     private volatile long maxWriteSteps = 1_000_000_000;
     private volatile long maxWriteBytes = Long.MAX_VALUE;
     private volatile long maxBytes;
-    private final long maxHeldBytes;
-    private final AtomicLong heldBytes = new AtomicLong();
-    private final List<LongSupplier> parts = new CopyOnWriteArrayList<>();
-    private volatile long usedBytes;
-    /** The part of these that is lastingly in use. Less only with an eviction policy. */
-    private volatile long liveBytes;
 
-    private final CacheBudget cache = new CacheBudget();
-    private final List<LongSupplier> passing = new CopyOnWriteArrayList<>();
-    private volatile long largeWriteBytes;
-    private volatile long countedNanos = System.nanoTime() - REFRESH_NANOS;
-
-    /**
-     * Creates a counter.
-     *
-     * @param maxBytes {@code maxmemory}
-     * @param heapBytes the largest size of the heap
-     */
+    /** Creates a server with a ledger of its own, for a heap of this size. */
     public ServerMemory(long maxBytes, long heapBytes) {
-        this.maxBytes = maxBytes;
-        this.heapBytes = heapBytes;
-        this.maxHeldBytes = Math.max(MIN_HELD_BYTES, heapBytes / 4);
-        countPassing(heldBytes::get);
+        this(maxBytes, new Ledger(heapBytes));
     }
 
-    /** Adds a source of used bytes. It is called on any thread, some hundred times per second. */
-    public void count(LongSupplier part) {
-        parts.add(part);
+    /** @param maxBytes {@code maxmemory} */
+    public ServerMemory(long maxBytes, Ledger ledger) {
+        this.ledger = ledger;
+        long heapBytes = ledger.heapBytes();
+        workBytes = Math.max(Math.min(WORK_BYTES, heapBytes / 8), heapBytes / WORK_PART);
+        ledger.open("base", Kind.LASTING, 0).add(Math.min(BASE_BYTES, heapBytes / 4));
+        data = ledger.open("data", Kind.LASTING, 0);
+        freeSlots = ledger.open("free-slots", Kind.LASTING, 0);
+        oldPages = ledger.open("old-pages", Kind.PASSING, 0);
+        pages = ledger.open("page-cache", Kind.CACHE, 0);
+        longWrites = ledger.open("long-writes", Kind.PASSING, 0);
+        heldRequests = ledger.open("held-requests", Kind.PASSING, GUARANTEED_BYTES);
+        blockedClients = ledger.open("blocked-clients", Kind.LASTING, GUARANTEED_BYTES);
+        transactions = ledger.open("transactions", Kind.LASTING, GUARANTEED_BYTES);
+        subscriptions = ledger.open("subscriptions", Kind.LASTING, GUARANTEED_BYTES);
+        tracking = ledger.open("tracking", Kind.CACHE, 0);
+        ledger.evictBy(() -> cache.canFreeMemory() ? Math.max(0, dataBytes() - workBytes) : 0);
+        setMaxBytes(maxBytes);
     }
 
-    /** Like {@link #count}, for memory that will be free soon. No key is evicted for it. */
-    public void countPassing(LongSupplier part) {
-        parts.add(part);
-        passing.add(part);
+    public Ledger ledger() {
+        return ledger;
     }
 
     public CacheBudget cache() {
         return cache;
+    }
+
+    /** Returns the memory for the pages of all shards on disk. */
+    public CacheMemory newPageCache() {
+        return new CacheMemory(
+                () -> Math.min(maxBytes / PAGES_PART, Math.max(LEAST_PAGES_BYTES, pages.allowedBytes())),
+                pages::add,
+                System::nanoTime);
+    }
+
+    /** Returns the largest size of the heap. */
+    public long heapBytes() {
+        return ledger.heapBytes();
     }
 
     /** Returns {@code maxmemory} in bytes. */
@@ -89,6 +128,7 @@ public final class ServerMemory {
     /** Sets {@code maxmemory}. It must be below the size of the heap. */
     public void setMaxBytes(long bytes) {
         maxBytes = bytes;
+        ledger.fit(Math.min(bytes, heapBytes() / 10 * 9));
     }
 
     /** Sets {@code maxWriteSteps} and {@code maxWriteBytes}. */
@@ -97,103 +137,152 @@ public final class ServerMemory {
         maxWriteBytes = bytes;
     }
 
-    /**
-     * Returns what the next write of a shard may take, after a call of {@link #state}. Cheap.
-     *
-     * @param addedBytes see {@link io.raftkv.kvserver.apply.CommandLog#addedBytes}
-     * @param requestBytes the memory that the write takes before it is executed
-     */
-    public Allowance allowance(MemoryState state, long addedBytes, long requestBytes) {
-        long free = Math.max(
-                heapBytes / LEAST_WRITE_PART,
-                heapBytes / 100 * WRITE_PERCENT - UNCOUNTED_BYTES - usedBytes - requestBytes);
-        return Allowance.of(state, maxWriteSteps, Math.min(maxWriteBytes, free), addedBytes);
-    }
-
-    /** Returns the largest size of the heap. */
-    public long heapBytes() {
-        return heapBytes;
-    }
-
-    /** Returns the used bytes of all sources. */
+    /** Returns {@code used_memory}: the data, and the requests that the shards have. */
     public long usedBytes() {
-        long bytes = 0;
-        for (LongSupplier part : parts) {
-            bytes += part.getAsLong();
-        }
-        return bytes;
+        return dataBytes()
+                + pages.usedBytes()
+                + heldRequests.usedBytes()
+                + blockedClients.usedBytes()
+                + transactions.usedBytes();
     }
 
-    /**
-     * Returns the state, at most 10 ms old: full above {@code maxmemory}, and exhausted if half of the remaining heap is used too.
-     * By default, these are 70 % and 85 % of the heap. Cheap.
-     */
+    /** Returns the heap of the present data of all replicas. */
+    public long dataBytes() {
+        return data.usedBytes();
+    }
+
+    /** Returns the most that {@link #dataBytes} may be now: {@code maxmemory}, or less if the heap lacks room. */
+    public long dataLimit() {
+        return Math.min(maxBytes, dataBytes() + roomBytes());
+    }
+
+    /** Returns by how much lasting memory can grow, whatever {@code maxmemory} is. May be negative. */
+    private long roomBytes() {
+        return ledger.lastingFreeBytes() - workBytes;
+    }
+
+    /** Returns the heap that eviction should free now; negative if none. Neither old pages nor unknown memory raise it. */
+    public long excessBytes() {
+        long belowLimit = dataBytes() - Math.max(0, dataLimit() - demandedAsData.get()) / 100 * TARGET_PERCENT;
+        return Math.max(belowLimit, missingBytes());
+    }
+
+    /** Returns what the claims and demands lack; negative if nothing. */
+    private long missingBytes() {
+        return demanded.get() + ledger.wantedBytes() - roomBytes();
+    }
+
+    /** Returns whether writes that need memory are allowed. */
     public MemoryState state() {
-        refresh();
-        long live = liveBytes;
-        long max = maxBytes;
-        if (usedBytes > (max + heapBytes) / 2) {
+        return stateWith(ledger.unknown().usedBytes());
+    }
+
+    private MemoryState stateWith(long unknownBytes) {
+        long room = roomBytes() - unknownBytes;
+        if (room < -workBytes / 2 || dataBytes() > (maxBytes + heapBytes()) / 2) {
             return MemoryState.EXHAUSTED;
         }
-        return live <= max && live + largeWriteBytes <= maxWithLargeWrite() ? MemoryState.FREE : MemoryState.FULL;
+        // A cache is not emptied for a transaction, which ends soon.
+        long kept = dataBytes() + (cache.isOn() ? 0 : transactions.usedBytes() + blockedClients.usedBytes());
+        return room < 0 || kept > maxBytes ? MemoryState.FULL : MemoryState.FREE;
     }
 
-    private void refresh() {
-        if (System.nanoTime() - countedNanos >= REFRESH_NANOS) {
-            countLiveBytes();
+    /** Returns the state for the leaders on other servers. They evict for a full member, so unknown memory does not make it full. */
+    public MemoryState reportedState() {
+        MemoryState state = state();
+        if (state != MemoryState.FREE && ledger.unknown().usedBytes() > 0 && state != MemoryState.EXHAUSTED) {
+            state = stateWith(0);
         }
+        if (state != MemoryState.FREE || demanded.get() + ledger.wantedBytes() == 0) {
+            return state;
+        }
+        long now = System.nanoTime();
+        if (isSatisfied() && missingBytes() <= 0 || !cache.canFreeMemory()) {
+            satisfiedNanos = now;
+        }
+        return now - satisfiedNanos > OWN_EVICTION_NANOS ? MemoryState.FULL : MemoryState.FREE;
     }
 
-    /** Counts now. A snapshot must neither empty a cache nor stop its writes, so the memory that it keeps is left out there. */
-    public long countLiveBytes() {
-        countedNanos = System.nanoTime();
-        long used = usedBytes();
-        long live = cache.limitsMemory()
-                ? used
-                        - cache.passingBytes()
-                        - passing.stream().mapToLong(LongSupplier::getAsLong).sum()
-                : used;
-        usedBytes = used;
-        liveBytes = live;
-        return live;
+    /** Returns whether all demands have their room. */
+    boolean isSatisfied() {
+        return demanded.get() <= roomBytes() && dataBytes() + demandedAsData.get() <= maxBytes;
     }
 
-    /** Returns whether eviction may have something to do. Cheap. */
-    public boolean isNearlyFull() {
-        refresh();
-        return liveBytes > maxBytes / 100 * CacheBudget.TARGET_PERCENT;
+    /** Returns whether the pool is nearly used up, or a claim waits. Whoever holds passing memory should then give it back soon. */
+    public boolean isShort() {
+        return ledger.spareBytes() < workBytes;
     }
 
-    /** Returns whether a large write may take so many bytes besides the data. */
-    public boolean hasRoomFor(long bytes) {
-        return usedBytes() + bytes <= maxWithLargeWrite();
+    /** Returns whether all writes must wait, until frozen states, compactions and long writes have returned their memory. */
+    public boolean pausesWrites() {
+        return ledger.freeBytes() < workBytes / 4 && oldPages.usedBytes() + longWrites.usedBytes() > workBytes / 4;
     }
 
-    /** Sets the bytes of the copies of a large write that no source counts. Data cannot grow into this memory. */
-    public void setLargeWrite(long bytes) {
-        largeWriteBytes = bytes;
+    /** Returns by how much the replicas can grow before one is closed. Reservations do not count: most of them are not in use. */
+    long bytesUntilClosing() {
+        long ofCollector = (heapBytes() - ledger.capacity()) / 3;
+        return ledger.lastingFreeBytes() + ofCollector - oldPages.usedBytes() - longWrites.usedBytes();
     }
 
-    /** A low {@code maxmemory} leaves room for a large write beside it. */
-    private long maxWithLargeWrite() {
-        return Math.max(maxBytes, heapBytes / 100 * LARGE_WRITE_PERCENT);
+    /**
+     * Returns what the next write of a shard may take.
+     *
+     * @param addedBytes see {@link io.raftkv.kvserver.apply.CommandLog#addedBytes}
+     * @param reservedBytes the memory that the request has reserved for its execution
+     */
+    public Allowance allowance(MemoryState state, long addedBytes, long reservedBytes) {
+        // Caches give way, and so do other requests in time. A little is always allowed, so that a write can free
+        // memory.
+        long free = ledger.lastingFreeBytes() - ledger.unknown().usedBytes() - oldPages.usedBytes() - workBytes / 2;
+        long bytes = Math.max(Math.max(heapBytes() / WORK_PART, reservedBytes), free);
+        return Allowance.of(state, maxWriteSteps, Math.min(maxWriteBytes, bytes), addedBytes);
     }
 
-    /** Reserves memory for a held request. If this returns true, the caller must {@link #release} the bytes. */
+    /** Counts a request that must wait. The pool is often used up then, so this fails only if it is far overdrawn. */
     public boolean hold(long bytes) {
-        if (heldBytes.addAndGet(bytes) <= maxHeldBytes) {
-            return true;
+        boolean fits = heldRequests.usedBytes() < workBytes / 2 || heldRequests.hasRoomFor(bytes);
+        if (fits) {
+            heldRequests.add(bytes);
         }
-        heldBytes.addAndGet(-bytes);
-        return false;
+        return fits;
     }
 
-    public void release(long bytes) {
-        heldBytes.addAndGet(-bytes);
+    /** Asks eviction to make room for data that will arrive. */
+    public Demand demand(long bytes) {
+        return new Demand(true, bytes);
     }
 
-    /** Returns the bytes of the held requests. */
-    public long heldBytes() {
-        return heldBytes.get();
+    /** Like {@link #demand}, for memory that does not count against {@code maxmemory}. */
+    public Demand demandHeap(long bytes) {
+        return new Demand(false, bytes);
+    }
+
+    /** Room that eviction makes and keeps, until {@link #close}. Demands add up. Threads: any. */
+    public final class Demand implements AutoCloseable {
+        private final boolean isData;
+        private long bytes;
+
+        private Demand(boolean isData, long bytes) {
+            this.isData = isData;
+            resize(bytes);
+        }
+
+        public synchronized void resize(long next) {
+            if (demanded.getAndAdd(next - bytes) == 0) {
+                satisfiedNanos = System.nanoTime();
+            }
+            demandedAsData.addAndGet(isData ? next - bytes : 0);
+            bytes = next;
+        }
+
+        /** Returns whether this demand and all others have their room. */
+        public boolean isMet() {
+            return isSatisfied();
+        }
+
+        @Override
+        public void close() {
+            resize(0);
+        }
     }
 }

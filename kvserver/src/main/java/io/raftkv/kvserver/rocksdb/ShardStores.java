@@ -16,7 +16,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,19 +49,19 @@ public final class ShardStores implements AutoCloseable {
 
     /** Opens the folder, with a cache of a fixed size. */
     public ShardStores(Path folder, long cacheBytes) throws IOException {
-        this(folder, () -> cacheBytes);
+        this(folder, new CacheMemory(cacheBytes, System::nanoTime));
     }
 
     /**
      * Opens the folder.
      *
-     * @param cacheBytes the heap for frequently used pages of all shards
+     * @param memory the heap for frequently used pages of all shards
      */
-    public ShardStores(Path folder, LongSupplier cacheBytes) throws IOException {
+    public ShardStores(Path folder, CacheMemory memory) throws IOException {
         this.folder = folder;
         this.settings = new RocksSettings(folder);
         RocksPageStore.syncNames(folder.resolve(".."));
-        this.memory = new CacheMemory(cacheBytes, System::nanoTime);
+        this.memory = memory;
     }
 
     private Path folderOf(long groupId) {

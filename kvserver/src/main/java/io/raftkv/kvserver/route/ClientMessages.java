@@ -31,12 +31,17 @@ public final class ClientMessages {
     private final PubSubCommands commands;
     private final PlainPubSub plain;
 
-    public ClientMessages(
-            ShardTable table, Limits limits, AccessLog accessLog, CommandStatistics statistics, Monitors monitors) {
-        pubsub = new PubSub();
+    public ClientMessages(LocalShards shards, AccessLog accessLog, CommandStatistics statistics, Monitors monitors) {
+        ShardTable table = shards.table;
+        Limits limits = shards.limits;
+        pubsub = new PubSub(shards.memory.subscriptions);
         peers = new PeerMessages(table);
         notifier = new ChangeNotifier(
-                table, pubsub, peers, new ScriptEffects(pubsub, peers, accessLog, statistics, monitors));
+                table,
+                shards.memory.tracking,
+                pubsub,
+                peers,
+                new ScriptEffects(pubsub, peers, accessLog, statistics, monitors));
         commands = new PubSubCommands(table, limits, pubsub, peers);
         plain = new PlainPubSub(pubsub, peers);
     }

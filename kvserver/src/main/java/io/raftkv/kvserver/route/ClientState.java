@@ -14,6 +14,7 @@ import io.raftkv.kvserver.pubsub.Subscriptions;
 import io.raftkv.kvserver.pubsub.Subscriptions.Kind;
 import io.raftkv.kvserver.pubsub.TrackedClient;
 import io.raftkv.kvserver.shard.delivery.PipelineOrder;
+import io.raftkv.ledger.Account;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.raft.Bytes;
 import io.raftkv.resp.CommandSpec;
@@ -27,7 +28,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,9 +94,9 @@ public final class ClientState implements MeasuredClient {
     public PlainCache forwardedCache;
 
     /** Memory of the transactions and watched keys of all connections. */
-    private final LongAdder allBytes;
+    private final Account allBytes;
 
-    public ClientState(Subscriptions subscriptions, LoopStatistics statistics, LongAdder allBytes) {
+    public ClientState(Subscriptions subscriptions, LoopStatistics statistics, Account allBytes) {
         this.subscriptions = subscriptions;
         this.statistics = statistics;
         this.allBytes = allBytes;

@@ -39,7 +39,6 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -213,7 +212,7 @@ public final class LocalLeader implements LeaderLink.Leader {
                 () -> CommandEncoder.pipelineOnce(level, isInOneDatabase(), commands, limits, session, sequence);
         RequestSize size =
                 commands.size() == 1 ? RequestSize.of(commands.get(0).args()) : RequestSize.of(List.of(), commands);
-        submit(shard, commands, size, header(session, sequence, sequence), encoder, reply);
+        submit(shard, commands, size, encoder, reply);
     }
 
     private void write(int shard, ShardWork.Exec exec, Reply reply) throws CommandException {
@@ -230,7 +229,7 @@ public final class LocalLeader implements LeaderLink.Leader {
                 session,
                 sequence);
         RequestSize size = RequestSize.of(exec.watched(), commands);
-        submit(shard, commands, size, header(session, sequence, sequence), encoder, reply);
+        submit(shard, commands, size, encoder, reply);
     }
 
     private void write(int shard, ShardWork.Once once, Reply reply) throws CommandException {
@@ -243,27 +242,15 @@ public final class LocalLeader implements LeaderLink.Leader {
                 shard,
                 List.of(write),
                 RequestSize.of(write.args()),
-                header(session, sequence, once.ackedBelow()),
                 () -> CommandEncoder.encodeOnce(
                         write.command(), level, write.args(), limits, session, sequence, once.ackedBelow()),
                 reply);
     }
 
-    private static Supplier<Bytes> header(long session, long sequence, long ackedBelow) {
-        return () -> SessionCommand.command(session, sequence, ackedBelow, Bytes.EMPTY);
-    }
-
-    private void submit(
-            int shard,
-            List<Queued> commands,
-            RequestSize size,
-            Supplier<Bytes> header,
-            ShardWrite.Encoder encoder,
-            Reply reply)
+    private void submit(int shard, List<Queued> commands, RequestSize size, ShardWrite.Encoder encoder, Reply reply)
             throws CommandException {
         shards.write(
-                new ShardWrite(
-                        shard, slotOf(commands), ShardWrite.NO_KEYS, size, needsMemory(commands), encoder, header),
+                new ShardWrite(shard, slotOf(commands), ShardWrite.NO_KEYS, size, needsMemory(commands), encoder),
                 reply);
     }
 

@@ -42,7 +42,7 @@ public final class LocalShards {
         this.table = table;
         this.limits = limits;
         this.levels = new UpgradeGate(table);
-        this.large = new LargeRequestQueue(table, memory);
+        this.large = new LargeRequestQueue(table);
     }
 
     /**

@@ -131,11 +131,7 @@ public final class PubSubCommands {
     CommandHandler subscribe(Kind kind) {
         return (connection, args, reply) -> alone(connection, reply, () -> {
             List<Bytes> names = names(args);
-            String full = pubsub.refusal(names);
-            if (full != null) {
-                reply.error(full);
-                return;
-            }
+
             Subscriptions client = subscriptionsOf(connection);
             for (Bytes name : names) {
                 client.confirm(kind, name, pubsub.subscribe(client, kind, name));
@@ -170,11 +166,7 @@ public final class PubSubCommands {
     private void subscribeInShard(RespConnection connection, byte[][] args, Reply reply) {
         alone(connection, reply, () -> {
             List<Bytes> names = names(args);
-            String full = pubsub.refusal(names);
-            if (full != null) {
-                reply.error(full);
-                return;
-            }
+
             Subscriptions client = subscriptionsOf(connection);
             int[] counts = new int[names.size()];
             Reply confirmations = new ForwardedReply(reply) {

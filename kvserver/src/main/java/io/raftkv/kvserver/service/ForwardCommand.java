@@ -19,6 +19,7 @@ import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * Executes RKV.FORWARD: the {@link ShardWork} that another server needs for its clients, on a shard that this server leads.
@@ -110,7 +111,7 @@ final class ForwardCommand implements CommandHandler {
 
             /** The reply has been sent, so it cannot count memory. Messages have a limit of their own. */
             @Override
-            public boolean reserve(long bytes, Runnable retry) {
+            public boolean reserve(long bytes, Runnable retry, Consumer<RespValue> refuse) {
                 return true;
             }
         });

@@ -12,6 +12,7 @@ import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.metrics.Monitors;
 import io.raftkv.kvserver.metrics.ServerActivity;
 import io.raftkv.kvserver.pubsub.ChangeNotifier;
+import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.route.ClientMessages;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.LocalShards;
@@ -26,7 +27,7 @@ import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespHandler;
 import java.util.List;
-import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -37,11 +38,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loops of the connections.
  */
 public final class KvHandler implements RespHandler {
+    private static final int RELIEF_MS = 50;
+
     private final CommandStatistics statistics = new CommandStatistics();
     private final Monitors monitors = new Monitors();
     private final ClientPause pause = new ClientPause(this::execute);
-    /** Memory of transactions and watched keys. */
-    private final LongAdder queuedBytes = new LongAdder();
+    private final ServerMemory memory;
+    private final MemoryGate memoryGate;
 
     private final UserGate gate;
     private final SizeGate sizes;
@@ -61,9 +64,10 @@ public final class KvHandler implements RespHandler {
         gate.databases(connection ->
                 PlainDatabases.forRights(ClientState.of(connection).nextDatabase()));
         gate.onChange(KvHandler::rightsChanged);
-        shards.memory.countPassing(queuedBytes::sum);
+        memory = shards.memory;
+        memoryGate = new MemoryGate(memory, () -> shards.table.groups().size(), this::executeNow);
         activity = new ServerActivity(statistics, shards.memory);
-        messages = new ClientMessages(shards.table, shards.limits, access.log(), statistics, monitors);
+        messages = new ClientMessages(shards, access.log(), statistics, monitors);
         tools = new ToolCommands(shards, config, shared, statistics, activity, monitors, pause, messages, gate);
         tables = new CommandTables(shards, messages, tools, statistics, monitors, gate);
     }
@@ -104,6 +108,11 @@ public final class KvHandler implements RespHandler {
         return messages.notifier();
     }
 
+    /** Lets the caches of clients give way when the ledger needs their memory. Ends with the loop. */
+    public void startRelief(EventLoop loop) {
+        loop.scheduleWithFixedDelay(messages.notifier()::relieve, RELIEF_MS, RELIEF_MS, TimeUnit.MILLISECONDS);
+    }
+
     /** Sets the loop for connections to other servers, which a server without clients needs too. */
     public void usePeerLoop(EventLoop loop) {
         messages.peers().use(loop);
@@ -124,8 +133,8 @@ public final class KvHandler implements RespHandler {
     @Override
     public void connected(RespConnection connection) {
         activity.connected();
-        ClientState client =
-                new ClientState(messages.connected(connection), statistics.of(connection.eventLoop()), queuedBytes);
+        ClientState client = new ClientState(
+                messages.connected(connection), statistics.of(connection.eventLoop()), memory.transactions);
         connection.attach(client);
         gate.connected(connection);
         if (connection.isAtSecondPort()) {
@@ -160,7 +169,7 @@ public final class KvHandler implements RespHandler {
             @Nullable CommandSpec command,
             byte[][] args) {
         if (transaction != null && command != null) {
-            if (TransactionCommands.isQueued(command)) {
+            if (TransactionCommands.isQueued(command.name())) {
                 return;
             } else if (command.name().equals("exec") && !transaction.isBroken) {
                 transaction.forEach((database, name, queued) -> monitors.queuedBy(connection, database, queued));
@@ -176,7 +185,18 @@ public final class KvHandler implements RespHandler {
         TransactionCommands.refuse(connection, error + Limits.SETTING, reply);
     }
 
+    /** A write of a session may have been executed before, so its refusal must not look like its result. */
+    @Override
+    public void noMemory(RespConnection connection, byte[] name, String reason, Reply reply) {
+        boolean mayBeRepeated = CommandSpec.lowerCase(name).matches("rkv\\.(once|forward)");
+        TransactionCommands.refuse(connection, (mayBeRepeated ? "TRYAGAIN " : "OOM ") + reason, reply);
+    }
+
     private void execute(RespConnection connection, byte[][] args, Reply reply) {
+        memoryGate.command(connection, args, reply);
+    }
+
+    private void executeNow(RespConnection connection, byte[][] args, Reply reply) {
         CommandTables.Port port = portOf(connection);
         ClientState client = ClientState.of(connection);
         if (monitors.isWatched()) {

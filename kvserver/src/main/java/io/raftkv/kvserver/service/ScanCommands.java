@@ -70,7 +70,10 @@ final class ScanCommands {
         long bytes = new VisibleShards(local)
                 .all().stream().mapToLong(group -> group.engine().bytes()).sum();
         // The keys take less memory than the data. Their number is not known before the walk.
-        if (reply.reserve(Math.min(bytes, most), () -> keys(pattern, reply, done))) {
+        if (reply.reserve(Math.min(bytes, most), () -> keys(pattern, reply, done), error -> {
+            reply.send(error);
+            done.run();
+        })) {
             new Scan(new KeysRequest(pattern, most), reply, done).from(0);
         }
     }

@@ -35,7 +35,6 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
-import java.util.function.Supplier;
 
 /**
  * Executes RKV.SESSION and RKV.ONCE, by which a client repeats a write that is executed once (Raft §6.3). A session belongs to the shard that had its key
@@ -153,7 +152,7 @@ final class SessionCommands {
             ShardWrite.Encoder encoder =
                     () -> CommandEncoder.encodeOnce(command, level, inner, limits, session, sequence, ackedBelow);
             LocalShards.expectValue(command, inner, reply);
-            Supplier<Bytes> header = () -> SessionCommand.command(session, sequence, ackedBelow, Bytes.EMPTY);
+
             int slot = keys[0].hashSlot();
             Delivery.Forwarding forwarding = null;
             ClientState.of(connection).knowsNoSplits = args[2][0] != WrongShard.HANDLED;
@@ -162,8 +161,7 @@ final class SessionCommands {
                         new ShardWork.Once(token, sequence, ackedBelow, new Queued(0, command, inner)), slot, reply);
             }
             shards.writeInOrder(
-                    new ShardWrite(
-                            token.shard(), slot, keys, RequestSize.of(inner), command.needsMemory(), encoder, header),
+                    new ShardWrite(token.shard(), slot, keys, RequestSize.of(inner), command.needsMemory(), encoder),
                     forwarding,
                     reply);
         } catch (CommandException e) {

@@ -40,7 +40,7 @@ import java.util.function.Consumer;
  */
 final class TransactionCommands {
     /** Memory of a watched key, besides its bytes. */
-    private static final int WATCHED_BYTES = 64;
+    static final int WATCHED_BYTES = 64;
 
     /** The memory of the watched keys of one client. */
     private static final int MAX_WATCHED_BYTES = 8 << 20;
@@ -98,8 +98,8 @@ final class TransactionCommands {
     }
 
     /** Returns whether a command is queued between MULTI and EXEC. */
-    static boolean isQueued(CommandSpec command) {
-        return !AT_ONCE.contains(command.name());
+    static boolean isQueued(String command) {
+        return !AT_ONCE.contains(command);
     }
 
     /** Queues a command if the client has begun a transaction. Returns false if the command must be executed now. */
@@ -174,6 +174,17 @@ final class TransactionCommands {
         reply.error(error);
     }
 
+    /** Like {@link #refuse(RespConnection, String, Reply)}. An EXEC that is refused ends its transaction. */
+    static void refuse(RespConnection connection, byte[] name, String error, Reply reply) {
+        ClientState client = ClientState.of(connection);
+        if (client.transaction != null && CommandSpec.lowerCase(name).equals("exec")) {
+            client.reset();
+            reply.error("EXECABORT Transaction discarded because of: " + error);
+        } else {
+            refuse(connection, error, reply);
+        }
+    }
+
     /** The rights of the client have changed. EXEC fails if they do not allow all queued commands any more. */
     static void recheck(ClientState client, User user) {
         Transaction transaction = client.transaction;
@@ -191,7 +202,8 @@ final class TransactionCommands {
         if (command == null) {
             throw new CommandException("ERR '" + subcommand(args).name()
                     + "' cannot be used in a transaction; docs/compatibility.md lists the differences from Redis");
-        } else if (shards.memory.state() != MemoryState.FREE) {
+        } else if (shards.memory.state() != MemoryState.FREE
+                && !shards.memory.cache().canFreeMemory()) {
             throw new CommandException(Errors.NO_MEMORY_REPLY.errorMessage()); // As in Redis, also if it needs none.
         }
         shards.levels.check(command);
@@ -218,8 +230,7 @@ final class TransactionCommands {
         }
         List<Watched> watched = List.copyOf(client.watched);
         client.reset();
-        Reply counted =
-                transaction.total.isAboveFirstLimits() ? client.countUntil(reply, transaction.heapBytes) : reply;
+        Reply counted = client.countUntil(reply, transaction.heapBytes);
         Consumer<Reply> entry = result -> {
             try {
                 route.exec(client, transaction, watched, countingCommands(transaction, result));

@@ -68,6 +68,7 @@ final class LongReads {
         Engine.Frozen frozen = engine.freeze();
         BACKGROUND.execute(() -> {
             RespValue reply = reply(request, read, frozen, maxBytes);
+            frozen.endReading();
             loop.execute(() -> {
                 waiting--;
                 frozen.close();

@@ -95,6 +95,7 @@ public final class ShardGroup {
         this.sessions = sessions;
         this.eviction = new KeyEviction(group, state, memory);
         this.service = new ShardService(group, state, sessions, directory, memory, eviction);
+        state.countAlso(() -> sessions.heapBytes() + eviction.heapBytes());
         this.keyExpiry = new KeyExpiry(group, state);
         this.comparison = new ReplicaComparison(group, state);
         this.listener = listener;
@@ -145,6 +146,7 @@ public final class ShardGroup {
             endTimers();
             LeaderView before = view;
             service.fail();
+            state.dropData();
             become(new LeaderView(null, view.term(), false));
             listener.leaderChanged(ShardGroup.this, before);
         }

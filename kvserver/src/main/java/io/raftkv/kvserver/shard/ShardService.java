@@ -55,6 +55,7 @@ public final class ShardService {
     private final ShardStateMachine state;
     private final SessionMachine sessions;
     private final ShardDirectory directory;
+    private final ServerMemory memory;
 
     private final KnownLeader leader;
 
@@ -92,6 +93,7 @@ public final class ShardService {
         this.state = state;
         this.sessions = sessions;
         this.directory = directory;
+        this.memory = memory;
         this.held = new HeldRequests(memory);
         this.blocked = new BlockedRequests(group, state, memory, this::execute);
         this.departures = new Departures(group.loop(), state, memory);
@@ -202,7 +204,7 @@ public final class ShardService {
         if (!leader.isSelf() && call.end() == null) {
             redirectOrHold(request);
         } else if (!blocked.add(request, call)) {
-            request.replyWith(tryAgain("too many requests wait on this server"));
+            request.replyWith(tryAgain(memory.blockedClients.refusal(request.bytes())));
         }
     }
 
@@ -405,7 +407,7 @@ public final class ShardService {
         } else if (held.add(request)) {
             planRetry();
         } else {
-            request.replyWith(tryAgain("too many requests wait on this server"));
+            request.replyWith(tryAgain(memory.heldRequests.refusal(request.bytes())));
         }
     }
 

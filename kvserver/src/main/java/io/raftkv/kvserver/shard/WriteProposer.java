@@ -29,6 +29,9 @@ final class WriteProposer {
     /** The same, for a write that must wait for memory. */
     static final RespValue AFTER_EVICTION = RespValue.error("TRYAGAIN keys are being evicted");
 
+    /** The copies that a request has reserved for its execution: the arguments of the replica, and the new value. */
+    private static final long EXECUTED_COPIES = 2;
+
     private final RaftGroup group;
     private final ShardStateMachine state;
     private final ServerMemory memory;
@@ -74,14 +77,13 @@ final class WriteProposer {
             }
             group.propose(refused, completion);
         } else if (WriteParts.isNeeded(write)) {
-            long copies = (ServerMemory.LARGE_WRITE_COPIES - 1L) * write.length(); // All but the new value.
-            parts.propose(write, allowance(room, copies), completion);
+            parts.propose(write, allowance(room, write), completion);
         } else if (request.task.blocking() == null && !slow.begin(request, write)) {
             return LATER; // A blocking command has its place among the others that wait, and takes few steps.
         } else if (takesMemory) {
-            group.propose(allowance(room, 0).before(write), completion);
+            group.propose(allowance(room, write).before(write), completion);
         } else {
-            group.proposeUsingReserve(allowance(room, 0).before(write), completion);
+            group.proposeUsingReserve(allowance(room, write).before(write), completion);
         }
         return null;
     }
@@ -89,7 +91,7 @@ final class WriteProposer {
     /** Proposes a command of the server itself, whatever memory and disk allow for clients. */
     void proposeOwn(Bytes command, Completion completion) {
         if (WriteParts.isNeeded(command)) {
-            parts.propose(command, allowance(MemoryState.FREE, 0), completion);
+            parts.propose(command, allowance(MemoryState.FREE, command), completion);
         } else {
             group.proposeUsingReserve(command, completion);
         }
@@ -101,10 +103,11 @@ final class WriteProposer {
                 || memory.state() == MemoryState.FREE && memory.cache().hasCandidates();
     }
 
-    private Allowance allowance(MemoryState room, long requestBytes) {
+    private Allowance allowance(MemoryState room, Bytes write) {
         // Scripts may use the reserve of the disk to delete data, but must not add any.
         boolean lacksDisk = room == MemoryState.FREE && group.lacksDiskSpace();
-        return memory.allowance(lacksDisk ? MemoryState.FULL : room, state.log().addedBytes(), requestBytes);
+        return memory.allowance(
+                lacksDisk ? MemoryState.FULL : room, state.log().addedBytes(), EXECUTED_COPIES * write.length());
     }
 
     /** Returns the memory of this server. It counts as full if a server that a majority needs has no memory for more data. */

@@ -15,6 +15,7 @@ import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.route.VisibleShards;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.raft.GroupStatus;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.RedisVersion;
@@ -181,6 +182,11 @@ final class InfoCommand implements CommandHandler {
                         shards.memory.cache().policyOf(text.database).toString())
                 .line("heap_used", runtime.totalMemory() - runtime.freeMemory())
                 .line("heap_max", runtime.maxMemory());
+        Ledger ledger = shards.memory.ledger();
+        text.line("ledger_used", ledger.usedBytes())
+                .line("ledger_free", ledger.freeBytes())
+                .line("ledger_capacity", ledger.capacity());
+        ledger.usedByName().forEach((name, bytes) -> text.line("mem_account_" + name.replace('-', '_'), bytes));
     }
 
     private void disk(Text text) {

@@ -144,7 +144,10 @@ final class SlotStatistics {
     }
 
     private static void send(List<Slot> slots, Reply reply, Runnable done) {
-        if (reply.reserve((long) SLOT_BYTES * slots.size(), () -> send(slots, reply, done))) {
+        if (reply.reserve((long) SLOT_BYTES * slots.size(), () -> send(slots, reply, done), error -> {
+            reply.send(error);
+            done.run();
+        })) {
             reply.send(RespValue.array(slots.stream().map(Slot::toReply).toList()));
             done.run();
         }

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class HeapPagesTest {
     /** The generations are so far apart that 256 frozen states are as 2^32. */
-    private final HeapPages pages = new HeapPages(1 << 24);
+    private final HeapPages pages = new HeapPages(HeapRoom.UNLIMITED, 1 << 24);
 
     private List<Long> reserve() {
         return Stream.of(100, 2_000, 2_000, 100_000).map(pages::reserve).toList();

@@ -20,7 +20,7 @@ class SavepointTest {
         Engine engine = commands.engine;
         Random random = commands.random;
         RandomCommands before = commands.continueWith(engine, random);
-        Meter meter = new Meter(Long.MAX_VALUE, () -> {});
+        Meter meter = new Meter(Long.MAX_VALUE, bytes -> {});
         meter.begin(random.nextInt(3) == 0 ? random.nextInt(2_000) : Long.MAX_VALUE, Long.MAX_VALUE);
         engine.measure(meter);
         Engine.Savepoint savepoint = engine.save();
@@ -94,7 +94,7 @@ class SavepointTest {
     }
 
     private static List<List<Long>> counts(RandomCommands commands) {
-        Meter meter = new Meter(Long.MAX_VALUE, () -> {});
+        Meter meter = new Meter(Long.MAX_VALUE, bytes -> {});
         meter.begin(Long.MAX_VALUE, Long.MAX_VALUE);
         commands.engine.measure(meter);
         Engine.Savepoint savepoint = commands.engine.save();

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class TreeEditorTest {
-    private final Pages pages = new HeapPages();
+    private final Pages pages = new HeapPages(HeapRoom.UNLIMITED);
     private final TreeEditor editor = new TreeEditor(pages);
     private final TreeReader reader = new TreeReader(pages);
     private long root = Pages.NONE;

@@ -7,7 +7,6 @@ import io.raftkv.config.ServerConfig;
 import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.apply.StoredCommands;
 import io.raftkv.kvserver.cluster.ClusterState;
-import io.raftkv.kvserver.cluster.ReplicaMemory;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.resources.ServerMemory;
@@ -22,6 +21,7 @@ import io.raftkv.kvserver.shard.state.ShardIds;
 import io.raftkv.protocol.Genesis;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Configuration;
+import io.raftkv.raft.MemoryLender;
 import io.raftkv.raft.MemoryState;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.RaftMetrics;
@@ -97,7 +97,7 @@ final class SimulatedServer implements ShardGroup.Listener {
         nettyLoop = Proxies.netty(clientLoop);
         node = openNode();
         table = new ShardTable(id, SimulatedCoordinator.address(id));
-        ReplicaMemory.count(table, memory);
+
         LocalUsers users = new LocalUsers();
         AccessControl access = new AccessControl(users.present, users, new AccessLog(), false, false);
         ServerConfig config = ServerConfig.builder().set("ip", table.self()).build();
@@ -124,6 +124,7 @@ final class SimulatedServer implements ShardGroup.Listener {
                 RaftObserver.NONE,
                 RaftMetrics.NONE,
                 () -> MemoryState.FREE,
+                MemoryLender.UNLIMITED,
                 (group, replica) -> {},
                 cause -> world.failure(process + " has stopped: " + cause).initCause(cause)));
     }

@@ -64,7 +64,7 @@ class BusyShardTest {
             RespClient client = server.client();
             client.send("EVAL", "for i = 1, 300000 do end", "1", "k");
             CompletableFuture<RespValue> held = client.send("RPUSH", "k", "first");
-            await().until(() -> server.memory.heldBytes() > 0);
+            await().until(() -> server.memory.heldRequests.usedBytes() > 0);
             server.groups.get(0).release();
             await().until(server.longWritePermits::hasQueuedThreads);
 

@@ -9,7 +9,6 @@ import io.raftkv.config.ServerConfig;
 import io.raftkv.kvserver.apply.AnswerCodec;
 import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.cluster.ClusterFiles;
-import io.raftkv.kvserver.cluster.ReplicaMemory;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.engine.CacheMemory;
@@ -130,7 +129,7 @@ final class FakeServer implements AutoCloseable {
         this.disk = disk;
         table = new ShardTable(FakeGroup.SELF.server(), new HostPort("127.0.0.1", 7001));
         this.memory = memory;
-        ReplicaMemory.count(table, memory);
+
         TreeMap<String, Long> servers = new TreeMap<>();
         servers.put("127.0.0.1:7001", FakeGroup.SELF.server());
         servers.put(other.toString(), FakeGroup.OTHER.server());
@@ -178,11 +177,12 @@ final class FakeServer implements AutoCloseable {
     private ShardStateMachine createState(int shard, EventLoop ofGroup) throws IOException {
         Ownership first = Ownership.first(shard, table.shards());
         if (disk != null) {
-            return new ShardStateMachine(new ShardLoop(clock(dataLoops.of(shard)), this::runLong), first, disk::open);
+            return new ShardStateMachine(
+                    new ShardLoop(clock(dataLoops.of(shard)), this::runLong), first, memory, disk::open);
         }
         boolean hasDataLoop = shard % 2 == 1 || Boolean.getBoolean("raftkv.dataLoops");
         return new ShardStateMachine(
-                new ShardLoop(hasDataLoop ? clock(dataLoops.of(shard)) : ofGroup, this::runLong), first);
+                new ShardLoop(hasDataLoop ? clock(dataLoops.of(shard)) : ofGroup, this::runLong), first, memory);
     }
 
     private void runLong(Runnable write) {

@@ -12,6 +12,7 @@ import io.raftkv.kvserver.apply.WriteParts;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.RequestSize;
+import io.raftkv.ledger.Account;
 import io.raftkv.raft.MemoryState;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespLimits;
@@ -110,7 +111,7 @@ class LargeRequestsTest {
         String[] once = {"RKV.ONCE", "k", session, "1", "1", "APPEND", "k", VALUE};
         assertThat(get(client.send(once))).isEqualTo(RespValue.integer(VALUE.length()));
         assertThat(get(client.send(once))).isEqualTo(RespValue.integer(VALUE.length()));
-        leader.memory.count(() -> (1 << 30) - 5L * VALUE.length());
+        leader.memory.ledger().open("test", Account.Kind.LASTING, 0).add((1 << 30) - 5L * VALUE.length());
         assertThat(get(client.send(once))).isEqualTo(RespValue.integer(VALUE.length()));
         assertThat(get(client.send("APPEND", "k", VALUE))).isEqualTo(Errors.NO_MEMORY_REPLY);
     }
@@ -120,7 +121,7 @@ class LargeRequestsTest {
         leader.groups.get(0).keepBack();
         CompletableFuture<RespValue> large = connect(Way.CLUSTER).send("SET", "k", VALUE);
         await().until(() -> leader.groups.get(0).proposals() > 0);
-        leader.memory.count(() -> (1 << 30) - 3L * VALUE.length());
+        leader.memory.ledger().open("test", Account.Kind.LASTING, 0).add((1 << 30) - 3L * VALUE.length());
         await().until(() -> leader.memory.state() == MemoryState.FULL);
         leader.groups.get(0).release();
         assertThat(get(large)).isEqualTo(RespValue.ok());

@@ -50,9 +50,9 @@ class RoutingTest {
 
     /** Sends a request and waits until the shard holds it. Its waiting time starts then. */
     private CompletableFuture<RespValue> held(RespClient sender, String... request) {
-        long before = server.memory.heldBytes();
+        long before = server.memory.heldRequests.usedBytes();
         CompletableFuture<RespValue> reply = sender.send(request);
-        await().until(() -> server.memory.heldBytes() > before);
+        await().until(() -> server.memory.heldRequests.usedBytes() > before);
         return reply;
     }
 
@@ -203,7 +203,7 @@ class RoutingTest {
             assertThat(get(replies.get(i))).isEqualTo(RespValue.integer(expected.length()));
         }
         assertThat(server.call("GET", "foo")).isEqualTo(RespValue.bulk(expected.toString()));
-        assertThat(server.memory.heldBytes()).isZero();
+        assertThat(server.memory.heldRequests.usedBytes()).isZero();
     }
 
     @Test
@@ -225,7 +225,7 @@ class RoutingTest {
         group.failWith(() -> new RaftException.Busy("the log is full", 50));
         CompletableFuture<RespValue> write = client.send("SET", "foo", "1");
         // Each attempt takes the request out for a moment.
-        long held = await().until(server.memory::heldBytes, bytes -> bytes > 0);
+        long held = await().until(server.memory.heldRequests::usedBytes, bytes -> bytes > 0);
         // Waits for the loop of the shard, and then for the loop of the connection.
         CompletableFuture<RespValue> done = new CompletableFuture<>();
         server.table.groupOf(KeySlot.of("foo")).readLocally(view -> RespValue.ok(), done::complete);
@@ -236,7 +236,7 @@ class RoutingTest {
             replies.add(client.send("SET", "foo", "v".repeat(60_000)));
         }
         assertThat(get(server.client().send("PING"))).isEqualTo(RespValue.simple("PONG"));
-        await().until(() -> server.memory.heldBytes() == held);
+        await().until(() -> server.memory.heldRequests.usedBytes() == held);
         group.failWith(null);
         assertThat(get(write)).isEqualTo(RespValue.ok());
         for (CompletableFuture<RespValue> reply : replies) {

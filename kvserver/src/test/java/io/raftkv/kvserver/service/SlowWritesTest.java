@@ -44,7 +44,7 @@ class SlowWritesTest {
             group.keepBack();
             List<CompletableFuture<RespValue>> replies =
                     send(clients, "EVAL", "for i = 1, 1e5 do end return 1", "1", "k");
-            await().until(() -> server.memory.heldBytes() > 0);
+            await().until(() -> server.memory.heldRequests.usedBytes() > 0);
             assertThat(group.proposals()).isBetween(1, 5);
             group.release();
             check(replies, RespValue.integer(1));

@@ -82,6 +82,11 @@ public final class Account {
         return fits(bytes, ledger.spareBytes());
     }
 
+    /** Like {@link #hasRoomFor}, after all passing work has ended. For a little memory that cannot wait, and that load should not refuse. */
+    public boolean hasLastingRoomFor(long bytes) {
+        return fits(bytes, ledger.lastingFreeBytes() - ledger.unknown().usedBytes());
+    }
+
     /** Reserves memory before it is allocated. If this returns true, the caller must {@link #release} the bytes. */
     public boolean tryTake(long bytes) {
         return tryTake(bytes, ledger.spareBytes());
@@ -96,10 +101,14 @@ public final class Account {
     }
 
     private boolean fits(long bytes, long poolBytes) {
-        long before = used.get();
-        long more = borrowed(before + bytes) - borrowed(before);
-        // A lasting account gets no large first item either, because it would keep the whole pool.
-        return more == 0 && bytes <= guaranteed || borrowed(kind == Kind.LASTING ? before + bytes : before) <= poolBytes - more;
+        return used.get() + bytes <= guaranteed || poolFor(bytes) <= poolBytes;
+    }
+
+    /** Returns how large the pool must be for a reservation. Passing work may take all of it at once, if its account has nothing else. */
+    long poolFor(long bytes) {
+        long before = borrowedBytes();
+        long after = borrowed(used.get() + bytes);
+        return after - before + (kind == Kind.LASTING ? after : before);
     }
 
     public void release(long bytes) {
@@ -131,8 +140,10 @@ public final class Account {
         Account largest = ledger.accounts().stream()
                 .max(Comparator.comparingLong(Account::usedBytes))
                 .orElse(this);
-        return "the account '" + name + "' needs " + Ledger.text(bytes) + " more, and has " + Ledger.text(usedBytes()) + "; "
-                + Ledger.text(Math.max(0, ledger.freeBytes())) + " of the heap are free, and '" + largest.name + "' has "
+        return "the account '" + name + "' needs " + Ledger.text(bytes) + " more, and has " + Ledger.text(usedBytes())
+                + "; "
+                + Ledger.text(Math.max(0, ledger.freeBytes())) + " of the heap are free, and '" + largest.name
+                + "' has "
                 + Ledger.text(largest.usedBytes()) + "; raise -Xmx, or lower maxmemory";
     }
 

@@ -27,12 +27,18 @@ public final class Claim {
     private final Account account;
     private final Ledger ledger;
     private final long bytes;
+    /** The size of the pool at which the claim is granted, after other passing work of its account has ended. */
+    private final long poolBytes;
+
     private final long sinceNanos;
 
     Claim(Account account, long bytes, long nowNanos) {
         this.account = account;
         this.ledger = account.ledger();
         this.bytes = bytes;
+        this.poolBytes = account.kind() == Account.Kind.LASTING
+                ? account.poolFor(bytes)
+                : Math.max(0, bytes - account.guaranteedBytes());
         this.sinceNanos = nowNanos;
     }
 
@@ -40,12 +46,16 @@ public final class Claim {
         return bytes;
     }
 
+    long poolBytes() {
+        return poolBytes;
+    }
+
     /** Takes the memory if the pool has it. */
     public Outcome poll(long nowNanos) {
         if (account.tryTake(bytes, ledger.freeBytes())) {
             cancel();
             return Outcome.GRANTED;
-        } else if (nowNanos - sinceNanos > PATIENCE_NANOS || bytes > account.guaranteedBytes() + Math.max(0, ledger.obtainableBytes())) {
+        } else if (nowNanos - sinceNanos > PATIENCE_NANOS || poolBytes > Math.max(0, ledger.obtainableBytes())) {
             cancel();
             return Outcome.REFUSED;
         }

@@ -1,10 +1,11 @@
 package io.raftkv.ledger;
 
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
-
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -40,9 +41,9 @@ public final class Ledger {
     private final Set<Claim> claims = new HashSet<>();
 
     private final Account unknown;
+    private final List<LongSupplier> evictable = new CopyOnWriteArrayList<>();
     private volatile long wanted;
     private volatile long capacity;
-    private volatile LongSupplier evictable = () -> 0;
 
     /** @param heapBytes the largest size of the heap */
     public Ledger(long heapBytes) {
@@ -69,6 +70,13 @@ public final class Ledger {
         return List.copyOf(accounts);
     }
 
+    /** Returns the bytes of each account by its name. Servers that share a process have accounts with equal names. */
+    public Map<String, Long> usedByName() {
+        Map<String, Long> used = new LinkedHashMap<>();
+        accounts.forEach(account -> used.merge(account.name(), account.usedBytes(), Long::sum));
+        return used;
+    }
+
     /** Returns the account for the memory that only the {@link Backstop} has noticed. */
     public Account unknown() {
         return unknown;
@@ -85,12 +93,12 @@ public final class Ledger {
 
     /** Leaves less room for the collector if the operator wants so many bytes for data: half of the rest. */
     public void fit(long dataBytes) {
-        capacity = heapBytes - Math.min(heapBytes / COLLECTOR_PART, (heapBytes - dataBytes) / 2);
+        capacity = heapBytes - Math.min(heapBytes / COLLECTOR_PART, Math.max(0, heapBytes - dataBytes) / 2);
     }
 
-    /** Sets the source of the lasting bytes that the process can free when a {@link Claim} waits. */
+    /** Adds a source of lasting bytes that the process can free when a {@link Claim} waits. */
     public void evictBy(LongSupplier bytes) {
-        evictable = bytes;
+        evictable.add(bytes);
     }
 
     /** Returns the size of the pool. It is negative if memory that cannot be refused has overdrawn it. */
@@ -98,7 +106,7 @@ public final class Ledger {
         return capacity - committed.get();
     }
 
-    /** Returns the size of the largest {@link Claim} that waits, or 0. */
+    /** Returns how large the pool must be for the largest {@link Claim} that waits, or 0. */
     public long wantedBytes() {
         return wanted;
     }
@@ -124,7 +132,8 @@ public final class Ledger {
 
     /** Returns the most that a claim can get, however long it waits. */
     long obtainableBytes() {
-        return lastingFreeBytes() + evictable.getAsLong();
+        return lastingFreeBytes()
+                + evictable.stream().mapToLong(LongSupplier::getAsLong).sum();
     }
 
     void commit(long bytes) {
@@ -141,12 +150,12 @@ public final class Ledger {
 
     synchronized void await(Claim claim) {
         claims.add(claim);
-        wanted = Math.max(wanted, claim.bytes());
+        wanted = Math.max(wanted, claim.poolBytes());
     }
 
     synchronized void stopAwaiting(Claim claim) {
         if (claims.remove(claim)) {
-            wanted = claims.stream().mapToLong(Claim::bytes).max().orElse(0);
+            wanted = claims.stream().mapToLong(Claim::poolBytes).max().orElse(0);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.raftkv.resp;
 
 import io.netty.channel.EventLoop;
+import io.raftkv.ledger.Account;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * sent, to some hundred connections at a time, and serves other clients in between.
  *
  * <p>A client that does not read its messages is disconnected. If a loop is behind, the publishers wait. Messages without a publisher that
- * could wait are dropped when {@link #MAX_WAITING} is reached.
+ * could wait are dropped when the ledger has no room for them.
  *
  * <p>Threads: any.
  */
@@ -25,12 +26,11 @@ public final class Broadcaster {
 
     /** The cost of a connection, in bytes of a message. */
     private static final int CONNECTION_COST = 16;
+    /** The objects of a message that waits. */
+    private static final int MESSAGE_COST = 200;
 
     /** Cost of undelivered messages of one loop at which publishers wait. */
     private static final long BEHIND = 4 << 20;
-
-    /** Cost of undelivered messages of one loop at which further messages are dropped. */
-    private static final long MAX_WAITING = 64 << 20;
 
     private final Map<EventLoop, Lane> lanes = new ConcurrentHashMap<>();
 
@@ -48,10 +48,14 @@ public final class Broadcaster {
      * @return false if the message was dropped for some receivers, because their loop is too far behind
      */
     public boolean send(Receiver[] receivers, @Nullable RespConnection publisher, byte[]... items) {
-        SharedMessage message = new SharedMessage((ServerConnection) receivers[0].connection(), items);
+        ServerConnection first = (ServerConnection) receivers[0].connection();
+        SharedMessage message = new SharedMessage(first, items);
         boolean isComplete = true;
         for (EventLoop loop : loopsOf(receivers)) {
-            isComplete &= lanes.computeIfAbsent(loop, Lane::new).add(new Delivery(message, receivers), publisher);
+            isComplete &= lanes.computeIfAbsent(
+                            loop,
+                            added -> new Lane(added, first.memory().budget().account()))
+                    .add(new Delivery(message, receivers), publisher);
         }
         message.release();
         return isComplete;
@@ -85,7 +89,7 @@ public final class Broadcaster {
         Delivery(SharedMessage message, Receiver[] receivers) {
             this.receivers = receivers;
             messages.add(message);
-            cost = message.body().readableBytes() + (long) CONNECTION_COST * receivers.length;
+            cost = MESSAGE_COST + message.body().readableBytes() + (long) CONNECTION_COST * receivers.length;
         }
 
         /** Takes over the messages of a later delivery if it has the same receivers, and none of them has got a message yet. */
@@ -125,20 +129,23 @@ public final class Broadcaster {
     /** The undelivered messages of one loop. Threads: {@link #add} any, the rest the loop. */
     private static final class Lane implements Runnable {
         private final EventLoop loop;
+        private final Account account;
         private final AtomicLong waiting = new AtomicLong();
         private final ArrayDeque<Delivery> queue = new ArrayDeque<>();
         private boolean isPlanned;
 
-        Lane(EventLoop loop) {
+        Lane(EventLoop loop, Account account) {
+            this.account = account;
             this.loop = loop;
         }
 
         boolean add(Delivery delivery, @Nullable RespConnection publisher) {
             long all = waiting.addAndGet(delivery.cost);
-            if (all > MAX_WAITING && all > delivery.cost) {
+            if (all > BEHIND && all > delivery.cost && publisher == null && !account.hasRoomFor(delivery.cost)) {
                 waiting.addAndGet(-delivery.cost);
                 return false;
             }
+            account.add(delivery.cost);
             delivery.messages.forEach(SharedMessage::retain);
             if (all > BEHIND && publisher != null) {
                 delivery.paused.add(publisher);
@@ -176,6 +183,7 @@ public final class Broadcaster {
                 if (first.isComplete()) {
                     queue.remove();
                     waiting.addAndGet(-first.cost);
+                    account.release(first.cost);
                     first.end();
                 }
             }

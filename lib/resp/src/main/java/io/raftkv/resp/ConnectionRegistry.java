@@ -4,6 +4,8 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.EventLoop;
+import io.raftkv.ledger.Account;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.net.OpenFiles;
 import io.raftkv.net.SocketIo;
 import io.raftkv.net.UndecidedConnections;
@@ -31,6 +33,12 @@ final class ConnectionRegistry implements OpenConnections {
     // The other protocol connects the servers of a cluster and sends its first byte at once, so it can connect even
     // when clients use all places.
     private static final int UNDECIDED_RESERVE = 64;
+    /** The heap of an idle connection, with the state that a handler keeps for it. */
+    private static final int CONNECTION_BYTES = 4 << 10;
+    /** The same with TLS. */
+    private static final int TLS_CONNECTION_BYTES = 16 << 10;
+
+    private static final long GUARANTEED_CONNECTIONS = 128;
 
     private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final String FULL = "-ERR max number of clients reached\r\n";
@@ -57,6 +65,8 @@ final class ConnectionRegistry implements OpenConnections {
      */
     private final OutputBudget outputOfSecond;
 
+    private final Account connections;
+
     private final Map<EventLoop, FlushList> flushes = new ConcurrentHashMap<>();
     private final Map<ServerConnection, CompletableFuture<Void>> open = new ConcurrentHashMap<>();
     private final Collection<RespConnection> openView = Collections.unmodifiableSet(open.keySet());
@@ -73,12 +83,14 @@ final class ConnectionRegistry implements OpenConnections {
             @Nullable ServerTls tls,
             boolean onlyTls,
             long firstId,
-            int ports) {
+            int ports,
+            Ledger ledger) {
         this.handler = handler;
         this.lastId = new AtomicLong(firstId - 1);
         this.limits = limits;
-        this.output = OutputBudget.ofHeap(limits);
-        this.outputOfSecond = OutputBudget.ofHeap(limits);
+        this.output = OutputBudget.of(limits, ledger, "clients");
+        this.outputOfSecond = ports == 1 ? output : OutputBudget.of(limits, ledger, "plain-clients");
+        this.connections = ledger.open("connections", Account.Kind.LASTING, GUARANTEED_CONNECTIONS * CONNECTION_BYTES);
         this.backPressure = backPressure;
         this.ports = ports;
         this.maxConnections = Math.min(maxConnections, ports * OpenFiles.maxConnections());
@@ -127,6 +139,14 @@ final class ConnectionRegistry implements OpenConnections {
             turnAway(channel);
             return;
         }
+        int heapBytes = tls == null ? CONNECTION_BYTES : TLS_CONNECTION_BYTES;
+        if (!connections.hasLastingRoomFor(heapBytes) && !replaceStranger() && !ServerTls.isMember(channel)) {
+            turnAway(
+                    channel,
+                    "-OOM there is no memory for a further client: " + connections.refusal(heapBytes) + "\r\n");
+            return;
+        }
+        connections.add(heapBytes);
         SocketIo.keepAlive(channel, keepAliveSeconds);
         FlushList ofLoop = flushes.computeIfAbsent(channel.eventLoop(), FlushList::new);
         ServerConnection connection = new ServerConnection(
@@ -149,6 +169,7 @@ final class ConnectionRegistry implements OpenConnections {
         });
         channel.pipeline().addLast(new RequestHandler(connection, handler, limits, channel, () -> {
             open.remove(connection);
+            connections.release(heapBytes);
             strangers.remove(from, connection);
             end.complete(null);
         }));
@@ -173,11 +194,15 @@ final class ConnectionRegistry implements OpenConnections {
     }
 
     private void turnAway(Channel channel) {
+        turnAway(channel, FULL);
+    }
+
+    private void turnAway(Channel channel, String error) {
         rejected.increment();
         if (ServerTls.abortHandshake(channel)) {
             return;
         }
-        channel.writeAndFlush(ByteBufUtil.writeAscii(channel.alloc(), FULL)).addListener(ChannelFutureListener.CLOSE);
+        channel.writeAndFlush(ByteBufUtil.writeAscii(channel.alloc(), error)).addListener(ChannelFutureListener.CLOSE);
     }
 
     @Override
@@ -191,8 +216,8 @@ final class ConnectionRegistry implements OpenConnections {
     }
 
     @Override
-    public void setMax(int connections) {
-        maxConnections = Math.min(connections, ports * OpenFiles.maxConnections());
+    public void setMax(int count) {
+        maxConnections = Math.min(count, ports * OpenFiles.maxConnections());
     }
 
     @Override
@@ -232,7 +257,9 @@ final class ConnectionRegistry implements OpenConnections {
     /** Called every second. */
     void everySecond() {
         relieve(output, false);
-        relieve(outputOfSecond, true);
+        if (ports > 1) {
+            relieve(outputOfSecond, true);
+        }
         handler.everySecond();
     }
 

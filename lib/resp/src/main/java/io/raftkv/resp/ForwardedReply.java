@@ -1,5 +1,6 @@
 package io.raftkv.resp;
 
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,8 +59,8 @@ public abstract class ForwardedReply implements Reply {
     }
 
     @Override
-    public boolean reserve(long bytes, Runnable retry) {
-        return reply.reserve(bytes, retry);
+    public boolean reserve(long bytes, Runnable retry, Consumer<RespValue> refuse) {
+        return reply.reserve(bytes, retry, refuse);
     }
 
     @Override

@@ -1,13 +1,21 @@
 package io.raftkv.resp;
 
+import io.netty.channel.EventLoop;
+import io.raftkv.ledger.Account;
+import io.raftkv.ledger.Claim;
+import io.raftkv.ledger.Ledger;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Limits the memory for large requests and unread replies of all connections of a server together. A large request or
  * reply reserves its size first, and waits until there is room. {@link BackPressure} limits each connection.
+ *
+ * <p>The budget is the setting {@code maxmemory-clients}, and also covers buffers outside the heap. What requests and replies take in the heap
+ * also needs room in an {@link #account} of the ledger.
  *
  * <p>Half of the budget is reserved for the replies that are next on their connections. Requests and later replies keep
  * their memory until the replies before them have been sent. If they could use the whole budget, connections could wait
@@ -25,8 +33,12 @@ final class OutputBudget {
     private static final int SHARE_OF_HEAP = 8;
     /** Waking thousands of connections for each reply that was sent would use all CPU time. */
     private static final int WOKEN_AT_ONCE = 16;
+    /** Enough for a full pipeline of one connection, such as that of another server. */
+    private static final int GUARANTEED_BYTES = 512 << 10;
 
     private final long maxBytes;
+    private final Account account;
+    private final AtomicBoolean isPollPlanned = new AtomicBoolean();
     private final AtomicLong held = new AtomicLong();
     /** Not part of {@link #held}, because the commands in this input may have to wait for memory. */
     private final AtomicLong keptInput = new AtomicLong();
@@ -37,13 +49,22 @@ final class OutputBudget {
 
     /** @param maxBytes at least twice the size of the largest request */
     OutputBudget(long maxBytes) {
+        this(maxBytes, Ledger.ofHeap(), "clients");
+    }
+
+    /** @param name of the account */
+    OutputBudget(long maxBytes, Ledger ledger, String name) {
         this.maxBytes = maxBytes;
+        this.account = ledger.open(name, Account.Kind.PASSING, GUARANTEED_BYTES);
     }
 
     /** Creates a budget of one eighth of the heap, and at least twice the size of the largest request. */
-    static OutputBudget ofHeap(RespLimits limits) {
-        return new OutputBudget(
-                Math.max(2L * limits.maxBulkBytes(), Runtime.getRuntime().maxMemory() / SHARE_OF_HEAP));
+    static OutputBudget of(RespLimits limits, Ledger ledger, String name) {
+        return new OutputBudget(Math.max(2L * limits.maxBulkBytes(), ledger.heapBytes() / SHARE_OF_HEAP), ledger, name);
+    }
+
+    Account account() {
+        return account;
     }
 
     /** Returns the size of the largest request or reply that can ever be admitted. */
@@ -109,7 +130,7 @@ final class OutputBudget {
     void releaseInput(long bytes) {
         if (bytes > 0) {
             keptInput.addAndGet(-bytes);
-            wake(WOKEN_AT_ONCE);
+            wakeSome();
         }
     }
 
@@ -117,7 +138,7 @@ final class OutputBudget {
     void add(long bytes) {
         held.addAndGet(bytes);
         if (bytes < 0) {
-            wake(WOKEN_AT_ONCE);
+            wakeSome();
         }
     }
 
@@ -126,8 +147,29 @@ final class OutputBudget {
         waiting.add(retry);
     }
 
+    /** Calls some waiting tasks soon, because other accounts of the ledger do not report that they have freed memory. */
+    void pollSoon(EventLoop loop) {
+        if (isPollPlanned.compareAndSet(false, true)) {
+            loop.schedule(
+                    () -> {
+                        isPollPlanned.set(false);
+                        wakeSome();
+                        if (isAwaited()) {
+                            pollSoon(loop);
+                        }
+                    },
+                    Claim.POLL_NANOS,
+                    TimeUnit.NANOSECONDS);
+        }
+    }
+
     boolean isAwaited() {
         return !waiting.isEmpty();
+    }
+
+    /** Calls the oldest waiting tasks, because memory was released. */
+    void wakeSome() {
+        wake(WOKEN_AT_ONCE);
     }
 
     /** Calls all waiting tasks. */

@@ -1,6 +1,7 @@
 package io.raftkv.resp;
 
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +26,8 @@ final class PendingReply implements Reply {
 
     /** Bytes reserved in the {@link OutputBudget}, until the reply is written or dropped. */
     long reserved;
+    /** Bytes in the account of that budget, for as long. */
+    long heap;
 
     /** The number of the request. A message has that of the reply before it. */
     final long order;
@@ -35,6 +38,8 @@ final class PendingReply implements Reply {
      * memory.
      */
     private @Nullable Runnable parked;
+    /** Ends the request instead, if it gets no memory. */
+    private @Nullable Consumer<RespValue> refused;
 
     private long wanted;
     /** Runs when all earlier replies are written, or null. */
@@ -176,12 +181,13 @@ final class PendingReply implements Reply {
     }
 
     @Override
-    public boolean reserve(long size, Runnable retry) {
+    public boolean reserve(long size, Runnable retry, Consumer<RespValue> refuse) {
         long more = size - reserved;
         if (more <= 0 || connection.memory().isSmall(size)) {
             return true;
         }
         if (connection.memory().tryReserve(more, false)) {
+            heap += more;
             reserved = size;
             return true;
         }
@@ -192,6 +198,7 @@ final class PendingReply implements Reply {
             }
             wanted = more;
             parked = retry;
+            refused = refuse;
             connection.memory().park(this, connection.replies().head());
         });
         return false;
@@ -204,6 +211,7 @@ final class PendingReply implements Reply {
         }
         // As for the next reply of a connection: the largest reply must fit beside small ones.
         if (connection.memory().tryReserve(size - reserved, true)) {
+            heap += size - reserved;
             reserved = size;
             return true;
         }
@@ -217,13 +225,16 @@ final class PendingReply implements Reply {
     }
 
     /** Takes over the memory that was reserved for the request. It is released together with the reply's. */
-    void adopt(long requestBytes, boolean hasPermit) {
+    void adopt(long requestBytes, long heapBytes, boolean hasPermit) {
+        heap += heapBytes;
         reserved += requestBytes;
         this.hasPermit = hasPermit;
     }
 
     /** The reserved bytes were released. */
     void released() {
+        connection.memory().releaseHeap(heap);
+        heap = 0;
         reserved = 0;
         if (hasPermit) {
             hasPermit = false;
@@ -246,8 +257,16 @@ final class PendingReply implements Reply {
     void resume() {
         Runnable retry = Objects.requireNonNull(parked);
         reserved += wanted;
+        heap += wanted;
         parked = null;
         connection.runOnLoop(retry);
+    }
+
+    /** Ends the parked request with an error, in a separate task. */
+    void refuse(String error) {
+        Consumer<RespValue> end = Objects.requireNonNull(refused);
+        parked = null;
+        connection.runOnLoop(() -> end.accept(RespValue.error(error)));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.raftkv.resp;
 
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +44,15 @@ public interface Reply {
      * @return whether the reply may be created now
      */
     default boolean reserve(long bytes, Runnable retry) {
+        return reserve(bytes, retry, this::send);
+    }
+
+    /**
+     * Like {@link #reserve(long, Runnable)}, for a caller that must learn of the end of its request.
+     *
+     * @param refuse called in place of {@code retry} if the heap has no room in time. It must send the error that it receives
+     */
+    default boolean reserve(long bytes, Runnable retry, Consumer<RespValue> refuse) {
         return true;
     }
 

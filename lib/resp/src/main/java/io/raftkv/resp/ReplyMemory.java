@@ -3,6 +3,9 @@ package io.raftkv.resp;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOutboundBuffer;
+import io.raftkv.ledger.Account;
+import io.raftkv.ledger.Claim;
+import io.raftkv.ledger.Tab;
 import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -14,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A large reply is created only after its size is reserved, both within the connection's limit and in the server's
  * {@link OutputBudget}. Until then its request is parked. The next reply of the connection may exceed the connection's
  * limit, because all later ones wait for it.
+ *
+ * <p>The heap of all this is in the account of the budget. A request or a reply that gets no room there in time is refused.
  *
  * <p>Threads: the connection's loop; {@link #tryReserve} and {@link #isSmall} any.
  */
@@ -33,10 +38,22 @@ final class ReplyMemory {
 
     /** Bytes that a client must read or send to count as active. With less, it could hold its memory for hours. */
     private static final int MIN_PROGRESS_BYTES = 64 * 1024;
+    /** A command that waits for its reply has its arguments, and their encoded form. */
+    private static final int COPIES_OF_DUE = 2;
+    /** The objects that follow a command to its shard and back. */
+    private static final int COMMAND_BYTES = 400;
 
     private final Channel channel;
     private final BackPressure limits;
     private final OutputBudget server;
+    private final Account account;
+    /** The commands without a written reply, and the replies that wait for earlier ones. */
+    private final Tab due;
+    /** The request that is being received. */
+    private long requestHeap;
+
+    private final HeapClaim forRequest;
+    private final HeapClaim forReply;
     /** Bytes of large requests and of large replies that are not written to the channel yet. */
     private final AtomicLong reserved = new AtomicLong();
 
@@ -79,6 +96,10 @@ final class ReplyMemory {
         this.channel = channel;
         this.limits = limits;
         this.server = server;
+        this.account = server.account();
+        this.due = account.tab();
+        this.forRequest = new HeapClaim(account);
+        this.forReply = new HeapClaim(account);
     }
 
     /** Sets the listener that is called when the client has read output, or other connections have released memory. */
@@ -109,6 +130,17 @@ final class ReplyMemory {
      * @param isNext whether it is the connection's next reply
      */
     boolean tryReserve(long bytes, boolean isNext) {
+        if (!account.tryTake(bytes)) {
+            return false;
+        }
+        boolean fits = tryBudget(bytes, isNext);
+        if (!fits) {
+            account.release(bytes);
+        }
+        return fits;
+    }
+
+    private boolean tryBudget(long bytes, boolean isNext) {
         long all = reserved.addAndGet(bytes);
         long unsent = unsent();
         boolean fits = isNext || all + unsent <= limits.maxBytes() || all == bytes && unsent == 0;
@@ -117,6 +149,21 @@ final class ReplyMemory {
         }
         reserved.addAndGet(-bytes);
         return false;
+    }
+
+    /** Counts the commands that are due. Small changes count only if {@code isExact}. */
+    void countDue(ReplyQueue replies, boolean isExact) {
+        long bytes = COPIES_OF_DUE * replies.bytes() + (long) COMMAND_BYTES * replies.count();
+        if (isExact) {
+            due.set(bytes);
+        } else {
+            due.follow(bytes);
+        }
+    }
+
+    /** Returns whether the heap has room for further commands, beside those that are due. */
+    boolean hasHeap() {
+        return account.hasRoomFor(COMMAND_BYTES);
     }
 
     /** Releases the memory of a reply that was written or dropped. */
@@ -139,6 +186,9 @@ final class ReplyMemory {
      * @param next the connection's next reply, or null
      */
     void resume(@Nullable PendingReply next) {
+        if (!channel.isWritable()) {
+            forReply.cancel(); // Other work must not give way to a client that does not read.
+        }
         if (parked.isEmpty() || next != null && next.isParked() && (!channel.isWritable() || !resume(next, true))) {
             return;
         }
@@ -151,14 +201,38 @@ final class ReplyMemory {
     }
 
     private boolean resume(PendingReply reply, boolean isNext) {
-        if (tryReserve(reply.wanted(), isNext)) {
+        if (isNext) {
+            return resumeNext(reply);
+        }
+        // Later replies need not wait at the server: they are tried again after the earlier ones were sent.
+        boolean fits = tryReserve(reply.wanted(), false);
+        if (fits) {
+            reply.resume();
+        }
+        return fits;
+    }
+
+    private boolean resumeNext(PendingReply reply) {
+        long bytes = reply.wanted();
+        Claim.Outcome outcome = forReply.take(bytes);
+        if (outcome == Claim.Outcome.REFUSED) {
+            reply.refuse("OOM there is no memory for the reply: " + account.refusal(bytes));
+            return true;
+        } else if (outcome == Claim.Outcome.WAITING) {
+            awaitHeap();
+        } else if (tryBudget(bytes, true)) {
             reply.resume();
             return true;
-        }
-        if (isNext) {
-            awaitServer(); // Later replies need no entry here: they are tried again after the earlier ones were sent.
+        } else {
+            account.release(bytes);
+            awaitServer();
         }
         return false;
+    }
+
+    private void awaitHeap() {
+        awaitServer();
+        server.pollSoon(channel.eventLoop());
     }
 
     /** Notes that this connection needs memory. Only then does the server close connections that hold memory without progress. */
@@ -190,6 +264,42 @@ final class ReplyMemory {
         return true;
     }
 
+    /** Takes heap for the request that is being received, before its bytes are read. It then has {@code bytes} in all. */
+    Claim.Outcome admitToHeap(long bytes) {
+        Claim.Outcome outcome = forRequest.take(bytes - requestHeap);
+        if (outcome == Claim.Outcome.GRANTED) {
+            requestHeap = bytes;
+            inputBegins();
+        } else if (outcome == Claim.Outcome.WAITING) {
+            awaitHeap();
+        }
+        return outcome;
+    }
+
+    /** Returns why a request of so many bytes of heap was refused. */
+    String refusal(long bytes) {
+        return account.refusal(bytes);
+    }
+
+    /**
+     * Returns the heap that the complete request keeps, besides what {@link #countDue} counts. The caller must release it.
+     *
+     * @param queuedBytes of the request in the {@link ReplyQueue}
+     */
+    long takeRequestHeap(long queuedBytes) {
+        long kept = Math.max(0, requestHeap - COPIES_OF_DUE * queuedBytes);
+        if (requestHeap > 0) {
+            releaseHeap(requestHeap - kept);
+            requestHeap = 0;
+        }
+        return kept;
+    }
+
+    void releaseHeap(long bytes) {
+        account.release(bytes);
+        server.wakeSome();
+    }
+
     /** The client cannot complete its request until {@link #inputContinues}. */
     void inputPauses() {
         isInputPaused = true;
@@ -206,9 +316,13 @@ final class ReplyMemory {
         inputNanos = System.nanoTime();
     }
 
+    private boolean holdsRequest() {
+        return requestBytes > 0 || requestHeap > 0;
+    }
+
     /** Counts received bytes. */
     void inputArrived(int bytes) {
-        if (requestBytes > 0) {
+        if (holdsRequest()) {
             inputBytes += bytes;
             if (inputBytes >= MIN_PROGRESS_BYTES) {
                 inputBegins();
@@ -267,6 +381,9 @@ final class ReplyMemory {
     }
 
     void dropRequest() {
+        forRequest.cancel();
+        releaseHeap(requestHeap);
+        requestHeap = 0;
         release(takeRequest());
         if (takePermit()) {
             server.releasePermit();
@@ -337,12 +454,14 @@ final class ReplyMemory {
             stalledSinceNanos = now;
         }
         lookedNanos = now;
-        return now - stalledSinceNanos > forNanos || requestBytes > 0 && !isInputPaused && now - inputNanos > forNanos;
+        return now - stalledSinceNanos > forNanos || holdsRequest() && !isInputPaused && now - inputNanos > forNanos;
     }
 
     /** Releases the memory of a closed connection. Replies that are still to come release theirs later. */
     void end() {
         ended = true;
+        forReply.cancel();
+        due.set(0);
         dropRequest();
         releaseInput(keptInputBytes);
         parked.clear();

@@ -189,7 +189,7 @@ final class ReplyQueue {
 
     /** Releases the memory of a reply that was written or will not be sent. */
     void release(PendingReply reply) {
-        if (reply.reserved > 0) {
+        if (reply.reserved > 0 || reply.heap > 0) {
             onReleased.accept(reply.reserved);
             reply.released();
         }

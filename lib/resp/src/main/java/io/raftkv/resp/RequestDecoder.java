@@ -1,8 +1,10 @@
 package io.raftkv.resp;
 
 import io.netty.buffer.ByteBuf;
+import io.raftkv.ledger.Claim;
 import java.util.Arrays;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +26,8 @@ final class RequestDecoder {
 
     /** Returned for a request that exceeds the limits. Its bytes have been skipped, and the next request can follow. */
     static final byte[][] TOO_LARGE = {};
+    /** The same, for a request for which the heap has no room. */
+    static final byte[][] NO_MEMORY = {};
 
     private static final byte[][] NO_ARGUMENTS = {};
 
@@ -36,6 +40,12 @@ final class RequestDecoder {
 
     /** Requests up to this size need no reservation in the server's budget. */
     private static final int SMALL_BYTES = 64 * 1024;
+    /** A request with less heap takes it without asking. So commands such as PING and DEL never wait for memory. */
+    private static final int UNASKED_HEAP_BYTES = 16 * 1024;
+    /** The arguments, the encoded write, its entry or parts, the arguments of the replica, and the new value. */
+    private static final int COPIES = 5;
+    /** Of these, so many have an array for each argument. */
+    private static final int COPIES_OF_ARGUMENTS = 2;
 
     /** The most arguments of a client that has not authenticated, as in Redis. */
     private static final int MAX_ARGUMENTS_OF_STRANGER = 10;
@@ -44,6 +54,7 @@ final class RequestDecoder {
 
     private final RespLimits limits;
     private final LongPredicate memory;
+    private final LongFunction<Claim.Outcome> heap;
     private final BooleanSupplier isStranger;
     private final BulkReader bulk = new BulkReader();
     private State state = State.START;
@@ -57,6 +68,12 @@ final class RequestDecoder {
     private int bulkBytes;
     /** The size up to which the request needs no further reservation. */
     private long admitted;
+    /** The same, for the heap of all its copies. */
+    private long admittedHeap;
+    /** The heap that the request was refused, or 0; and the name of its command. */
+    private long refusedHeap;
+
+    private byte[] refusedName = BulkReader.EMPTY;
 
     private int lastRequestBytes;
 
@@ -65,14 +82,22 @@ final class RequestDecoder {
         this(limits, memory, () -> false);
     }
 
+    /** Creates a decoder whose requests always have room in the heap. */
+    RequestDecoder(RespLimits limits, LongPredicate memory, BooleanSupplier isStranger) {
+        this(limits, memory, bytes -> Claim.Outcome.GRANTED, isStranger);
+    }
+
     /**
      * @param memory reserves memory for a large request and returns whether there was room. The argument is the
      *     request's size or, if that is not known yet, an upper limit. A request that outgrows {@link
      *     OutputBudget#USUAL_REQUEST_BYTES} asks a second time. The decoder reads no further until it returns true
+     * @param heap takes heap for the request, so that it has as much as the argument in all
      * @param isStranger whether the client must authenticate. Then only short requests are allowed
      */
-    RequestDecoder(RespLimits limits, LongPredicate memory, BooleanSupplier isStranger) {
+    RequestDecoder(
+            RespLimits limits, LongPredicate memory, LongFunction<Claim.Outcome> heap, BooleanSupplier isStranger) {
         this.limits = limits;
+        this.heap = heap;
         this.memory = memory;
         this.isStranger = isStranger;
     }
@@ -80,7 +105,7 @@ final class RequestDecoder {
     /**
      * Decodes the next request.
      *
-     * @return its arguments, at least one; {@link #TOO_LARGE}; or null if more bytes are needed
+     * @return its arguments, at least one; {@link #TOO_LARGE}; {@link #NO_MEMORY}; or null if more bytes are needed
      * @throws ProtocolError if the input is malformed or too large; the decoder must not be used any more
      */
     byte @Nullable [][] next(ByteBuf in) {
@@ -131,7 +156,7 @@ final class RequestDecoder {
                         state = State.ARGUMENT_LENGTH;
                         if (++complete == announced) {
                             state = State.START;
-                            return TOO_LARGE;
+                            return bytes > limits.maxBulkBytes() ? TOO_LARGE : NO_MEMORY;
                         }
                     }
                 }
@@ -149,6 +174,21 @@ final class RequestDecoder {
     String lastExcess() {
         return "request of " + bytes + " bytes is larger than the limit of " + limits.maxBulkBytes()
                 + " bytes; send fewer or smaller values at once";
+    }
+
+    /** Returns whether the rest of the request is skipped. Then it needs no memory any more. */
+    boolean isSkipping() {
+        return arguments == NO_ARGUMENTS && (state == State.SKIPPED_BYTES || state == State.ARGUMENT_LENGTH);
+    }
+
+    /** Returns the heap that the last {@link #NO_MEMORY} request needed. */
+    long refusedHeap() {
+        return refusedHeap;
+    }
+
+    /** Returns the name of its command; empty if it was not received. */
+    byte[] refusedName() {
+        return refusedName;
     }
 
     /** Returns the total size of the last request's arguments. */
@@ -180,6 +220,8 @@ final class RequestDecoder {
         complete = 0;
         bytes = RespLimits.sizeOf(0, announced);
         admitted = SMALL_BYTES;
+        admittedHeap = UNASKED_HEAP_BYTES;
+        refusedHeap = 0;
         state = State.ARGUMENT_LENGTH;
         return true;
     }
@@ -204,12 +246,10 @@ final class RequestDecoder {
         if ((length > MAX_BULK_BYTES_OF_STRANGER || bytes > SMALL_BYTES) && isStranger.getAsBoolean()) {
             throw new ProtocolError("unauthenticated bulk length");
         }
-        if (bytes > limits.maxBulkBytes()) {
-            arguments = NO_ARGUMENTS;
-            skip = length + 2; // Includes the CRLF.
-            state = State.SKIPPED_BYTES;
-        } else if (bytes > admitted) {
-            bulkBytes = (int) length;
+        bulkBytes = (int) length;
+        if (bytes > limits.maxBulkBytes() || refusedHeap > 0) {
+            skipArgument();
+        } else if (bytes > admitted || heapBytes() > admittedHeap) {
             askForMemory();
         } else {
             bulk.begin((int) length);
@@ -218,7 +258,42 @@ final class RequestDecoder {
         return true;
     }
 
+    private void skipArgument() {
+        arguments = NO_ARGUMENTS;
+        skip = bulkBytes + 2L; // Includes the CRLF.
+        state = State.SKIPPED_BYTES;
+    }
+
+    /** Returns the heap of all copies of the request, up to the present argument. */
+    private long heapBytes() {
+        long ofArguments = (long) RespLimits.ARGUMENT_BYTES * (complete + 1);
+        return COPIES * (bytes - RespLimits.sizeOf(0, announced)) + COPIES_OF_ARGUMENTS * ofArguments;
+    }
+
     private void askForMemory() {
+        state = State.WAITING_FOR_MEMORY;
+        if (bytes > admitted && !askBudget()) {
+            return;
+        }
+        if (heapBytes() > admittedHeap) {
+            // A little more, unless this is the last argument: each argument would ask again.
+            long wanted = complete + 1 == announced ? heapBytes() : heapBytes() + heapBytes() / 16;
+            Claim.Outcome outcome = heap.apply(wanted);
+            if (outcome == Claim.Outcome.REFUSED) {
+                refusedHeap = wanted;
+                refusedName = complete == 0 ? BulkReader.EMPTY : arguments[0];
+                skipArgument();
+            }
+            if (outcome != Claim.Outcome.GRANTED) {
+                return;
+            }
+            admittedHeap = wanted;
+        }
+        bulk.begin(bulkBytes);
+        state = State.ARGUMENT_BYTES;
+    }
+
+    private boolean askBudget() {
         // The total size is known only at the last argument.
         long most = bytes > OutputBudget.USUAL_REQUEST_BYTES
                 ? limits.maxBulkBytes()
@@ -227,9 +302,8 @@ final class RequestDecoder {
         boolean hasMemory = memory.test(wanted);
         if (hasMemory) {
             admitted = wanted;
-            bulk.begin(bulkBytes);
         }
-        state = hasMemory ? State.ARGUMENT_BYTES : State.WAITING_FOR_MEMORY;
+        return hasMemory;
     }
 
     /** Returns whether this was the last argument. */

@@ -50,7 +50,8 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
             ServerConnection connection, RespHandler handler, RespLimits limits, Channel channel, Runnable onClosed) {
         this.connection = connection;
         this.handler = handler;
-        this.decoder = new RequestDecoder(limits, connection.memory()::admit, connection::isStranger);
+        this.decoder = new RequestDecoder(
+                limits, connection.memory()::admit, connection.memory()::admitToHeap, connection::isStranger);
         this.channel = channel;
         this.onClosed = onClosed;
         connection.onProgress(this::progressed);
@@ -169,14 +170,13 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
                     pause();
                     return;
                 } else if (args == null) {
+                    if (decoder.isSkipping()) {
+                        connection.memory().dropRequest();
+                    }
                     break;
                 }
-                if (args == RequestDecoder.TOO_LARGE) {
-                    connection.memory().dropRequest();
-                    handler.tooLarge(
-                            connection,
-                            "ERR " + decoder.lastExcess(),
-                            connection.replies().add(connection, 0));
+                if (args.length == 0) {
+                    refuse(args == RequestDecoder.TOO_LARGE);
                 } else {
                     dispatch(args);
                 }
@@ -214,10 +214,25 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
                         && connection.memory().mayKeepInput());
     }
 
+    /** Replies to a request that the decoder has skipped. */
+    private void refuse(boolean isTooLarge) {
+        connection.memory().dropRequest();
+        PendingReply reply = connection.replies().add(connection, 0);
+        if (isTooLarge) {
+            handler.tooLarge(connection, "ERR " + decoder.lastExcess(), reply);
+        } else {
+            String reason =
+                    "there is no memory for the request: " + connection.memory().refusal(decoder.refusedHeap());
+            handler.noMemory(connection, decoder.refusedName(), reason, reply);
+        }
+    }
+
     private void dispatch(byte[][] args) {
+        ReplyMemory memory = connection.memory();
         // Each argument counts 16 bytes more than its content, so that a million empty arguments are not free.
         PendingReply reply = connection.replies().add(connection, decoder.lastRequestBytes() + 16L * args.length);
-        reply.adopt(connection.memory().takeRequest(), connection.memory().takePermit());
+        memory.countDue(connection.replies(), false);
+        reply.adopt(memory.takeRequest(), memory.takeRequestHeap(reply.bytes), memory.takePermit());
         try {
             handler.command(connection, args, reply);
         } catch (RuntimeException e) {

@@ -34,6 +34,16 @@ public interface RespHandler {
     }
 
     /**
+     * A request was skipped, because the heap has no room for it. The handler must reply as to a command.
+     *
+     * @param name of the command; empty if it was not received
+     * @param reason names the account and the settings, without the code of an error
+     */
+    default void noMemory(RespConnection connection, byte[] name, String reason, Reply reply) {
+        reply.error("OOM " + reason);
+    }
+
+    /**
      * The client has closed its output, while the execution of commands is paused. The due replies are still sent, and
      * the connection is closed then. Most such clients are gone.
      */

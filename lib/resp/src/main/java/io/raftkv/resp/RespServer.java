@@ -9,6 +9,7 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.ScheduledFuture;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.net.SocketIo;
 import io.raftkv.net.tls.ServerTls;
 import java.net.BindException;
@@ -110,6 +111,7 @@ public final class RespServer implements AutoCloseable {
         private @Nullable OtherProtocol other;
         private @Nullable ServerTls tls;
         private boolean onlyTls;
+        private @Nullable Ledger ledger;
 
         private Builder() {}
 
@@ -149,6 +151,12 @@ public final class RespServer implements AutoCloseable {
         /** Handler of the commands; required. */
         public Builder handler(RespHandler commandHandler) {
             handler = commandHandler;
+            return this;
+        }
+
+        /** The ledger in which the server opens the accounts of its clients. By default it has one of its own, for the whole heap. */
+        public Builder ledger(Ledger ofProcess) {
+            ledger = ofProcess;
             return this;
         }
 
@@ -221,7 +229,8 @@ public final class RespServer implements AutoCloseable {
                     tls,
                     onlyTls,
                     firstId,
-                    secondPort < 0 ? 1 : 2);
+                    secondPort < 0 ? 1 : 2,
+                    ledger == null ? Ledger.ofHeap() : ledger);
             commands.opened(connections);
             EventLoopGroup own = group == null ? newGroup() : null;
             EventLoopGroup loops = own != null ? own : Objects.requireNonNull(group);

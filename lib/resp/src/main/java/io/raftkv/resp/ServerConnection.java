@@ -146,12 +146,17 @@ final class ServerConnection implements RespConnection {
 
     /** Returns whether too many commands are unfinished, or too much output is unread. */
     boolean mustPause() {
-        return pauses > 0 || isOutputFull() || backPressure.mustStop(replies) || memory.isUsedUp();
+        return pauses > 0 || isOutputFull() || backPressure.mustStop(replies) || lacksMemory();
     }
 
     /** Returns whether a paused connection can continue. */
     boolean canResume() {
-        return pauses == 0 && !isOutputFull() && backPressure.mayResume(replies) && !memory.isUsedUp();
+        return pauses == 0 && !isOutputFull() && backPressure.mayResume(replies) && !lacksMemory();
+    }
+
+    /** Without room in the heap, each connection still executes one command at a time. */
+    private boolean lacksMemory() {
+        return memory.isUsedUp() || replies.count() > 0 && !memory.hasHeap();
     }
 
     /** Unread output may grow with the input that waits. The replies to large writes need far less memory than the commands. */
@@ -287,6 +292,7 @@ final class ServerConnection implements RespConnection {
     }
 
     private void repliesWritten() {
+        memory.countDue(replies, false);
         flushSoon();
         drained();
         if (closing && replies.count() == 0) {
@@ -315,6 +321,7 @@ final class ServerConnection implements RespConnection {
 
     void flush() {
         flushComes = false;
+        memory.countDue(replies, true);
         encoder.drain();
         if (unflushed) {
             unflushed = false;

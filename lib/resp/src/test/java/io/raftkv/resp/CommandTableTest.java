@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.raftkv.ledger.Ledger;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -29,7 +30,7 @@ class CommandTableTest {
             7,
             channel,
             BackPressure.DEFAULT,
-            OutputBudget.ofHeap(RespLimits.DEFAULT),
+            OutputBudget.of(RespLimits.DEFAULT, Ledger.ofHeap(), "clients"),
             new FlushList(channel.eventLoop()),
             List.of(),
             false);

@@ -31,6 +31,9 @@ public final class Scripts {
     /** The bytes of all texts that SCRIPT LOAD and FUNCTION LOAD may store. */
     private static final long MAX_STORED_BYTES = 16 << 20;
 
+    private static final long HEAP_PER_BYTE = 3;
+    private static final long HEAP_PER_SCRIPT = 800;
+
     /** By digest, in the order in which they were loaded. */
     private final Map<String, Script> loaded = new LinkedHashMap<>();
     /** By digest, in the order of their first execution. */
@@ -226,6 +229,21 @@ public final class Scripts {
     @Nullable
     Library libraryOf(String function) {
         return libraryOf.get(function);
+    }
+
+    /** Returns the bytes of all texts, which are equal on all replicas. */
+    public long bytes() {
+        return storedBytes + executedBytes;
+    }
+
+    /** Returns the approximate memory of the scripts and their compiled forms. */
+    public long heapBytes() {
+        return heapBytes(bytes(), size());
+    }
+
+    /** Returns the same for so many scripts, whose texts have so many bytes. */
+    public static long heapBytes(long textBytes, int count) {
+        return HEAP_PER_BYTE * textBytes + HEAP_PER_SCRIPT * count;
     }
 
     /** Returns the number of scripts. */

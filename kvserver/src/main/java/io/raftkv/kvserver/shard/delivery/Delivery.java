@@ -177,7 +177,7 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
     public boolean reserveReply(long bytes) {
         ShardService current = shard;
         shard = null; // Before the loop of the connection may run this request.
-        boolean isReserved = reply.reserve(bytes, this);
+        boolean isReserved = reply.reserve(bytes, this, this::replyWith);
         if (isReserved) {
             shard = current; // The read may be repeated, see ShardService#waitForTime.
         }

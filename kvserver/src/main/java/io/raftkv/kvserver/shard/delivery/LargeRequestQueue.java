@@ -1,10 +1,7 @@
 package io.raftkv.kvserver.shard.delivery;
 
-import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.command.CommandException;
-import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.RequestSize;
-import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.ShardFinder;
 import io.raftkv.kvserver.shard.request.ShardTask;
 import io.raftkv.raft.Bytes;
@@ -20,23 +17,19 @@ import org.slf4j.LoggerFactory;
  * Executes the {@linkplain RequestSize#isLarge large} writes of a server, one at a time, because each exists several times in memory. They
  * are encoded in the background, because that would stop an event loop for too long.
  *
- * <p>A write that waits here has only its arguments. They count in the memory for clients, or in {@code maxmemory} for a transaction.
+ * <p>Each request has reserved its copies in the ledger before it arrives here.
  *
  * <p>Threads: the loops of the connections.
  */
 public final class LargeRequestQueue {
     private static final Logger LOG = LoggerFactory.getLogger(LargeRequestQueue.class);
 
-    /** The copies that are not in the engine, which counts its own memory. */
-    private static final int UNCOUNTED_COPIES = ServerMemory.LARGE_WRITE_COPIES - 2;
-
     private final ShardFinder directory;
-    private final ServerMemory memory;
+
     /** Completes when all writes have their reply. Guarded by this object. */
     private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
 
-    public LargeRequestQueue(ShardFinder directory, ServerMemory memory) {
-        this.memory = memory;
+    public LargeRequestQueue(ShardFinder directory) {
         this.directory = directory;
     }
 
@@ -66,10 +59,7 @@ public final class LargeRequestQueue {
     public synchronized void submit(ShardWrite write, Reply reply) {
         CompletableFuture<Void> replied = new CompletableFuture<>();
         last.thenRunAsync(() -> {
-            Runnable start = prepare(write, andThen(reply, () -> {
-                memory.setLargeWrite(0);
-                replied.complete(null);
-            }));
+            Runnable start = prepare(write, andThen(reply, () -> replied.complete(null)));
             reply.connection().eventLoop().execute(start);
         });
         last = replied;
@@ -77,15 +67,8 @@ public final class LargeRequestQueue {
 
     /** Returns the task that submits the write, or replies with an error. */
     private Runnable prepare(ShardWrite write, Reply reply) {
-        boolean fits =
-                !write.size().isAboveFirstLimits() || reserve(write.size().heapBytes());
         try {
-            Bytes command = fits
-                    ? write.encoder().encode()
-                    : CommandEncoder.noMemoryInPlaceOf(write.header().get());
-            if (command == null) {
-                return () -> reply.send(Errors.NO_MEMORY_REPLY);
-            }
+            Bytes command = write.encoder().encode();
             ShardTask task = ShardTask.writeShard(write.hashSlot(), command, write.takesMemory());
             return new Delivery(directory, task.inShard(write.shard()), reply)::submit;
         } catch (CommandException e) {
@@ -94,14 +77,6 @@ public final class LargeRequestQueue {
             LOG.error("a large write could not be encoded; the client receives an error", e);
             return () -> reply.error("ERR the write failed on the server and was not executed, see its log: " + e);
         }
-    }
-
-    private boolean reserve(long bytes) {
-        boolean fits = memory.hasRoomFor(ServerMemory.LARGE_WRITE_COPIES * bytes);
-        if (fits) {
-            memory.setLargeWrite(UNCOUNTED_COPIES * bytes);
-        }
-        return fits;
     }
 
     private static Reply andThen(Reply reply, Runnable task) {

@@ -5,8 +5,6 @@ import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.shard.request.ShardTask;
 import io.raftkv.raft.Bytes;
-import io.raftkv.raft.session.SessionCommand;
-import java.util.function.Supplier;
 
 /**
  * A write that is not encoded yet. A large one is encoded in the background.
@@ -14,27 +12,14 @@ import java.util.function.Supplier;
  * @param shard see {@link ShardTask}
  * @param keys all in {@code hashSlot}; none if the write must wait for all earlier commands of its connection
  * @param takesMemory whether the write is refused above {@code maxmemory}
- * @param header returns the session header of the write, with any command
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
-public record ShardWrite(
-        int shard,
-        int hashSlot,
-        Key[] keys,
-        RequestSize size,
-        boolean takesMemory,
-        Encoder encoder,
-        Supplier<Bytes> header) {
+public record ShardWrite(int shard, int hashSlot, Key[] keys, RequestSize size, boolean takesMemory, Encoder encoder) {
     public static final Key[] NO_KEYS = {};
 
     /** Encodes a write. Threads: any. */
     public interface Encoder {
         Bytes encode() throws CommandException;
-    }
-
-    /** Creates a write without a session. */
-    public ShardWrite(int shard, int hashSlot, Key[] keys, RequestSize size, boolean takesMemory, Encoder encoder) {
-        this(shard, hashSlot, keys, size, takesMemory, encoder, () -> SessionCommand.plain(Bytes.EMPTY));
     }
 
     /** Encodes the write now. */

@@ -1,12 +1,14 @@
 package io.raftkv.kvserver.shard.loop;
 
 import io.raftkv.kvserver.apply.LongWork;
+import io.raftkv.kvserver.engine.Engine;
+import io.raftkv.kvserver.resources.ReplicaRoom;
 import io.raftkv.raft.ApplyElsewhere;
 import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +33,8 @@ public final class LongWriteThread implements LongWork {
     private static final long MAX_BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final ShardLoop loop;
-    private final LongSupplier dataBytes;
+    private final Supplier<@Nullable Engine> engine;
+    private final Supplier<ReplicaRoom> room;
     private Runnable takeSnapshot = () -> {};
     private boolean hasMemory;
     private long stepsSinceSnapshot;
@@ -40,9 +43,11 @@ public final class LongWriteThread implements LongWork {
 
     private record Running(String name, long sinceNanos) {}
 
-    public LongWriteThread(ShardLoop loop, LongSupplier dataBytes) {
+    /** @param engine returns the engine if it is in the heap, or else null */
+    public LongWriteThread(ShardLoop loop, Supplier<@Nullable Engine> engine, Supplier<ReplicaRoom> room) {
         this.loop = loop;
-        this.dataBytes = dataBytes;
+        this.engine = engine;
+        this.room = room;
     }
 
     /** Sets what happens when a restart should not repeat the long writes, because of their time or their memory. */
@@ -65,17 +70,23 @@ public final class LongWriteThread implements LongWork {
 
     @Override
     public void nextEntry() {
-        if (loop.busyNanos() > MAX_BUSY_NANOS) {
+        if (loop.busyNanos() > MAX_BUSY_NANOS || mayWaitForReaders()) {
             leaveHome();
         }
     }
 
+    private boolean mayWaitForReaders() {
+        Engine inHeap = engine.get();
+        return inHeap != null && inHeap.isFrozen() && room.get().isNearlyUsedUp();
+    }
+
     @Override
-    public void reserveMemory() {
+    public void reserveMemory(long bytes) {
         if (!hasMemory) {
             MEMORY.acquireUninterruptibly();
             hasMemory = true;
         }
+        room.get().countLongWrite(bytes);
     }
 
     @Override
@@ -84,11 +95,13 @@ public final class LongWriteThread implements LongWork {
         endedNanos = OptionalLong.of(loop.nowNanos());
         if (hasMemory) {
             hasMemory = false;
+            room.get().countLongWrite(0);
             MEMORY.release();
         }
         stepsSinceSnapshot += steps;
-        if (peakBytes > REPEATABLE_BYTES
-                || stepsSinceSnapshot > STEPS_PER_SNAPSHOT + dataBytes.getAsLong() / BYTES_PER_STEP) {
+        Engine inHeap = engine.get();
+        long dataBytes = inHeap == null ? 0 : inHeap.bytes(); // On disk, a snapshot is only a checkpoint.
+        if (peakBytes > REPEATABLE_BYTES || stepsSinceSnapshot > STEPS_PER_SNAPSHOT + dataBytes / BYTES_PER_STEP) {
             stepsSinceSnapshot = 0;
             loop.execute(takeSnapshot);
         }

@@ -138,7 +138,7 @@ public final class ShardLoop implements EventLoop {
     }
 
     /** Returns whether the shard is on a thread of its own. */
-    boolean isAway() {
+    public boolean isAway() {
         return isAway;
     }
 

@@ -98,9 +98,10 @@ public final class BlockedRequests implements CommandLog.Observer {
         } else if (isLimited && call.deadlineNanos - now <= 0) {
             timeOut(request, call);
             return true;
-        } else if (!memory.hold(request.bytes())) {
+        } else if (!memory.blockedClients.hasLastingRoomFor(request.bytes())) {
             return false;
         }
+        memory.blockedClients.add(request.bytes());
         if (lines.isEmpty()) {
             state.observers().add(this);
         }
@@ -181,7 +182,7 @@ public final class BlockedRequests implements CommandLog.Observer {
     private void remove(Request request, BlockingCall call) {
         call.isWaiting = false;
         size.decrementAndGet();
-        memory.release(request.bytes());
+        memory.blockedClients.release(request.bytes());
         if (call.timer != null) {
             call.timer.cancel();
             call.timer = null;

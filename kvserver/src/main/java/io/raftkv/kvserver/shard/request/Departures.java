@@ -93,7 +93,7 @@ public final class Departures {
             waiting.add(new Waiting(request, refusal));
             timer = timer == null ? loop.schedule(PATIENCE_NANOS, this::giveUp) : timer;
         } else {
-            request.replyWith(tryAgain("too many requests wait on this server"));
+            request.replyWith(tryAgain(memory.heldRequests.refusal(request.bytes())));
         }
     }
 
@@ -124,7 +124,7 @@ public final class Departures {
         List<Waiting> all = List.copyOf(waiting);
         waiting.clear();
         for (Waiting next : all) {
-            memory.release(next.request.bytes());
+            memory.heldRequests.release(next.request.bytes());
             how.accept(next);
         }
     }

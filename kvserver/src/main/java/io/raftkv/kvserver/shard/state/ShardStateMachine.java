@@ -8,6 +8,8 @@ import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.PageEngine;
 import io.raftkv.kvserver.firstformat.OldWrite;
+import io.raftkv.kvserver.resources.ReplicaRoom;
+import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.loop.LongWriteThread;
 import io.raftkv.kvserver.shard.loop.ShardLoop;
 import io.raftkv.protocol.FeatureLevel;
@@ -19,6 +21,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  * #engine} for approximate numbers.
  */
 public final class ShardStateMachine implements StateMachine {
+    private static final int REST_GRAIN_BYTES = 16 << 10;
+
     private final CommandLog log;
     private final Observers observers;
 
@@ -37,6 +42,14 @@ public final class ShardStateMachine implements StateMachine {
 
     private volatile PageEngine engine;
     private volatile boolean isLoading;
+    private final ServerMemory memory;
+    /** Counts {@link #engine}, and the state that is being loaded. */
+    private volatile ReplicaRoom room;
+
+    private volatile @Nullable ReplicaRoom loadingRoom;
+    private volatile boolean isReleased;
+    private LongSupplier besideEngine = () -> 0;
+    private long countedRest;
     private final @Nullable ShardLoop loop;
     /** Null if the data is in memory. */
     private final @Nullable StoredState stored;
@@ -46,14 +59,26 @@ public final class ShardStateMachine implements StateMachine {
         this(loop, Ownership.ALL);
     }
 
-    /** @param first the hash slots of the shard before its first entry */
+    /** Creates a state machine whose memory no server counts. */
     public ShardStateMachine(@Nullable ShardLoop loop, Ownership first) {
+        this(loop, first, uncounted());
+    }
+
+    /** @param first the hash slots of the shard before its first entry */
+    public ShardStateMachine(@Nullable ShardLoop loop, Ownership first, ServerMemory memory) {
         this.loop = loop;
-        this.longWrites = loop == null ? null : new LongWriteThread(loop, () -> engine().bytes());
+        this.memory = memory;
+        this.room = newRoom();
+        this.longWrites = loop == null ? null : new LongWriteThread(loop, this::engine, () -> room);
         this.log = new CommandLog(longWrites == null ? LongWork.IN_PLACE : longWrites, first);
         this.observers = new Observers(log);
         this.stored = null;
-        this.engine = new PageEngine();
+        this.engine = new PageEngine(room);
+    }
+
+    /** Creates a state machine with its state on disk, whose memory no server counts. */
+    public ShardStateMachine(ShardLoop loop, Ownership first, StoredState.Opener opener) throws IOException {
+        this(loop, first, uncounted(), opener);
     }
 
     /**
@@ -61,13 +86,57 @@ public final class ShardStateMachine implements StateMachine {
      *
      * @throws IOException if the disk has failed
      */
-    public ShardStateMachine(ShardLoop loop, Ownership first, StoredState.Opener opener) throws IOException {
+    public ShardStateMachine(ShardLoop loop, Ownership first, ServerMemory memory, StoredState.Opener opener)
+            throws IOException {
         this.loop = loop;
-        this.longWrites = new LongWriteThread(loop, () -> 0); // A snapshot is only a checkpoint.
+        this.memory = memory;
+        this.room = newRoom();
+        this.longWrites = new LongWriteThread(loop, () -> null, () -> room);
         this.log = new CommandLog(longWrites, first);
         this.observers = new Observers(log);
         this.stored = new StoredState(loop, log, opener);
         this.engine = stored.engine();
+    }
+
+    private static ServerMemory uncounted() {
+        return new ServerMemory(Long.MAX_VALUE / 4, Long.MAX_VALUE / 2);
+    }
+
+    private ReplicaRoom newRoom() {
+        ShardLoop own = loop;
+        return new ReplicaRoom(memory, () -> own != null && own.isAway() && own.inLoop());
+    }
+
+    /** Sets the source of the memory that belongs to this state, and that others keep: the sessions, and the table of uses. */
+    public void countAlso(LongSupplier bytes) {
+        besideEngine = bytes;
+    }
+
+    private void countRest(int grainBytes) {
+        long bytes = besideEngine.getAsLong() + log.scripts().heapBytes();
+        if (Math.abs(bytes - countedRest) > grainBytes) {
+            countedRest = bytes;
+            room.countRest(bytes);
+        }
+    }
+
+    /** Returns the memory of this state to the ledger. Threads: any. */
+    private void release() {
+        isReleased = true;
+        room.close();
+        ReplicaRoom loading = loadingRoom;
+        if (loading != null) {
+            loading.close();
+        }
+    }
+
+    /** Drops the data in the heap, because the replica has stopped. No command follows. */
+    public void dropData() {
+        release();
+        if (stored == null) {
+            engine = new PageEngine();
+            log.clear();
+        }
     }
 
     @Override
@@ -77,6 +146,7 @@ public final class ShardStateMachine implements StateMachine {
 
     /** Frees memory of deleted values, and space on the disk. Returns whether some is left. Must not be called while a command is applied. */
     public boolean tidy(int maxSteps) {
+        countRest(0);
         return stored == null || isLoading ? engine.tidy(maxSteps) : stored.tidy(maxSteps);
     }
 
@@ -87,6 +157,7 @@ public final class ShardStateMachine implements StateMachine {
 
     /** The replica will be closed. Then it does not wait for a full or slow disk any more. Threads: any. */
     public void willClose() {
+        release();
         if (stored != null) {
             stored.willClose();
         }
@@ -94,6 +165,7 @@ public final class ShardStateMachine implements StateMachine {
 
     /** Releases the files of a state machine whose Raft group could not be opened. */
     public void abandon() {
+        release();
         if (stored != null) {
             stored.abandon();
         }
@@ -156,6 +228,7 @@ public final class ShardStateMachine implements StateMachine {
         if (stored != null) {
             stored.beginCommand();
         }
+        countRest(REST_GRAIN_BYTES);
         return OldWrite.isOne(command) ? OldWrite.apply(command, engine) : log.apply(entry, command, engine);
     }
 
@@ -167,8 +240,12 @@ public final class ShardStateMachine implements StateMachine {
         return new FrozenState() {
             @Override
             public void writeTo(OutputStream out) throws IOException {
-                commands.writeTo(out);
-                frozen.writeTo(out);
+                try {
+                    commands.writeTo(out);
+                    frozen.writeTo(out);
+                } finally {
+                    frozen.endReading();
+                }
             }
 
             @Override
@@ -191,6 +268,7 @@ public final class ShardStateMachine implements StateMachine {
         if (stored != null && loop != null && !loop.inLoop()) {
             engine = stored.engine(); // The replica is being opened, and may begin without a snapshot.
         } else {
+            room.count(0, 0, 0);
             engine = new PageEngine();
             isLoading = true;
         }
@@ -199,11 +277,33 @@ public final class ShardStateMachine implements StateMachine {
     @Override
     public Runnable load(InputStream in) throws IOException {
         Runnable commands = log.read(in);
-        PageEngine loaded = stored == null ? PageEngine.read(in, FeatureLevel.own()) : stored.load(in);
+        ReplicaRoom next = newRoom();
+        PageEngine loaded = stored == null ? load(in, next) : stored.load(in);
         return () -> {
             commands.run();
+            room.close();
+            room = next;
+            countedRest = 0;
             engine = loaded;
             isLoading = false;
+            if (isReleased) {
+                release();
+            }
         };
+    }
+
+    private PageEngine load(InputStream in, ReplicaRoom next) throws IOException {
+        loadingRoom = next;
+        if (isReleased) {
+            next.close();
+        }
+        try {
+            PageEngine loaded = new PageEngine(next);
+            loaded.load(in, FeatureLevel.own());
+            return loaded;
+        } catch (IOException | RuntimeException e) {
+            next.close();
+            throw e;
+        }
     }
 }

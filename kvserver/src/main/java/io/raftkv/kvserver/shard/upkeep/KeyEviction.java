@@ -122,7 +122,7 @@ public final class KeyEviction implements CacheBudget.Share, KeyUsage.Source {
 
     /** Called before each write. Cheap unless there is something to do. */
     public void beforeWrite() {
-        if (budget.isOn() && !isUnderWay && memory.isNearlyFull()) {
+        if (budget.isOn() && !isUnderWay && memory.excessBytes() > 0) {
             evict();
         }
     }
@@ -132,7 +132,7 @@ public final class KeyEviction implements CacheBudget.Share, KeyUsage.Source {
             return;
         }
         measure();
-        long bytes = Math.max(forFollowers, budget.quotaOf(this, memory.countLiveBytes(), memory.maxBytes()));
+        long bytes = Math.max(forFollowers, budget.quotaOf(this, memory.excessBytes()));
         Engine engine = state.engine();
         int database = bytes == 0 ? -1 : victims.database(engine, budget);
         if (database < 0) {
@@ -200,7 +200,8 @@ public final class KeyEviction implements CacheBudget.Share, KeyUsage.Source {
     public long passingBytes() {
         Engine engine = state.engine();
         long spareUsage = Math.max(0, heapBytes() - KeyUsage.maxBytesFor(engine.size()));
-        return spareUsage + Math.max(0, engine.heapBytes() - (long) (heapPerByte() * engine.bytes()));
+        return spareUsage
+                + Math.max(0, engine.heapBytes() - engine.oldBytes() - (long) (heapPerByte() * engine.bytes()));
     }
 
     @Override

@@ -10,6 +10,8 @@ import io.netty.channel.local.LocalIoHandler;
 import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.engine.PageEngine;
+import io.raftkv.kvserver.resources.ReplicaRoom;
+import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.StoppedClockLoop;
 import io.raftkv.raft.ApplyElsewhere;
 import io.raftkv.raft.Bytes;
@@ -107,7 +109,8 @@ class ShardLoopTest {
     void aShardThatKeepsItsHomeBusyLeavesAtTheNextEntry() throws Exception {
         StoppedClockLoop clock = new StoppedClockLoop(home);
         ShardLoop busy = new ShardLoop(clock, threads);
-        CommandLog log = new CommandLog(new LongWriteThread(busy, () -> 0));
+        CommandLog log = new CommandLog(new LongWriteThread(
+                busy, () -> null, () -> new ReplicaRoom(new ServerMemory(1 << 30, 1L << 31), () -> false)));
         PageEngine engine = new PageEngine();
         Bytes write = CommandEncoder.time();
         Bytes command = write.slice(SessionCommand.payloadAt(write), write.length());

@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: one at a time (the group's loop).
  */
 public final class RaftCore {
+    private static final int ENTRY_OBJECT_BYTES = 96;
+
     /**
      * The durable state with which a replica starts.
      *
@@ -117,6 +119,11 @@ public final class RaftCore {
     /** Returns the bytes of all entries in memory. */
     public long cachedBytes() {
         return state.log.cachedBytes();
+    }
+
+    /** Like {@link #cachedBytes}, with the objects of the entries. */
+    public long cachedHeapBytes() {
+        return cachedBytes() + ENTRY_OBJECT_BYTES * (state.log.lastIndex() + 1 - state.log.firstCached());
     }
 
     /**

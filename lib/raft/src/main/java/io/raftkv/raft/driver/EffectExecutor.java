@@ -52,7 +52,7 @@ final class EffectExecutor implements Effect.Handler, LogWrites.Listener {
     /** Sends a message at the end of the loop iteration. */
     void send(ReplicaId to, Message message) {
         if (parts.gate.isOpen()) {
-            messages.add(groupId, self, to, parts.memory.withOwnMemory(message));
+            messages.add(groupId, self, to, parts.memory.withOwnMemory(parts.admission.withBacklog(message)));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.raftkv.raft.driver;
 
+import io.raftkv.raft.MemoryLender;
 import io.raftkv.raft.core.RaftCore;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -19,12 +20,14 @@ import java.util.concurrent.atomic.AtomicLong;
 final class EntryCacheEvictor {
     private final long maxBytes;
     private final AtomicLong total;
+    private final MemoryLender lender;
     private long bytes;
     /** Cached bytes by group, without empty caches, least recently used first. */
     private final Map<RaftCore, Long> held = new LinkedHashMap<>(16, 0.75f, true);
 
     /** @param total bytes of all event loops of the node */
-    EntryCacheEvictor(long maxBytes, AtomicLong total) {
+    EntryCacheEvictor(long maxBytes, AtomicLong total, MemoryLender lender) {
+        this.lender = lender;
         this.maxBytes = maxBytes;
         this.total = total;
     }
@@ -34,7 +37,7 @@ final class EntryCacheEvictor {
         if (core.isHibernating()) {
             core.evict(Long.MAX_VALUE);
         }
-        long now = core.cachedBytes();
+        long now = core.cachedHeapBytes();
         Long before = now > 0 ? held.put(core, now) : held.remove(core);
         changed(now - (before == null ? 0 : before));
     }
@@ -47,12 +50,15 @@ final class EntryCacheEvictor {
 
     /** Evicts entries above the limit. Called at the end of each iteration. */
     void shrink() {
-        for (Iterator<Map.Entry<RaftCore, Long>> each = held.entrySet().iterator();
-                bytes > maxBytes && each.hasNext(); ) {
+        // Each loop gives up its share of what the lender wants back.
+        long all = total.get();
+        long lent = all == 0 ? 0 : lender.allowedEntryBytes();
+        long most = Math.min(maxBytes, all <= lent ? bytes : (long) ((double) bytes * lent / all));
+        for (Iterator<Map.Entry<RaftCore, Long>> each = held.entrySet().iterator(); bytes > most && each.hasNext(); ) {
             Map.Entry<RaftCore, Long> eldest = each.next();
             RaftCore core = eldest.getKey();
-            core.evict(bytes - maxBytes);
-            long left = core.cachedBytes();
+            core.evict(bytes - most);
+            long left = core.cachedHeapBytes();
             changed(left - eldest.getValue());
             if (left == 0) {
                 each.remove();
@@ -63,7 +69,10 @@ final class EntryCacheEvictor {
     }
 
     private void changed(long difference) {
-        bytes += difference;
-        total.addAndGet(difference);
+        if (difference != 0) {
+            bytes += difference;
+            total.addAndGet(difference);
+            lender.countEntries(difference);
+        }
     }
 }

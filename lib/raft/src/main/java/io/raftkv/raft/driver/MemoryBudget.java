@@ -1,5 +1,6 @@
 package io.raftkv.raft.driver;
 
+import io.raftkv.raft.MemoryLender;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -8,15 +9,17 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class MemoryBudget {
     private final long maxBytes;
+    private final MemoryLender lender;
     private final AtomicLong held = new AtomicLong();
 
-    MemoryBudget(long maxBytes) {
+    MemoryBudget(long maxBytes, MemoryLender lender) {
+        this.lender = lender;
         this.maxBytes = maxBytes;
     }
 
     /** Takes {@code bytes} from the budget if it has that many. The caller gives them back later. */
     boolean take(long bytes) {
-        if (held.addAndGet(bytes) <= maxBytes) {
+        if (held.addAndGet(bytes) <= maxBytes && !lender.isPaused() && lender.tryBorrow(bytes)) {
             return true;
         }
         held.addAndGet(-bytes);
@@ -24,6 +27,7 @@ final class MemoryBudget {
     }
 
     void giveBack(long bytes) {
+        lender.giveBack(bytes);
         held.addAndGet(-bytes);
     }
 

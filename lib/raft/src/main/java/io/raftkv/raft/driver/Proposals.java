@@ -108,7 +108,7 @@ final class Proposals {
             return noSpace;
         }
         if (!budget.take(bytes)) {
-            return new RaftException.Busy("the groups of this server have too many pending commands", 100);
+            return new RaftException.Busy("this server has no memory for further pending commands", 100);
         }
         pendingBytes.addAndGet(bytes);
         return null;

@@ -107,7 +107,7 @@ public final class RaftNode implements AutoCloseable {
                 handshake,
                 liveness,
                 new PeerClocks(first),
-                new MemoryBudget(raft.maxHeldBytes),
+                new MemoryBudget(raft.maxHeldBytes, options.lender()),
                 shortages,
                 // One replica can read from disk while each event loop applies the entries of another replica.
                 new ReplayPermits(options.loops().size() + 1),
@@ -121,7 +121,7 @@ public final class RaftNode implements AutoCloseable {
                     loop,
                     new LogWrites(log, loop),
                     new OutboundMessages(loop, handshake, raft.maxPeerQueueBytes),
-                    new EntryCacheEvictor(raft.maxCachedBytes / options.loops().size(), cachedBytes),
+                    new EntryCacheEvictor(raft.maxCachedBytes / options.loops().size(), cachedBytes, options.lender()),
                     () -> {
                         trimmer.trimIfTooLong();
                         shortages.check();

@@ -1,6 +1,7 @@
 package io.raftkv.raft.driver;
 
 import io.raftkv.raft.EventLoop;
+import io.raftkv.raft.MemoryLender;
 import io.raftkv.raft.MemoryState;
 import io.raftkv.raft.RaftMetrics;
 import io.raftkv.raft.RaftOptions;
@@ -32,6 +33,7 @@ import java.util.function.Supplier;
  * @param observer receives all events, for tests
  * @param metrics receives counters and timings. Exceptions from it are logged once and ignored
  * @param memory returns the memory state of this server. Called with each acknowledgement, so it must be cheap
+ * @param lender lends the memory for commands and entries
  * @param onInvited receives replicas that a leader has added and that are not open here
  * @param onFailure called once if the node must stop, because the disk failed or memory is exhausted. The node sends no
  *     more replies, and the process should end. Called on the thread that has failed, which can be an event loop
@@ -53,6 +55,7 @@ public record RaftNodeOptions(
         RaftObserver observer,
         RaftMetrics metrics,
         Supplier<MemoryState> memory,
+        MemoryLender lender,
         OnInvited onInvited,
         Consumer<Throwable> onFailure) {
     /** Receives replicas that should be opened. */

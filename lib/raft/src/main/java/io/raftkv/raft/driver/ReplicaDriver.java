@@ -101,7 +101,7 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
             return;
         }
         parts.missingLeader.received(from);
-        Message accepted = parts.disk.accepted(message);
+        Message accepted = parts.disk.accepted(parts.admission.accepted(message));
         if (accepted != null) {
             replica.input(new Input.Receive(from, accepted));
         }

@@ -27,6 +27,7 @@ final class ReplicaParts {
     // Requests.
     final ClusterClock clock;
     final LowDiskSpace disk;
+    final EntryAdmission admission;
     final Proposals proposals;
     final Reads reads;
     final PendingMemberChanges memberChanges;
@@ -98,6 +99,8 @@ final class ReplicaParts {
                     step.accept(new Input.SnapshotReceived(from, snapshot.meta()));
                     replica.wake();
                 }));
+        this.admission =
+                new EntryAdmission(replica.core(), node.log(), node.options().lender(), node.raft());
         this.fetcher = new EntryFetcher(replica, node.log(), node.options().readExecutor(), snapshots.sendThrottle());
         this.memory = new MemberMemory(replica, node.options().memory(), electionMaxMs);
         this.transfer =

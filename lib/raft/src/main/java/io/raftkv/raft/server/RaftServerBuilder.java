@@ -2,6 +2,7 @@ package io.raftkv.raft.server;
 
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.EventLoop;
+import io.raftkv.raft.MemoryLender;
 import io.raftkv.raft.MemoryState;
 import io.raftkv.raft.RaftMetrics;
 import io.raftkv.raft.RaftOptions;
@@ -28,6 +29,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedSet;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -68,6 +70,7 @@ public final class RaftServerBuilder {
     private OnDamage onDamage = OnDamage.RECOVER;
     private boolean replacesLostFolder;
     private RaftMetrics metrics = RaftMetrics.NONE;
+    private MemoryLender lender = MemoryLender.UNLIMITED;
     private Supplier<MemoryState> memory = () -> MemoryState.FREE;
     private OnInvited onInvited = (groupId, replica) -> {};
     private Consumer<Throwable> onFailure = failure -> {};
@@ -257,6 +260,12 @@ public final class RaftServerBuilder {
         return this;
     }
 
+    /** Sets the source of the memory for commands and log entries. Default: only the limits of {@link RaftOptions} apply. */
+    public RaftServerBuilder memoryLender(MemoryLender value) {
+        lender = Objects.requireNonNull(value, "lender");
+        return this;
+    }
+
     /** Sets the listener for replicas that a leader has added on this server and that are not open yet. */
     public RaftServerBuilder onInvited(OnInvited value) {
         onInvited = value;
@@ -365,6 +374,7 @@ public final class RaftServerBuilder {
                 RaftObserver.NONE,
                 metrics,
                 memory,
+                lender,
                 onInvited,
                 onFailure)));
         return new RaftServer(id, port, peers, initialConfiguration(id), node, resources);

@@ -139,7 +139,8 @@ final class MessageCodec {
         }
         Bytes bytes = Bytes.wrap(in.array(), in.arrayOffset() + in.position(), length);
         in.position(in.position() + length);
-        return bytes;
+        // A small entry that stays in memory must not keep a large frame there.
+        return length < in.capacity() - in.capacity() / 8 ? bytes.compact() : bytes;
     }
 
     private static SnapshotMeta readMeta(ByteBuffer in) {

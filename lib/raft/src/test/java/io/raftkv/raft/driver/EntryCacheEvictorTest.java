@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Configuration;
+import io.raftkv.raft.MemoryLender;
 import io.raftkv.raft.RaftOptions;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.core.Effect;
@@ -24,7 +25,7 @@ class EntryCacheEvictorTest {
     private static final long GROUP_BYTES = (long) ENTRIES * BODY.length();
 
     private final AtomicLong total = new AtomicLong();
-    private final EntryCacheEvictor caches = new EntryCacheEvictor(3 * GROUP_BYTES, total);
+    private final EntryCacheEvictor caches = new EntryCacheEvictor(3 * GROUP_BYTES, total, MemoryLender.UNLIMITED);
 
     /** Returns a follower with some entries, all committed and on disk. */
     private static RaftCore follower(long group, long applied) {

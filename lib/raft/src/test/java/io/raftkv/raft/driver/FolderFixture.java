@@ -3,6 +3,7 @@ package io.raftkv.raft.driver;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.EntryInfo;
+import io.raftkv.raft.MemoryLender;
 import io.raftkv.raft.MemoryState;
 import io.raftkv.raft.RaftMetrics;
 import io.raftkv.raft.RaftOptions;
@@ -103,6 +104,7 @@ final class FolderFixture {
                 RaftObserver.NONE,
                 RaftMetrics.NONE,
                 () -> MemoryState.FREE,
+                MemoryLender.UNLIMITED,
                 (groupId, replica) -> {},
                 failure -> {});
     }

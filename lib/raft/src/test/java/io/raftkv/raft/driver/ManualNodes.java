@@ -5,6 +5,7 @@ import io.raftkv.raft.Completion;
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.EventLoop;
+import io.raftkv.raft.MemoryLender;
 import io.raftkv.raft.MemoryState;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
@@ -206,6 +207,7 @@ final class ManualNodes {
                     observer,
                     RaftMetrics.NONE,
                     () -> memory.getOrDefault(id, MemoryState.FREE),
+                    MemoryLender.UNLIMITED,
                     (groupId, replica) -> {},
                     failure -> {
                         if (!dead) {

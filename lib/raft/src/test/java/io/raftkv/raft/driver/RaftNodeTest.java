@@ -11,6 +11,7 @@ import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.EntryInfo;
+import io.raftkv.raft.MemoryLender;
 import io.raftkv.raft.MemoryState;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
@@ -163,6 +164,7 @@ class RaftNodeTest {
                     RaftObserver.NONE,
                     RaftMetrics.NONE,
                     () -> MemoryState.FREE,
+                    MemoryLender.UNLIMITED,
                     (groupId, replica) -> invited.add(replica),
                     failure -> failures.add(failure)));
             group = node.openGroup(GROUP, new ReplicaId(id, 1), genesis, sum);

@@ -2,6 +2,7 @@ package io.raftkv.raft.sim.careless;
 
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.GroupFailure;
+import io.raftkv.raft.MemoryLender;
 import io.raftkv.raft.MemoryState;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.RaftMetrics;
@@ -89,6 +90,7 @@ final class CarelessHost {
                     mischief("memory", 0.05);
                     return MemoryState.FREE;
                 },
+                MemoryLender.UNLIMITED,
                 (groupId, replica) -> mischief("onInvited", 0.5),
                 failure -> ledger.check(false, process + " has stopped: " + failure)));
         // Later, so that leaders invite the replica meanwhile.

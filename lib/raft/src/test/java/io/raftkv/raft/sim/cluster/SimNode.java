@@ -5,6 +5,7 @@ import io.raftkv.raft.GroupFailure;
 import io.raftkv.raft.GroupStatus;
 import io.raftkv.raft.GroupStatus.Role;
 import io.raftkv.raft.MembershipGoal;
+import io.raftkv.raft.MemoryLender;
 import io.raftkv.raft.MemoryState;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
@@ -145,6 +146,7 @@ public final class SimNode {
                 new Observer(),
                 RaftMetrics.NONE,
                 () -> MemoryState.FREE,
+                MemoryLender.UNLIMITED,
                 this::invited,
                 this::failed));
         for (long group : cluster.groups()) {

@@ -1,0 +1,121 @@
+package io.raftkv.kvserver.resources;
+
+import io.raftkv.kvserver.engine.HeapRoom;
+import io.raftkv.kvserver.engine.NoRoomException;
+import io.raftkv.ledger.Claim;
+import io.raftkv.ledger.Tab;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/**
+ * The part of the accounts that one state of a replica has. A received snapshot is a new state.
+ *
+ * <p>Threads: any.
+ */
+public final class ReplicaRoom implements HeapRoom, AutoCloseable {
+    /** The pages that the short commands of one entry can copy. */
+    private static final long ENTRY_COPY_BYTES = 16 << 20;
+    /** A reader may never begin, because its snapshot has failed. The replica then continues, and is closed if it does not fit. */
+    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private final ServerMemory memory;
+    private final BooleanSupplier mayWait;
+    private final Tab data;
+    private final Tab freeSlots;
+    private final Tab oldPages;
+    private final Tab rest;
+    private final Tab longWrite;
+    /** How long commands have waited for the present readers. */
+    private long waitedNanos;
+
+    private boolean isClosed;
+
+    /** @param mayWait whether the thread of the engine serves nothing else now */
+    public ReplicaRoom(ServerMemory memory, BooleanSupplier mayWait) {
+        this.memory = memory;
+        this.mayWait = mayWait;
+        this.data = memory.data.tab();
+        this.freeSlots = memory.freeSlots.tab();
+        this.oldPages = memory.oldPages.tab();
+        this.rest = memory.data.tab();
+        this.longWrite = memory.longWrites.tab();
+    }
+
+    @Override
+    public synchronized void count(long dataBytes, long freeSlotBytes, long passingBytes) {
+        if (!isClosed) {
+            data.set(dataBytes);
+            freeSlots.set(freeSlotBytes);
+            oldPages.set(passingBytes);
+        }
+    }
+
+    /** States the size of what the replica keeps outside its engine, such as sessions and scripts. */
+    public synchronized void countRest(long bytes) {
+        rest.set(isClosed ? 0 : bytes);
+    }
+
+    /**
+     * States what the present long write has outside the engine.
+     *
+     * @throws NoRoomException if the heap lacks that
+     */
+    public synchronized void countLongWrite(long bytes) {
+        boolean grows = bytes > longWrite.bytes();
+        longWrite.set(isClosed ? 0 : bytes);
+        if (grows) {
+            grew();
+        }
+    }
+
+    @Override
+    public boolean isShort() {
+        return memory.isShort();
+    }
+
+    /** Returns whether the next entry may have to wait for the readers of a frozen state. */
+    public boolean isNearlyUsedUp() {
+        return memory.ledger().freeBytes() < ENTRY_COPY_BYTES;
+    }
+
+    @Override
+    public synchronized boolean awaitReader() {
+        if (memory.ledger().freeBytes() >= 0 || isClosed || waitedNanos > PATIENCE_NANOS || !mayWait.getAsBoolean()) {
+            return false;
+        }
+        try {
+            // Other accounts may free memory too, and do not report that.
+            TimeUnit.NANOSECONDS.timedWait(this, Claim.POLL_NANOS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+        waitedNanos += Claim.POLL_NANOS;
+        return true;
+    }
+
+    @Override
+    public synchronized void readerEnded() {
+        waitedNanos = 0;
+        notifyAll();
+    }
+
+    @Override
+    public synchronized void grew() {
+        long left = memory.bytesUntilClosing();
+        if (left < 0) {
+            long own = data.bytes() + freeSlots.bytes() + oldPages.bytes() + rest.bytes() + longWrite.bytes();
+            throw new NoRoomException(own, own + left);
+        }
+    }
+
+    /** Returns all memory to the ledger, because the state is dropped. */
+    @Override
+    public synchronized void close() {
+        count(0, 0, 0);
+        rest.set(0);
+        longWrite.set(0);
+        isClosed = true;
+        notifyAll();
+    }
+}

@@ -1,0 +1,140 @@
+package io.raftkv.kvserver.service;
+
+import io.raftkv.kvserver.command.RequestSize;
+import io.raftkv.kvserver.command.script.Scripts;
+import io.raftkv.kvserver.pubsub.PubSub;
+import io.raftkv.kvserver.resources.ServerMemory;
+import io.raftkv.kvserver.route.ClientState;
+import io.raftkv.kvserver.route.Transaction;
+import io.raftkv.ledger.Account;
+import io.raftkv.ledger.Claim;
+import io.raftkv.resp.CommandHandler;
+import io.raftkv.resp.CommandSpec;
+import io.raftkv.resp.ForwardedReply;
+import io.raftkv.resp.Reply;
+import io.raftkv.resp.RespConnection;
+import io.raftkv.resp.RespValue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets a command wait until the ledger has room for what the server keeps of it: queued commands, watched keys, subscriptions, scripts, and the
+ * copies of a transaction that is executed. The connection executes nothing else meanwhile.
+ *
+ * <p>Threads: the loops of the connections.
+ */
+final class MemoryGate implements CommandHandler {
+    /** The encoded transaction, its entry, the arguments of the replica, and the new values. */
+    private static final int COPIES_OF_TRANSACTION = 4;
+    /** Shorter commands and transactions are as cheap as the request itself. */
+    private static final int FREE_BYTES = 4 << 10;
+
+    private final ServerMemory memory;
+    private final IntSupplier replicas;
+    private final CommandHandler next;
+
+    /** @param isKept whether the memory stays taken until the reply; otherwise the command counts what it keeps */
+    private record Need(Account account, long bytes, boolean isKept) {}
+
+    /** @param replicas returns the number of shards on this server */
+    MemoryGate(ServerMemory memory, IntSupplier replicas, CommandHandler next) {
+        this.memory = memory;
+        this.replicas = replicas;
+        this.next = next;
+    }
+
+    @Override
+    public void command(RespConnection connection, byte[][] args, Reply reply) {
+        Need need = needOf(ClientState.of(connection).transaction, args);
+        if (need == null) {
+            next.command(connection, args, reply);
+        } else if (need.account.tryTake(need.bytes)) {
+            execute(need, args, reply);
+        } else {
+            connection.pauseInput();
+            await(need, need.account.claim(need.bytes, System.nanoTime()), args, reply);
+        }
+    }
+
+    private @Nullable Need needOf(@Nullable Transaction transaction, byte[][] args) {
+        if (transaction == null && !mayKeepMemory(args[0])) {
+            return null;
+        }
+        String name = CommandSpec.lowerCase(args[0]);
+        if (transaction != null && name.equals("exec")) {
+            long bytes = transaction.total.bytes() * COPIES_OF_TRANSACTION
+                    + transaction.heapBytes
+                    - transaction.total.bytes();
+            return bytes <= FREE_BYTES || transaction.isBroken ? null : new Need(memory.heldRequests, bytes, true);
+        }
+        RequestSize size = RequestSize.of(args);
+        if (transaction != null) {
+            boolean isQueued = TransactionCommands.isQueued(name) && !transaction.isBroken;
+            return isQueued ? new Need(memory.transactions, size.heapBytes(), false) : null;
+        }
+        return switch (name) {
+            case "watch" ->
+                new Need(
+                        memory.transactions,
+                        size.bytes() + TransactionCommands.WATCHED_BYTES * size.arguments(),
+                        false);
+            case "subscribe", "psubscribe", "ssubscribe" ->
+                new Need(memory.subscriptions, size.bytes() + PubSub.NAME_BYTES * size.arguments(), false);
+            case "script", "function" -> {
+                // Each shard stores the text.
+                boolean stores =
+                        args.length > 2 && CommandSpec.lowerCase(args[1]).matches("load|restore");
+                long bytes = replicas.getAsInt() * Scripts.heapBytes(size.bytes(), 1);
+                yield stores ? new Need(memory.heldRequests, bytes, true) : null;
+            }
+            default -> null;
+        };
+    }
+
+    /** A quick test for all other commands, by the length and the first letter of the name. */
+    private static boolean mayKeepMemory(byte[] name) {
+        int first = name.length < "watch".length() ? 0 : name[0] | 0x20;
+        return first == 'w' || first == 's' || first == 'p' || first == 'f';
+    }
+
+    private void await(Need need, Claim claim, byte[][] args, Reply reply) {
+        RespConnection connection = reply.connection();
+        if (ClientState.of(connection).isClosed) {
+            claim.cancel();
+            reply.nil();
+            return;
+        }
+        Claim.Outcome outcome = claim.poll(System.nanoTime());
+        if (outcome == Claim.Outcome.WAITING) {
+            connection
+                    .eventLoop()
+                    .schedule(() -> await(need, claim, args, reply), Claim.POLL_NANOS, TimeUnit.NANOSECONDS);
+            return;
+        }
+        try {
+            if (outcome == Claim.Outcome.GRANTED) {
+                execute(need, args, reply);
+            } else {
+                TransactionCommands.refuse(connection, args[0], "OOM " + claim.refusal(), reply);
+            }
+        } finally {
+            connection.resumeInput();
+        }
+    }
+
+    private void execute(Need need, byte[][] args, Reply reply) {
+        if (!need.isKept) {
+            need.account.release(need.bytes);
+            next.command(reply.connection(), args, reply);
+            return;
+        }
+        next.command(reply.connection(), args, new ForwardedReply(reply) {
+            @Override
+            public void send(RespValue value) {
+                need.account.release(need.bytes);
+                reply.send(value);
+            }
+        });
+    }
+}

@@ -1,0 +1,68 @@
+package io.raftkv.admin;
+
+import io.raftkv.ledger.Account;
+import io.raftkv.ledger.Ledger;
+import io.raftkv.raft.MemoryLender;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Lends memory of the ledger to the Raft server of a process.
+ *
+ * <p>Threads: any.
+ */
+public final class LedgerLender implements MemoryLender {
+    private static final int GUARANTEED_BYTES = 512 << 10;
+    /** An entry, the arguments of its commands, and the data that they add. */
+    private static final int COPIES_OF_ENTRY = 3;
+
+    private final Account proposals;
+    private final Account entries;
+    private final BooleanSupplier isPaused;
+
+    public LedgerLender(Ledger ledger) {
+        this(ledger, () -> false);
+    }
+
+    /** @param isPaused see {@link #isPaused} */
+    public LedgerLender(Ledger ledger, BooleanSupplier isPaused) {
+        this.entries = ledger.open("log-entries", Account.Kind.CACHE, GUARANTEED_BYTES);
+        this.proposals = ledger.open("proposals", Account.Kind.PASSING, GUARANTEED_BYTES);
+        this.isPaused = isPaused;
+    }
+
+    /** The command exists already, and its client has reserved its copies. So one command may pass the guarantee, whatever its size is. */
+    @Override
+    public boolean tryBorrow(long bytes) {
+        if (proposals.usedBytes() < GUARANTEED_BYTES) {
+            proposals.add(bytes);
+            return true;
+        }
+        return proposals.tryTake(bytes);
+    }
+
+    @Override
+    public void giveBack(long bytes) {
+        proposals.release(bytes);
+    }
+
+    @Override
+    public void countEntries(long bytes) {
+        entries.add(bytes);
+    }
+
+    @Override
+    public long allowedEntryBytes() {
+        return entries.allowedBytes();
+    }
+
+    @Override
+    public boolean hasRoomForEntries(long bytes) {
+        return entries.usedBytes() + bytes <= GUARANTEED_BYTES
+                || COPIES_OF_ENTRY * bytes <= entries.ledger().freeBytes() / 2;
+    }
+
+    @Override
+    public boolean isPaused() {
+        return isPaused.getAsBoolean();
+    }
+}

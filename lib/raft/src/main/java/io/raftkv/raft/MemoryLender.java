@@ -1,0 +1,44 @@
+package io.raftkv.raft;
+
+/**
+ * Lends the memory of the embedding program to a server, for commands and log entries. So the program can share one heap between Raft and its
+ * own needs. The limits of {@link RaftOptions} apply as well.
+ *
+ * <p>A leader refuses proposals that get no memory. A follower accepts no further entries while it has a backlog. Elections, heartbeats and
+ * reads need no memory, and a committed entry is applied in any case.
+ *
+ * <p>Threads: any, also the event loops. All methods must be cheap, and must not throw.
+ */
+public interface MemoryLender {
+    /** Always has memory. */
+    MemoryLender UNLIMITED = new MemoryLender() {};
+
+    /** Reserves memory for a command, from its submission until it is applied. If this returns false, the proposal fails as busy. */
+    default boolean tryBorrow(long bytes) {
+        return true;
+    }
+
+    /** Returns memory of {@link #tryBorrow}. */
+    default void giveBack(long bytes) {}
+
+    /** Counts the log entries in memory, which have grown by so many bytes, or shrunk if the number is negative. */
+    default void countEntries(long bytes) {}
+
+    /** Returns how much memory the entries may keep now. Above it, the server drops those that it can read from the disk again. */
+    default long allowedEntryBytes() {
+        return Long.MAX_VALUE;
+    }
+
+    /** Returns whether there is room for further entries from a leader. */
+    default boolean hasRoomForEntries(long bytes) {
+        return true;
+    }
+
+    /**
+     * Returns whether all commands must wait, also at followers. That state must end without any further command, as when a snapshot ends and
+     * releases its frozen state.
+     */
+    default boolean isPaused() {
+        return false;
+    }
+}
