@@ -2,6 +2,7 @@ package io.raftkv.kvserver.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftkv.testkit.LargeCommand;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -37,7 +38,7 @@ final class LargeClient implements AutoCloseable {
     /** Creates the shared values. */
     void fill(List<LargeCommand> lines) throws IOException {
         for (LargeCommand line : lines) {
-            for (byte[][] command : line.expand(LargeCommand.SIZE, 10_000, this::dump)) {
+            for (byte[][] command : line.expand(line.size(), 10_000, this::dump)) {
                 RawReply reply = client.exchange(List.<byte[][]>of(command)).get(0);
                 assertThat(reply.isError()).as("%s: %s", line.text(), reply).isFalse();
             }

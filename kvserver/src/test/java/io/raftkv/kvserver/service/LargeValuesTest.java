@@ -8,6 +8,7 @@ import io.raftkv.kvserver.rocksdb.ShardStores;
 import io.raftkv.kvserver.service.LargeClient.Call;
 import io.raftkv.kvserver.service.LargeClient.Outcome;
 import io.raftkv.protocol.KvCommands;
+import io.raftkv.testkit.LargeCommand;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -66,7 +67,7 @@ class LargeValuesTest {
     }
 
     private final List<List<LargeCommand>> blocks =
-            LargeCommand.parseAll(RedisDifferenceTest.resource("/large-commands.txt"));
+            LargeCommand.parseAll(RedisDifferenceTest.resource("/large-commands.txt"), Integer.getInteger("large.size", 150_000));
     private final List<LargeCommand> values = blocks.get(0);
     private final List<List<LargeCommand>> cases = blocks.subList(1, blocks.size());
 
@@ -165,10 +166,10 @@ class LargeValuesTest {
     private void compare(
             String name, List<LargeCommand> lines, Wrapping wrapping, LargeClient redis, LargeClient raftkv)
             throws Exception {
-        int perCommand = wrapping == Wrapping.SCRIPT ? LargeClient.REPETITIONS_IN_SCRIPTS : LargeCommand.REPETITIONS;
         List<Call> calls = new ArrayList<>();
         for (LargeCommand line : lines) {
-            line.expand(LargeCommand.REPETITIONS, perCommand, raftkv::dump)
+            int perCommand = wrapping == Wrapping.SCRIPT ? LargeClient.REPETITIONS_IN_SCRIPTS : line.repetitions();
+            line.expand(line.repetitions(), perCommand, raftkv::dump)
                     .forEach(args -> calls.add(new Call(line, args)));
         }
         Future<Outcome> ofRedis = background.submit(() -> redis.run(calls, wrapping));

@@ -1,5 +1,6 @@
-package io.raftkv.kvserver.service;
+package io.raftkv.testkit;
 
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -16,31 +17,31 @@ import java.util.stream.Stream;
  * A line of {@code large-commands.txt}, whose first lines explain its form.
  *
  * @param text the line without its marks
+ * @param size the {@code n} of the file
  */
-record LargeCommand(String text, Set<String> marks) {
-    /** The {@code n} of the file. */
-    static final int SIZE = Integer.getInteger("large.size", 150_000);
-
-    /** The {@code m} of the file. */
-    static final int REPETITIONS = SIZE / 10;
-
+public record LargeCommand(String text, Set<String> marks, int size) {
     private static final Pattern WORD = Pattern.compile("\"[^\"]*\"|[()]|[^ ()]+");
     private static final Pattern LAST_OPERATION = Pattern.compile("(.+)([-+*/%])(\\w+)");
     private static final Pattern NUMBER = Pattern.compile("(.*)<(.+)>(.*)");
 
     /** Returns the blocks of a file. */
-    static List<List<LargeCommand>> parseAll(String file) {
+    public static List<List<LargeCommand>> parseAll(String file, int size) {
         return Stream.of(file.replaceAll("(?m)^#.*\n", "").strip().split("\n\n+"))
-                .map(block -> block.lines().map(LargeCommand::parse).toList())
+                .map(block -> block.lines().map(line -> parse(line, size)).toList())
                 .toList();
     }
 
-    private static LargeCommand parse(String line) {
+    private static LargeCommand parse(String line, int size) {
         String[] halves = line.split(" ~~ ", 2);
-        return new LargeCommand(halves[0], halves.length == 1 ? Set.of() : Set.of(halves[1].split(" ")));
+        return new LargeCommand(halves[0], halves.length == 1 ? Set.of() : Set.of(halves[1].split(" ")), size);
     }
 
-    String name() {
+    /** Returns the {@code m} of the file. */
+    public int repetitions() {
+        return size / 10;
+    }
+
+    public String name() {
         return text.replaceAll(" .*", "").toLowerCase(Locale.ROOT);
     }
 
@@ -51,7 +52,7 @@ record LargeCommand(String text, Set<String> marks) {
      * @param perCommand the most repetitions in one command
      * @param dump returns the dump of a key
      */
-    List<byte[][]> expand(int repetitions, int perCommand, UnaryOperator<String> dump) {
+    public List<byte[][]> expand(int repetitions, int perCommand, UnaryOperator<String> dump) {
         List<String> tokens =
                 WORD.matcher(text).results().map(MatchResult::group).toList();
         List<IntFunction<String>> words =
@@ -66,7 +67,7 @@ record LargeCommand(String text, Set<String> marks) {
             int count = Math.min(perCommand, repetitions - from);
             List<byte[]> args = arguments(words.subList(0, open), 0, 1);
             if (tokens.get(open - 1).equals("%")) {
-                args.set(open - 1, CommandGrammar.bytes(Integer.toString(count)));
+                args.set(open - 1, Integer.toString(count).getBytes(StandardCharsets.ISO_8859_1));
             }
             args.addAll(arguments(words.subList(open + 1, close), from, from + count));
             args.addAll(arguments(words.subList(close + 1, words.size()), 0, 1));
@@ -79,13 +80,13 @@ record LargeCommand(String text, Set<String> marks) {
         List<byte[]> args = new ArrayList<>();
         for (int i = from; i < to; i++) {
             for (IntFunction<String> word : words) {
-                args.add(CommandGrammar.bytes(word.apply(i)));
+                args.add(word.apply(i).getBytes(StandardCharsets.ISO_8859_1));
             }
         }
         return args;
     }
 
-    private static IntFunction<String> word(String token, UnaryOperator<String> dump) {
+    private IntFunction<String> word(String token, UnaryOperator<String> dump) {
         String word = token.replace("@", "{1}");
         Matcher number = NUMBER.matcher(word);
         if (word.startsWith("\"")) {
@@ -103,13 +104,13 @@ record LargeCommand(String text, Set<String> marks) {
                 : i -> before + value.applyAsLong(i) + after;
     }
 
-    private static IntToLongFunction number(String formula) {
+    private IntToLongFunction number(String formula) {
         Matcher operation = LAST_OPERATION.matcher(formula);
         if (!operation.matches()) {
             return switch (formula) {
                 case "i" -> i -> i;
-                case "n" -> i -> SIZE;
-                case "m" -> i -> REPETITIONS;
+                case "n" -> i -> size;
+                case "m" -> i -> repetitions();
                 default -> {
                     long constant = Long.parseLong(formula);
                     yield i -> constant;

@@ -1,0 +1,95 @@
+package io.raftkv.cli.it.pressure;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** Compares the ledger of a quiet server with its live heap. */
+final class Audit {
+    private static final String ACCOUNT = "mem_account_";
+    /** A difference counts once the figures have not changed for so long. Snapshots, moves and tidying may still run after a load. */
+    private static final Duration STABLE = Duration.ofSeconds(5);
+
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final int HISTOGRAM_LINES = 18;
+
+    private Audit() {}
+
+    /**
+     * The bytes of a server at about one moment.
+     *
+     * @param histogram the classes whose objects take most of the heap
+     */
+    private record Figures(Map<String, Long> accounts, long live, String histogram) {
+        long counted() {
+            return accounts.values().stream().mapToLong(Long::longValue).sum() - accounts.get("unknown");
+        }
+
+        /** The accounts of clients also count reservations, and buffers outside the heap. */
+        long surelyInHeap() {
+            return counted() - accounts.getOrDefault("clients", 0L) - accounts.getOrDefault("plain-clients", 0L);
+        }
+
+        boolean agree() {
+            return counted() >= live - live / 10 && surelyInHeap() <= live + live / 10;
+        }
+
+        boolean areNear(Figures other) {
+            return Math.abs(live - other.live) + Math.abs(counted() - other.counted()) < live / 50;
+        }
+    }
+
+    /** Returns the difference of more than a tenth, if there is one. Fails if an account has no {@link User}. */
+    static Optional<String> difference(Cluster cluster, int server) throws IOException, InterruptedException {
+        Map<String, Long> accounts = accounts(server);
+        if (accounts.isEmpty() && Cluster.isOtherBuild()) {
+            return Optional.empty();
+        }
+        assertThat(accounts).containsKey("unknown");
+        assertThat(accounts.keySet())
+                .as("each account needs a user that presses it")
+                .filteredOn(name -> !List.of("unknown", "base").contains(name))
+                .isSubsetOf(User.pressedAccounts());
+        long start = System.nanoTime();
+        long stableSince = start;
+        Figures stable = measure(cluster, server);
+        for (Figures now = stable; !now.agree(); now = measure(cluster, server)) {
+            long time = System.nanoTime();
+            if (!now.areNear(stable)) {
+                stable = now;
+                stableSince = time;
+            }
+            if (time - stableSince > STABLE.toNanos() || time - start > PATIENCE.toNanos()) {
+                return Optional.of("the ledger of port %d has %,d bytes (%,d without clients), but the live heap has %,d%n%s%n%s"
+                        .formatted(server, now.counted(), now.surelyInHeap(), now.live, now.accounts, now.histogram));
+            }
+            Thread.sleep(300); // Leaves the server time for its work between two full collections.
+        }
+        return Optional.empty();
+    }
+
+    private static Figures measure(Cluster cluster, int server) throws IOException, InterruptedException {
+        // The histogram begins with a full collection. Its last line is "Total <objects> <bytes>".
+        String histogram = cluster.jcmd(server, "GC.class_histogram").strip();
+        return new Figures(
+                accounts(server),
+                Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1)),
+                histogram.lines().skip(1).limit(HISTOGRAM_LINES).collect(Collectors.joining("\n")));
+    }
+
+    private static Map<String, Long> accounts(int server) throws IOException {
+        Map<String, Long> accounts = new TreeMap<>();
+        Cluster.info(server, "memory").forEach((field, value) -> {
+            if (field.startsWith(ACCOUNT)) {
+                accounts.put(field.substring(ACCOUNT.length()).replace('_', '-'), Long.parseLong(value));
+            }
+        });
+        return accounts;
+    }
+}

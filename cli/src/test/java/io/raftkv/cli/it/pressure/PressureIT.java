@@ -1,0 +1,102 @@
+package io.raftkv.cli.it.pressure;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Lets several {@linkplain User users of memory} work on full servers at once. A seed picks the users and the {@link Setup}, but does not fix
+ * the timing of the processes.
+ *
+ * <ul>
+ *   <li>{@code -Dpressure.seeds=0..199} selects the seeds.
+ *   <li>{@code -Dpressure.users=TRACKING,BACKUP} replaces the users of each seed.
+ *   <li>{@code -Dpressure.seconds=20} lets the users work longer.
+ *   <li>{@code -Dpressure.home=FOLDER} runs another build.
+ * </ul>
+ */
+@Tag("full")
+class PressureIT {
+    private static final String SEEDS = System.getProperty("pressure.seeds", "0..3");
+    private static final String USERS = System.getProperty("pressure.users", "");
+    private static final Duration TIME = Duration.ofSeconds(Integer.getInteger("pressure.seconds", 4));
+
+    @TempDir
+    Path folder;
+
+    @Test
+    void fullServersSurviveTheirUsers() throws IOException, InterruptedException {
+        String[] bounds = SEEDS.split("\\.\\.", 2);
+        int last = Integer.parseInt(bounds[bounds.length - 1]);
+        List<String> failures = new ArrayList<>();
+        int seed = Integer.parseInt(bounds[0]);
+        while (seed <= last) {
+            int lastOfCluster = Math.min(last, seed - seed % Setup.SEEDS + Setup.SEEDS - 1);
+            seed = runOnOneCluster(seed, lastOfCluster, failures) + 1;
+        }
+        assertThat(failures).withFailMessage(() -> String.join("\n", failures)).isEmpty();
+    }
+
+    /** Runs the seeds until one fails. Returns the last seed that has run. */
+    private int runOnOneCluster(int first, int last, List<String> failures) throws IOException, InterruptedException {
+        Setup setup = Setup.of(first);
+        try (Trial trial = new Trial(setup, folder)) {
+            for (int seed = first; seed <= last; seed++) {
+                Set<User> users = usersOf(seed);
+                String title = "seed " + seed + " (" + setup + ") " + users;
+                try {
+                    Trial.Outcome outcome = trial.press(users, seed, TIME);
+                    if (!outcome.differences().isEmpty()) {
+                        throw new AssertionError(String.join("\n", outcome.differences()));
+                    }
+                    System.out.println("passed " + title + ": " + outcome.times());
+                } catch (IOException | RuntimeException | AssertionError e) {
+                    String failure = "FAILED " + title + ": " + e.toString().strip();
+                    failures.add(failure.lines().findFirst().orElseThrow());
+                    System.out.println(failure);
+                    System.out.printf(
+                            "repeat: ./mvnw -pl cli -am verify -Dtest=none -Dsurefire.failIfNoSpecifiedTests=false"
+                                    + " -Dit.test='PressureIT#full*' -Dpressure.seeds=%d..%d%n%s%n",
+                            first, seed, trial.cluster().describe());
+                    return seed;
+                }
+            }
+        }
+        return last;
+    }
+
+    private static Set<User> usersOf(int seed) {
+        return USERS.isEmpty()
+                ? User.of(seed)
+                : Stream.of(USERS.split(",")).map(User::valueOf).collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Plants a fault: the account of the tracked keys counts nothing. */
+    @Test
+    void theBackstopSavesAServerWithAnUncountedAccountAndTheAuditFindsIt() throws IOException, InterruptedException {
+        try (Trial trial = new Trial(Setup.smallCache("-Draftkv.uncounted=tracking"), folder)) {
+            List<String> differences = List.of();
+            try {
+                // The server may have dropped the tracked keys just before the audit.
+                for (int seed = 0; seed < 5 && differences.isEmpty(); seed++) {
+                    differences = trial.press(Set.of(User.TRACKING), seed, TIME).differences();
+                }
+            } catch (IOException | RuntimeException | AssertionError e) {
+                throw new AssertionError(e + "\n" + trial.cluster().describe(), e);
+            }
+            assertThat(differences).isNotEmpty().allSatisfy(difference -> assertThat(difference)
+                    .contains("but the live heap has", "tracking=0"));
+        }
+    }
+}
