@@ -32,6 +32,8 @@ final class CoordinatorRestore implements AutoCloseable {
     private final Uploader coordinator;
     private final boolean replaces;
     private final List<String> kept = new ArrayList<>();
+    /** The policies that were written. */
+    private Map<String, String> policies = Map.of();
 
     /** Throws if the cluster cannot keep this state. Changes nothing. */
     CoordinatorRestore(CoordinatorBackup backup, ClusterServers cluster, boolean replaces) throws IOException {
@@ -58,7 +60,25 @@ final class CoordinatorRestore implements AutoCloseable {
                 "the backup has " + backup + ", and " + why + ". Nothing was changed; --keys-only leaves them out");
     }
 
-    /** Restores everything, and reads it again. Returns one line about the result. */
+    /** Restores the eviction policies. They come before the keys, because they decide which keys a full cluster keeps. */
+    void restorePolicies() throws IOException {
+        Map<String, String> present = CoordinatorBackup.of(coordinator).settings();
+        policies = missing("setting ", savedSettings(true), present);
+        if (!replaces && !policies.isEmpty() && present.keySet().stream().anyMatch(CoordinatorRestore::isPolicy)) {
+            kept.add("the eviction policies");
+            policies = Map.of();
+        }
+        restoreSettings(policies);
+    }
+
+    /** Returns the policies of the backup, or its other settings. */
+    private Map<String, String> savedSettings(boolean arePolicies) {
+        Map<String, String> settings = new TreeMap<>(backup.settings());
+        settings.keySet().removeIf(name -> isPolicy(name) != arePolicies);
+        return settings;
+    }
+
+    /** Restores all the rest, and reads it again. Returns one line about the result. */
     String run() throws IOException {
         CoordinatorBackup before = CoordinatorBackup.of(coordinator);
         raiseCounters();
@@ -66,13 +86,9 @@ final class CoordinatorRestore implements AutoCloseable {
         for (String service : backup.services().keySet()) {
             slots.put(service, restoreSlots(service, slotsOf(before, service)));
         }
-        Map<String, String> settings = missing("setting ", backup.settings(), before.settings());
-        if (!replaces
-                && before.settings().keySet().stream().anyMatch(CoordinatorRestore::isPolicy)
-                && settings.keySet().removeIf(CoordinatorRestore::isPolicy)) {
-            kept.add("the eviction policies");
-        }
+        Map<String, String> settings = missing("setting ", savedSettings(false), before.settings());
         restoreSettings(settings);
+        settings.putAll(policies);
         CoordinatorBackup after = CoordinatorBackup.of(coordinator);
         require(after.settings().entrySet().containsAll(settings.entrySet()), "the settings");
         for (Map.Entry<String, Map<Integer, CoordinatorBackup.Slot>> service : slots.entrySet()) {

@@ -6,7 +6,9 @@ import io.raftkv.cli.ExitCode;
 import io.raftkv.cli.transfer.ClusterServers;
 import io.raftkv.cli.transfer.Keyspace;
 import io.raftkv.cli.transfer.Transfer;
+import io.raftkv.cli.transfer.WriteOrder;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.function.LongUnaryOperator;
 import picocli.CommandLine.Command;
@@ -20,7 +22,8 @@ import picocli.CommandLine.Parameters;
         description = {
             "Write a backup to a cluster, which may have other servers and another number of shards.",
             "All files are checked before anything is written, and compared with the cluster at the end. What exists is kept, so an"
-                    + " interrupted command can be repeated."
+                    + " interrupted command can be repeated.",
+            "Keys that may not be evicted are written first. A cache gets the memory that remains."
         },
         footer = {"", "Example: raftkv restore /backups/monday"})
 public final class RestoreCommand implements Callable<Integer> {
@@ -67,8 +70,14 @@ public final class RestoreCommand implements Callable<Integer> {
                 }
                 keys.check();
                 keys.writeScripts(); // The files of the databases have the same.
-                boolean isSound = databases == null || restore("databases", databases);
-                isSound &= restore("cluster keys", keys);
+                if (coordinator != null) {
+                    coordinator.restorePolicies();
+                }
+                write(
+                        databases == null ? List.of(keys) : List.of(databases, keys),
+                        WriteOrder.of(cluster, backup.settings()));
+                boolean isSound = databases == null || prove("databases", databases);
+                isSound &= prove("cluster keys", keys);
                 if (coordinator != null) {
                     console.out().println("coordinator: " + coordinator.run());
                 }
@@ -81,8 +90,17 @@ public final class RestoreCommand implements Callable<Integer> {
         return new Transfer(console, backup.source(isPlain), new Keyspace(cluster, isPlain, null));
     }
 
-    private boolean restore(String what, Transfer transfer) throws IOException {
-        transfer.write(replaces, Transfer.Change.NONE);
+    /** The keys of both ports share the memory, so each stage covers both. */
+    private void write(List<Transfer> transfers, WriteOrder order) throws IOException {
+        transfers.forEach(transfer -> transfer.setOrder(order));
+        for (WriteOrder.Stage stage : WriteOrder.Stage.values()) {
+            for (Transfer transfer : transfers) {
+                transfer.write(stage, replaces, Transfer.Change.NONE);
+            }
+        }
+    }
+
+    private boolean prove(String what, Transfer transfer) throws IOException {
         boolean isSound = skipsComparison ? transfer.hasSucceeded() : transfer.prove(LongUnaryOperator.identity());
         console.out().println(what + ": " + transfer.summary());
         return isSound;

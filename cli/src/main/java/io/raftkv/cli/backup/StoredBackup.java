@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -68,6 +69,11 @@ record StoredBackup(
         } catch (JsonProcessingException | IllegalArgumentException e) {
             throw new IOException(folder.location(CoordinatorBackup.NAME) + " is damaged: " + e.getMessage(), e);
         }
+    }
+
+    /** Returns the stored settings of the cluster by name. */
+    Map<String, String> settings() {
+        return coordinator == null ? Map.of() : coordinator.settings();
     }
 
     /** Returns the keys of one port. */

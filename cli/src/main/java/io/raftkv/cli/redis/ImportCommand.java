@@ -7,8 +7,10 @@ import io.raftkv.cli.transfer.ClusterServers;
 import io.raftkv.cli.transfer.DatabaseOptions;
 import io.raftkv.cli.transfer.Keyspace;
 import io.raftkv.cli.transfer.Transfer;
+import io.raftkv.cli.transfer.WriteOrder;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -105,7 +107,7 @@ public final class ImportCommand implements Callable<Integer> {
                 return true;
             }
             transfer.writeScripts();
-            return writeKeys(transfer);
+            return writeKeys(transfer, cluster);
         }
     }
 
@@ -133,11 +135,12 @@ public final class ImportCommand implements Callable<Integer> {
             if (replaces) {
                 target.clear(transfer.uploader());
             }
-            return writeKeys(transfer);
+            return writeKeys(transfer, cluster);
         }
     }
 
-    private boolean writeKeys(Transfer transfer) throws IOException {
+    private boolean writeKeys(Transfer transfer, ClusterServers cluster) throws IOException {
+        transfer.setOrder(WriteOrder.of(cluster, Map.of()));
         transfer.write(replaces, Transfer.Change.NONE);
         boolean isSound = skipsComparison ? transfer.hasSucceeded() : transfer.prove(LongUnaryOperator.identity());
         console.out().println(transfer.summary());

@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntUnaryOperator;
 import java.util.function.LongUnaryOperator;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,9 +57,10 @@ public final class Comparison implements AutoCloseable {
      *
      * @param equal the number of keys that are equal
      * @param excused the number of keys that were not compared
+     * @param evicted the number of keys of caches that are missing in the cluster
      * @param first the first differences, or all of them
      */
-    public record Result(long equal, long excused, long different, List<Difference> first) {
+    public record Result(long equal, long excused, long evicted, long different, List<Difference> first) {
         /** Prints some differences. */
         public void print(PrintStream out) {
             first.stream().limit(SHOWN).forEach(out::println);
@@ -157,8 +159,13 @@ public final class Comparison implements AutoCloseable {
      * @param deadlineErrorMs see {@link Source#deadlineErrorMs}
      */
     public Result result(boolean allowsMore, long deadlineErrorMs) throws IOException {
+        return result(allowsMore, deadlineErrorMs, kind -> false);
+    }
+
+    /** @param isCache returns whether such keys may be missing in the cluster */
+    Result result(boolean allowsMore, long deadlineErrorMs, Predicate<Inspection.Kind> isCache) throws IOException {
         long expiredMs = System.currentTimeMillis() + CLOCK_ERROR_MS;
-        long[] counts = new long[3];
+        long[] counts = new long[4];
         List<Difference> first = new ArrayList<>();
         ledger.read((name, notes) -> {
             Ledger.Note source = last(notes, false);
@@ -172,12 +179,18 @@ public final class Comparison implements AutoCloseable {
                 String what = difference(source, cluster, expiredMs, deadlineErrorMs);
                 if (what == null) {
                     counts[0] += source != null && cluster != null && name.database() != FUNCTIONS ? 1 : 0;
+                } else if (source != null
+                        && cluster == null
+                        && name.database() != FUNCTIONS
+                        && isCache.test(
+                                new Inspection.Kind(name.database(), source.deadlineMs() != RdbRecord.NO_DEADLINE))) {
+                    counts[3]++;
                 } else if (++counts[2] <= MAX_KEPT) {
                     first.add(new Difference(name.database(), name.key().array(), what));
                 }
             }
         });
-        return new Result(counts[0], counts[1], counts[2], first);
+        return new Result(counts[0], counts[1], counts[3], counts[2], first);
     }
 
     private Ledger.@Nullable Note last(List<Ledger.Note> notes, boolean isCluster) {

@@ -11,6 +11,7 @@ import io.raftkv.rdb.RdbValue;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -34,6 +35,7 @@ public final class Inspection implements Visitor {
     private final Capacity capacity;
     private final Visitor next;
     private final SortedMap<Integer, Long> keys = new TreeMap<>();
+    private final Set<Kind> kinds = new HashSet<>();
     private final Set<ByteBuffer> scripts = new LinkedHashSet<>();
     private final Set<ByteBuffer> libraries = new LinkedHashSet<>();
     private final SortedSet<String> modules = new TreeSet<>();
@@ -41,6 +43,13 @@ public final class Inspection implements Visitor {
     private long problemCount;
     private boolean isKeyRefused;
     private byte @Nullable [] ownKey;
+
+    /** What an eviction policy distinguishes. */
+    record Kind(int database, boolean hasDeadline) {
+        static Kind of(int database, RdbRecord.Value value) {
+            return new Kind(database, value.deadlineMs() != RdbRecord.NO_DEADLINE);
+        }
+    }
 
     /** @param next receives the content too, and decodes each value */
     Inspection(Capacity capacity, Visitor next) {
@@ -104,6 +113,7 @@ public final class Inspection implements Visitor {
     public void value(int database, RdbRecord.Value value) throws IOException {
         if (value.isFirst()) {
             keys.merge(database, 1L, Long::sum);
+            kinds.add(Kind.of(database, value));
             isKeyRefused = false;
             ownKey = OwnKeys.contain(value.key()) ? value.key() : ownKey;
         }
@@ -185,6 +195,11 @@ public final class Inspection implements Visitor {
     /** Returns the databases that have keys. */
     public Set<Integer> databases() {
         return keys.keySet();
+    }
+
+    /** Returns the kinds of keys that the source has. */
+    Set<Kind> kinds() {
+        return kinds;
     }
 
     long keyCount() {

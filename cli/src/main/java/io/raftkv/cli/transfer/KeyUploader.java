@@ -18,10 +18,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyUploader {
     private static final RespValue EXISTS = RespValue.error("BUSYKEY the key exists");
+    /** The reply to RKV.EXTEND after the temporary key was evicted. */
+    private static final String PARTS_ARE_MISSING = "ERR the earlier parts of the value are missing";
 
     private final Uploader uploader;
     private final int maxArgumentBytes;
     private final boolean replaces;
+    private final boolean isCache;
     private final Listener listener;
 
     /** The reply to the last part of the value whose parts are arriving; null if the value has expired. */
@@ -33,6 +36,8 @@ final class KeyUploader {
         KEPT,
         /** The deadline has passed since the key was saved. */
         EXPIRED,
+        /** The key belongs to a cache, and the cluster had no room for it. */
+        EVICTED,
         FAILED
     }
 
@@ -43,7 +48,9 @@ final class KeyUploader {
         void ended(int database, byte[] key, Outcome outcome, String error);
     }
 
-    KeyUploader(Uploader uploader, int maxArgumentBytes, boolean replaces, Listener listener) {
+    /** @param isCache whether the cluster may evict all of the keys */
+    KeyUploader(Uploader uploader, int maxArgumentBytes, boolean replaces, boolean isCache, Listener listener) {
+        this.isCache = isCache;
         this.uploader = uploader;
         this.maxArgumentBytes = maxArgumentBytes;
         this.replaces = replaces;
@@ -71,12 +78,19 @@ final class KeyUploader {
     private void report(int database, byte[] key, CompletableFuture<RespValue> result) {
         result.thenAccept(reply -> {
             if (reply instanceof RespValue.Error error) {
-                listener.ended(
-                        database, key, error.code().equals("BUSYKEY") ? Outcome.KEPT : Outcome.FAILED, error.message());
+                listener.ended(database, key, outcomeOf(error), error.message());
             } else {
                 listener.ended(database, key, Outcome.STORED, "");
             }
         });
+    }
+
+    private Outcome outcomeOf(RespValue.Error error) {
+        if (error.code().equals("BUSYKEY")) {
+            return Outcome.KEPT;
+        }
+        boolean hadNoRoom = error.code().equals("OOM") || error.message().equals(PARTS_ARE_MISSING);
+        return isCache && hadNoRoom ? Outcome.EVICTED : Outcome.FAILED;
     }
 
     /** The commands of one value wait for each other. Those of different values are on their way together. */

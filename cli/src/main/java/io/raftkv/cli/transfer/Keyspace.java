@@ -7,7 +7,6 @@ import io.raftkv.config.EvictionSettings;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +30,11 @@ public record Keyspace(
         return database != null ? database : isPlain ? ofSource : 0;
     }
 
+    /** Like {@link #databaseFor}, with the numbers of {@link DatabasePolicies}. */
+    int inPolicies(int ofSource) {
+        return isPlain ? databaseFor(ofSource) : DatabasePolicies.CLUSTER;
+    }
+
     /** Throws if a source has more databases. */
     public void requireRoomFor(Source source, Set<Integer> databases) {
         if (!hasDatabases() && databases.size() > 1) {
@@ -41,13 +45,9 @@ public record Keyspace(
 
     /** Returns whether some of these keys have an eviction policy. A user who may not read the settings gets false. */
     public boolean mayEvict() throws IOException {
-        EvictionSettings settings = new EvictionSettings(
-                EvictionPolicy.parse(Objects.requireNonNullElse(cluster.setting("maxmemory-policy"), "noeviction")),
-                DatabasePolicies.parse(
-                        Objects.requireNonNullElse(cluster.setting("maxmemory-policy-overrides"), "none")),
-                0);
+        EvictionSettings settings = WriteOrder.policiesOf(cluster);
         return IntStream.range(0, DatabaseLayout.COUNT)
-                .map(number -> isPlain ? databaseFor(number) : DatabasePolicies.CLUSTER)
+                .map(this::inPolicies)
                 .anyMatch(number -> settings.policyOf(number) != EvictionPolicy.NOEVICTION);
     }
 

@@ -4,6 +4,7 @@ import static io.raftkv.cli.transfer.ServerLink.word;
 
 import io.raftkv.cli.Console;
 import io.raftkv.cli.transfer.KeyUploader.Outcome;
+import io.raftkv.cli.transfer.WriteOrder.Stage;
 import io.raftkv.rdb.RdbRecord;
 import io.raftkv.resp.RespValue;
 import java.io.IOException;
@@ -35,6 +36,7 @@ public final class Transfer implements AutoCloseable {
     private final Inspection inspection;
     private final Map<Outcome, LongAdder> outcomes = new EnumMap<>(Outcome.class);
     private volatile @Nullable IOException failure;
+    private WriteOrder order = WriteOrder.NO_CACHES;
     private String proof = "";
 
     public Transfer(Console console, Source source, Keyspace target) throws IOException {
@@ -104,26 +106,54 @@ public final class Transfer implements AutoCloseable {
         RdbRecord.Value apply(RdbRecord.Value value) throws IOException;
     }
 
-    /** Writes the keys of a source that was checked. Returns when each has a reply. */
+    /** Sets the stages of the following writes. Without this call, all keys are {@link Stage#PROTECTED}. */
+    public void setOrder(WriteOrder order) {
+        this.order = order;
+    }
+
+    /** Writes the keys of a source that was checked, stage by stage. Returns when each has a reply. */
     public void write(boolean replaces, Change change) throws IOException {
-        KeyUploader keys = new KeyUploader(uploader, capacity.maxValueBytes(), replaces, this::ended);
-        try (TransferProgress progress = new TransferProgress(console, "writing " + source.name())) {
+        for (Stage stage : Stage.values()) {
+            write(stage, replaces, change);
+        }
+    }
+
+    /** Writes the keys of one stage. Reads the whole source, unless the check has found no such key. */
+    public void write(Stage stage, boolean replaces, Change change) throws IOException {
+        if (inspection.kinds().stream().noneMatch(kind -> stageOf(kind) == stage)) {
+            return;
+        }
+        boolean isCache = stage == Stage.CACHE;
+        KeyUploader keys = new KeyUploader(uploader, capacity.maxValueBytes(), replaces, isCache, this::ended);
+        uploader.setEndsAtOom(!isCache);
+        try (TransferProgress progress = new TransferProgress(
+                console, (stage == Stage.PROTECTED ? "writing " : "writing the caches of ") + source.name())) {
             source.read(
                     capacity.partBytes(),
-                    (database, value) -> keys.store(target.databaseFor(database), change.apply(value)),
+                    (database, value) -> {
+                        if (stageOf(Inspection.Kind.of(database, value)) == stage) {
+                            keys.store(target.databaseFor(database), change.apply(value));
+                        }
+                    },
                     progress);
             uploader.finish();
+        } finally {
+            uploader.setEndsAtOom(true);
         }
         if (failure != null) {
             throw failure;
         }
     }
 
+    private Stage stageOf(Inspection.Kind kind) {
+        return order.stageOf(target.inPolicies(kind.database()), kind.hasDeadline());
+    }
+
     private synchronized void ended(int database, byte[] key, Outcome outcome, String error) {
         counter(outcome).increment();
         if (outcome == Outcome.FAILED && count(outcome) <= SHOWN_FAILURES) {
             console.err().println("key " + ServerLink.shown(key) + " was not imported: " + error);
-        } else if (outcome == Outcome.KEPT || outcome == Outcome.EXPIRED) {
+        } else if (outcome != Outcome.STORED && outcome != Outcome.FAILED) {
             try {
                 comparison.excuse(database, key);
             } catch (IOException e) {
@@ -133,7 +163,8 @@ public final class Transfer implements AutoCloseable {
     }
 
     /**
-     * Reads the cluster, and compares it with what {@link #check} has read. Returns whether each key has arrived.
+     * Reads the cluster, and compares it with what {@link #check} has read. Returns whether each key has arrived, or was evicted
+     * from a cache.
      *
      * @param deadlines returns the real deadline for a stored one
      */
@@ -153,7 +184,9 @@ public final class Transfer implements AutoCloseable {
             proof = "; NOT compared, because this user has no right to RKV.BACKUP";
             return true;
         }
-        Comparison.Result result = comparison.result(true, source.deadlineErrorMs());
+        Comparison.Result result = comparison.result(true, source.deadlineErrorMs(), kind -> stageOf(kind) == Stage.CACHE);
+        counter(Outcome.STORED).add(-result.evicted());
+        counter(Outcome.EVICTED).add(result.evicted());
         result.print(console.err());
         proof = result.different() == 0
                 ? "; compared, no difference"
@@ -183,6 +216,7 @@ public final class Transfer implements AutoCloseable {
         return String.format(Locale.ROOT, "imported %,d keys", count(Outcome.STORED))
                 + describe(Outcome.KEPT, "; kept %,d that existed (--replace replaces them)")
                 + describe(Outcome.EXPIRED, "; %,d have expired")
+                + describe(Outcome.EVICTED, "; %,d more belong to caches and were evicted")
                 + describe(Outcome.FAILED, "; %,d FAILED")
                 + proof;
     }

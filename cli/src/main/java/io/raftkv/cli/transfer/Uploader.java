@@ -36,6 +36,7 @@ public final class Uploader implements AutoCloseable {
 
     private volatile long repliedNanos = System.nanoTime();
     private volatile @Nullable IOException failure;
+    private volatile boolean endsAtOom = true;
 
     /** @param destination closed with this object */
     public Uploader(Destination destination) {
@@ -106,6 +107,11 @@ public final class Uploader implements AutoCloseable {
         commands.release(MAX_COMMANDS);
     }
 
+    /** Sets whether the error {@code OOM} ends the upload, as it does at first. Otherwise it is the reply to its command. */
+    void setEndsAtOom(boolean ends) {
+        endsAtOom = ends;
+    }
+
     private Call admit(int database, long bytes) throws IOException {
         Call call = new Call(database, (int) Math.min(MAX_KIB, 1 + bytes / 1024));
         acquire(commands, 1);
@@ -147,7 +153,7 @@ public final class Uploader implements AutoCloseable {
                 String code = reply instanceof RespValue.Error error ? error.code() : "";
                 if (thrown != null || TEMPORARY.contains(code)) {
                     retry(command, thrown != null ? Failures.text(thrown) : reply.errorMessage());
-                } else if (code.equals("OOM")) {
+                } else if (code.equals("OOM") && endsAtOom) {
                     fail(new IOException(
                             "the cluster has no memory for more data. What was written is kept; add memory, and repeat the command. "
                                     + reply.errorMessage()));
