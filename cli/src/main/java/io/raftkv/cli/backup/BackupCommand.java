@@ -6,11 +6,13 @@ import io.raftkv.cli.ExitCode;
 import io.raftkv.cli.Units;
 import io.raftkv.cli.transfer.ClusterServers;
 import io.raftkv.cli.transfer.Inspection;
+import io.raftkv.config.DatabaseSet;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +30,12 @@ import picocli.CommandLine.Spec;
             "The backup has every write that was acknowledged before it began. The keys are in RDB files, which Redis can load too. If"
                     + " the command is interrupted, repeat it."
         },
-        footer = {"", "Examples: raftkv backup /backups/monday", "          raftkv backup --keep 7 s3://bucket/raftkv"})
+        footer = {
+            "",
+            "Examples: raftkv backup /backups/monday",
+            "          raftkv backup --keep 7 s3://bucket/raftkv",
+            "          raftkv backup --exclude-database 1,cluster /backups/jobs"
+        })
 public final class BackupCommand implements Callable<Integer> {
     private final Console console;
 
@@ -51,6 +58,18 @@ public final class BackupCommand implements Callable<Integer> {
 
     @Option(names = "--keys-only", description = "Leave out users, settings and services.")
     private boolean hasOnlyKeys;
+
+    @Option(
+            names = "--database",
+            paramLabel = "LIST",
+            description = "Save only these databases, such as 0,2. The name cluster stands for the keys of cluster clients.")
+    private @Nullable List<String> included;
+
+    @Option(
+            names = "--exclude-database",
+            paramLabel = "LIST",
+            description = "Leave out these databases, such as those of caches.")
+    private @Nullable List<String> excluded;
 
     @Option(
             names = "--spool",
@@ -84,10 +103,11 @@ public final class BackupCommand implements Callable<Integer> {
             console.out()
                     .println(String.format(
                             Locale.ROOT,
-                            "sound: %,d keys in %d files (%s), begun at %s; %s",
+                            "sound: %,d keys in %d files (%s)%s, begun at %s; %s",
                             keys,
                             manifest.files().size(),
                             Units.bytes(manifest.bytes()),
+                            manifest.omission(),
                             manifest.created(),
                             backup.coordinator() == null
                                     ? "without users, settings and services"
@@ -103,18 +123,28 @@ public final class BackupCommand implements Callable<Integer> {
         } else if (keep != null && keep < 1) {
             throw new IllegalArgumentException("--keep " + keep + " would keep no backup; allowed: 1 or more");
         }
+        DatabaseSet leftOut = leftOut();
         Instant now = Clock.systemUTC().instant().truncatedTo(ChronoUnit.MILLIS);
         try (BackupStore folder = store.open(location, spool, console);
                 ClusterServers cluster = new ClusterServers(options.resolve(console))) {
             BackupSeries series = new BackupSeries(folder);
             String id = cluster.id();
             console.out()
-                    .println(new BackupRun(console, cluster, keep == null ? folder : series.next(id, now), now)
+                    .println(new BackupRun(console, cluster, keep == null ? folder : series.next(id, leftOut, now), leftOut, now)
                             .run(hasOnlyKeys));
             if (keep != null) {
                 series.keep(keep, id, console);
             }
         }
         return ExitCode.OK;
+    }
+
+    private DatabaseSet leftOut() {
+        if (included != null && excluded != null) {
+            throw new IllegalArgumentException("use either --database or --exclude-database");
+        } else if (included != null) {
+            return DatabaseSet.parse(String.join(",", included)).complement();
+        }
+        return excluded == null ? DatabaseSet.NONE : DatabaseSet.parse(String.join(",", excluded));
     }
 }

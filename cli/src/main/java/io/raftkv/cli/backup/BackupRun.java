@@ -10,6 +10,7 @@ import io.raftkv.cli.transfer.SlotWalk;
 import io.raftkv.cli.transfer.TransferProgress;
 import io.raftkv.cli.transfer.Uploader;
 import io.raftkv.cli.transfer.WholeFile;
+import io.raftkv.config.DatabaseSet;
 import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.io.IOException;
@@ -38,15 +39,18 @@ final class BackupRun {
     private Manifest manifest;
     private long bytes;
 
-    BackupRun(Console console, ClusterServers cluster, BackupStore folder, Instant now) throws IOException {
+    BackupRun(Console console, ClusterServers cluster, BackupStore folder, DatabaseSet leftOut, Instant now) throws IOException {
         this.console = console;
         this.cluster = cluster;
         this.folder = folder;
-        this.manifest = begin(now);
+        if (!leftOut.isEmpty() && !Feature.PARTIAL_BACKUPS.isIn(cluster.level())) {
+            throw new IOException("leaving out databases " + Feature.PARTIAL_BACKUPS.missingAt(cluster.level()));
+        }
+        this.manifest = begin(leftOut, now);
     }
 
     /** Returns the manifest of an interrupted backup, or a new one. */
-    private Manifest begin(Instant now) throws IOException {
+    private Manifest begin(DatabaseSet leftOut, Instant now) throws IOException {
         Manifest known = Manifest.read(folder);
         String id = cluster.id();
         String location = folder.location("");
@@ -55,7 +59,7 @@ final class BackupRun {
                 throw new IllegalArgumentException(
                         location + " is not empty; choose another folder, or use --keep for several backups in one");
             }
-            Manifest empty = new Manifest(id, now, cluster.routing().map().founders(), false, List.of(), null);
+            Manifest empty = new Manifest(id, now, cluster.routing().map().founders(), leftOut, false, List.of(), null);
             empty.write(folder);
             return empty;
         } else if (known.isComplete()) {
@@ -64,6 +68,9 @@ final class BackupRun {
         } else if (!known.cluster().equals(id)) {
             throw new IllegalArgumentException(
                     location + " has an interrupted backup of another cluster; choose another folder");
+        } else if (!known.leftOut().equals(leftOut)) {
+            throw new IllegalArgumentException(location + " has an interrupted backup of the databases "
+                    + known.leftOut().complement() + "; select the same ones, or choose another folder");
         }
         console.err().println("continuing the backup that began at " + known.created());
         Map<String, Long> stored = folder.files();
@@ -89,9 +96,7 @@ final class BackupRun {
 
     /** Returns one line about the complete backup. */
     String run(boolean hasOnlyKeys) throws IOException {
-        // Servers of an earlier level know only the format of Redis 7.0, and have no more than it holds.
-        List<String> options =
-                Feature.TRANSFERS.isIn(cluster.level()) ? List.of("SCRIPTS", "EXACT") : List.of("SCRIPTS");
+        List<String> options = options();
         try (TransferProgress progress = new TransferProgress(console, "backup")) {
             SlotWalk.run(
                     cluster,
@@ -113,11 +118,25 @@ final class BackupRun {
         String more = hasOnlyKeys ? complete(null) : completeWithCoordinator();
         return String.format(
                 Locale.ROOT,
-                "saved %,d keys in %s (%s)%s",
+                "saved %,d keys in %s (%s)%s%s",
                 manifest.keys(),
                 folder.location(""),
                 Units.bytes(manifest.bytes()),
+                manifest.omission(),
                 more);
+    }
+
+    /** The files with the keys of cluster clients are made also without these keys, because they have the scripts. */
+    private List<String> options() throws IOException {
+        List<String> options = new ArrayList<>(List.of("SCRIPTS"));
+        // Servers of an earlier level know only the format of Redis 7.0, and have no more than it holds.
+        if (Feature.TRANSFERS.isIn(cluster.level())) {
+            options.add("EXACT");
+        }
+        if (!manifest.leftOut().isEmpty()) {
+            options.addAll(List.of("WITHOUT", manifest.leftOut().toString()));
+        }
+        return options;
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.raftkv.cli.backup;
 
 import io.raftkv.cli.Console;
+import io.raftkv.config.DatabaseSet;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -38,7 +39,7 @@ record BackupSeries(BackupStore folder) {
     }
 
     /** Returns the folder for the next backup: that of a recent interrupted one, or a new one. */
-    BackupStore next(String cluster, Instant now) throws IOException {
+    BackupStore next(String cluster, DatabaseSet leftOut, Instant now) throws IOException {
         if (Manifest.read(folder) != null) {
             throw new IllegalArgumentException(
                     folder.location("") + " has a single backup; --keep needs a folder for several");
@@ -46,6 +47,7 @@ record BackupSeries(BackupStore folder) {
         List<Member> own = ofCluster(cluster);
         if (!own.isEmpty()
                 && !own.get(0).manifest.isComplete()
+                && own.get(0).manifest.leftOut().equals(leftOut)
                 && own.get(0).manifest.created().isAfter(now.minus(RECENT))) {
             return own.get(0).folder;
         }
@@ -65,15 +67,19 @@ record BackupSeries(BackupStore folder) {
 
     /**
      * Deletes all but the newest complete backups of a cluster. Those of other clusters stay: otherwise the timer of a new, empty cluster would
-     * delete the backups of the lost one. The newest backup with users and services stays too.
+     * delete the backups of the lost one. The newest backup with users and services stays too, and so does the newest one of each database.
      */
     void keep(int count, String cluster, Console console) throws IOException {
         int kept = 0;
         boolean keepsCoordinator = false;
+        DatabaseSet unsaved = DatabaseSet.ALL;
         for (Member member : ofCluster(cluster)) {
             boolean hasCoordinator = member.manifest.isComplete() && member.manifest.coordinator() != null;
-            if (kept < count && member.manifest.isComplete() || hasCoordinator && !keepsCoordinator) {
+            DatabaseSet stillUnsaved = unsaved.intersection(member.manifest.leftOut());
+            if (member.manifest.isComplete() && (kept < count || !stillUnsaved.equals(unsaved))
+                    || hasCoordinator && !keepsCoordinator) {
                 kept++;
+                unsaved = stillUnsaved;
                 keepsCoordinator |= hasCoordinator;
             } else if (kept > 0) {
                 // So it never looks complete while files are missing, and a later run finds the rest.

@@ -6,6 +6,7 @@ import static io.raftkv.cli.backup.JsonFields.text;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.raftkv.cli.transfer.ShardCopy;
+import io.raftkv.config.DatabaseSet;
 import io.raftkv.overview.Json;
 import io.raftkv.protocol.SlotOwners;
 import io.raftkv.protocol.SlotSets;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param cluster the id of the cluster
  * @param created when the backup began. Every write that was acknowledged before is contained
  * @param shards the number of shards with which the cluster was created. Only these have databases
+ * @param leftOut the databases whose keys the backup lacks
  * @param isComplete whether all files are there
  * @param coordinator the SHA-256 of the file {@value CoordinatorBackup#NAME}, or null if the backup has none
  */
@@ -37,12 +39,15 @@ record Manifest(
         String cluster,
         Instant created,
         int shards,
+        DatabaseSet leftOut,
         boolean isComplete,
         List<Part> files,
         @Nullable String coordinator) {
     static final String NAME = "backup.json";
     /** Format 1 has no file of the coordinator, and no type after Redis 7.0. Before format 3, a shard has its founding slots. */
     private static final long FORMAT = 3;
+    /** Only for a backup that leaves out databases. Earlier releases must refuse it, because they would take it for a whole one. */
+    private static final long PARTIAL_FORMAT = 4;
 
     private static final String PART_NAME = "[a-z]+-\\d+(-\\d+)?\\.rdb";
 
@@ -77,7 +82,7 @@ record Manifest(
     }
 
     Manifest withFiles(List<Part> others) {
-        return new Manifest(cluster, created, shards, false, others, null);
+        return new Manifest(cluster, created, shards, leftOut, false, others, null);
     }
 
     /** Returns whether a file with this name may belong to a backup, besides the manifest. */
@@ -86,7 +91,7 @@ record Manifest(
     }
 
     Manifest completed(@Nullable String ofCoordinator) {
-        return new Manifest(cluster, created, shards, true, files, ofCoordinator);
+        return new Manifest(cluster, created, shards, leftOut, true, files, ofCoordinator);
     }
 
     boolean contains(int shard, String databases) {
@@ -111,6 +116,11 @@ record Manifest(
         return name;
     }
 
+    /** Returns the end of a message about the keys: empty, or the databases that are left out. */
+    String omission() {
+        return leftOut.isEmpty() ? "" : ", WITHOUT the databases " + leftOut;
+    }
+
     long keys() {
         return files.stream().mapToLong(Part::keys).sum();
     }
@@ -127,9 +137,9 @@ record Manifest(
         String path = folder.location(NAME);
         try (InputStream in = folder.open(NAME)) {
             Map<?, ?> map = map(Json.parse(new String(in.readAllBytes(), StandardCharsets.UTF_8)));
-            if (number(map, "format") < 1 || number(map, "format") > FORMAT) {
+            if (number(map, "format") < 1 || number(map, "format") > PARTIAL_FORMAT) {
                 throw new IOException(
-                        path + " has the format " + map.get("format") + "; this release reads 1 to " + FORMAT);
+                        path + " has the format " + map.get("format") + "; this release reads 1 to " + PARTIAL_FORMAT);
             }
             List<Part> files = new ArrayList<>();
             if (map.get("files") instanceof List<?> list) {
@@ -141,6 +151,7 @@ record Manifest(
                     text(map, "cluster"),
                     Instant.parse(text(map, "created")),
                     (int) number(map, "shards"),
+                    number(map, "format") < PARTIAL_FORMAT ? DatabaseSet.NONE : DatabaseSet.parse(text(map, "without")),
                     Boolean.TRUE.equals(map.get("complete")),
                     files,
                     map.get("coordinator") == null ? null : text(map, "coordinator"));
@@ -178,10 +189,13 @@ record Manifest(
     /** Replaces the manifest of a folder. */
     void write(BackupStore folder) throws IOException {
         Map<String, Object> map = new LinkedHashMap<>();
-        map.put("format", FORMAT);
+        map.put("format", leftOut.isEmpty() ? FORMAT : PARTIAL_FORMAT);
         map.put("cluster", cluster);
         map.put("created", created);
         map.put("shards", shards);
+        if (!leftOut.isEmpty()) {
+            map.put("without", leftOut.toString());
+        }
         map.put("complete", isComplete);
         map.put("coordinator", coordinator);
         map.put("files", files.stream().map(Manifest::fields).toList());

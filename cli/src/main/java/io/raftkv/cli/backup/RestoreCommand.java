@@ -7,6 +7,8 @@ import io.raftkv.cli.transfer.ClusterServers;
 import io.raftkv.cli.transfer.Keyspace;
 import io.raftkv.cli.transfer.Transfer;
 import io.raftkv.cli.transfer.WriteOrder;
+import io.raftkv.config.DatabasePolicies;
+import io.raftkv.config.DatabaseSet;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -77,7 +79,13 @@ public final class RestoreCommand implements Callable<Integer> {
                         databases == null ? List.of(keys) : List.of(databases, keys),
                         WriteOrder.of(cluster, backup.settings()));
                 boolean isSound = databases == null || prove("databases", databases);
-                isSound &= prove("cluster keys", keys);
+                DatabaseSet leftOut = backup.manifest().leftOut();
+                if (!leftOut.contains(DatabasePolicies.CLUSTER)) {
+                    isSound &= prove("cluster keys", keys);
+                }
+                if (!leftOut.isEmpty()) {
+                    console.out().println("NOT in this backup, and not restored: the databases " + leftOut);
+                }
                 if (coordinator != null) {
                     console.out().println("coordinator: " + coordinator.run());
                 }

@@ -15,12 +15,7 @@ import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.Fields;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
-import java.util.BitSet;
-import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
@@ -35,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * Executes RKV.BACKUP, by which a client copies a shard while it serves:
  *
  * <pre>
- * OPEN shard KEYS|DATABASES|database [SCRIPTS] [EXACT] [SLOTS 0-99,105]
+ * OPEN shard KEYS|DATABASES|database [SCRIPTS] [EXACT] [WITHOUT cluster,0,2] [SLOTS 0-99,105]
  *                    freezes the shard. Returns the number of the backup, and facts about it
  * READ backup part   returns a part, see {@link BackupStream#read}
  * CLOSE backup       releases the frozen state
@@ -67,45 +62,6 @@ final class BackupCommand implements CommandHandler {
             new SynchronousQueue<>(),
             new DefaultThreadFactory("raftkv-kvserver-backup", true, Thread.MIN_PRIORITY));
 
-    /** The arguments of OPEN behind the shard. The slots are null without SLOTS. */
-    private record Request(
-            ShardDump.Databases databases, @Nullable BitSet slots, List<String> flags) {
-        static Request parse(byte[][] args) throws CommandException {
-            ShardDump.Databases databases = ShardDump.Databases.parse(args[3]);
-            boolean hasSlots = databases.equals(ShardDump.Databases.OF_CLUSTER)
-                    && args.length >= 6
-                    && CommandSpec.lowerCase(args[args.length - 2]).equals("slots");
-            List<String> flags = Arrays.stream(args, 4, args.length - (hasSlots ? 2 : 0))
-                    .map(CommandSpec::lowerCase)
-                    .toList();
-            if (!Set.of("scripts", "exact").containsAll(flags)) {
-                throw new CommandException("ERR syntax error");
-            }
-            try {
-                return new Request(
-                        databases,
-                        hasSlots ? SlotSets.parse(new String(args[args.length - 1], StandardCharsets.US_ASCII)) : null,
-                        flags);
-            } catch (IllegalArgumentException e) {
-                throw new CommandException("ERR " + e.getMessage());
-            }
-        }
-
-        boolean assumesFoundingSlots() {
-            return slots == null && databases.equals(ShardDump.Databases.OF_CLUSTER);
-        }
-
-        ShardDump.Content content(Ownership ownership) {
-            BitSet selected = slots == null ? SlotSets.all() : ownership.served();
-            if (slots != null) {
-                selected.and(slots);
-            }
-            // The scripts of a shard without slots may be old.
-            return new ShardDump.Content(
-                    databases, selected, flags.contains("scripts") && !selected.isEmpty(), flags.contains("exact"));
-        }
-    }
-
     BackupCommand(ShardTable table, ServerMemory memory) {
         this.table = table;
         this.memory = memory;
@@ -128,7 +84,7 @@ final class BackupCommand implements CommandHandler {
                 reply.ok();
             } else {
                 throw new CommandException(
-                        "ERR use RKV.BACKUP OPEN shard KEYS|DATABASES|database [SCRIPTS] [EXACT] [SLOTS ranges], "
+                        "ERR use RKV.BACKUP OPEN shard KEYS|DATABASES|database [SCRIPTS] [EXACT] [WITHOUT databases] [SLOTS ranges], "
                                 + "RKV.BACKUP READ backup part, or RKV.BACKUP CLOSE backup");
             }
         } catch (CommandException e) {
@@ -146,7 +102,7 @@ final class BackupCommand implements CommandHandler {
 
     private void open(byte[][] args, Reply reply) throws CommandException {
         long shard = Decimal.parse(args[2]);
-        Request request = Request.parse(args);
+        BackupRequest request = BackupRequest.parse(args);
         ShardGroup group = table.group(shard);
         if (group == null) {
             throw new CommandException("ERR this server has no replica of shard " + shard);
@@ -166,7 +122,7 @@ final class BackupCommand implements CommandHandler {
     }
 
     /** Runs on the loop of the shard, in the task that froze the state. So the slots of the shard are those of this state. */
-    private void open(ShardGroup group, ShardDump dump, Request request, Reply reply) {
+    private void open(ShardGroup group, ShardDump dump, BackupRequest request, Reply reply) {
         Ownership ownership = group.ownership();
         if (request.assumesFoundingSlots()
                 && (ownership.hasChanged() || !table.state().map().layout().isFounding())) {
@@ -186,7 +142,7 @@ final class BackupCommand implements CommandHandler {
                 .add("index", dump.index())
                 .add("time", dump.timeMs())
                 .add("keys", dump.keys(content));
-        if (request.slots != null) {
+        if (request.slots() != null) {
             facts.add("slots", SlotSets.text(content.slots()));
         }
         try {

@@ -35,7 +35,8 @@ public enum Feature {
     SENTINEL(4, "All servers name one master to clients of Sentinel."),
     SHARED_CLIENT_LIST(4, "`CLIENT LIST` and `CLIENT KILL` at the plain port cover all servers."),
 
-    GROWTH_AT_THE_LIMIT(5, "While the heap is nearly full, each command that would add data is refused.");
+    GROWTH_AT_THE_LIMIT(5, "While the heap is nearly full, each command that would add data is refused."),
+    PARTIAL_BACKUPS(5, "Backups that leave out databases.");
 
     /** The level of the last row. */
     static final int NEWEST_LEVEL = 5;

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.command.dump;
 
+import io.raftkv.config.DatabaseSet;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.script.Library;
@@ -50,6 +51,12 @@ public final class ShardDump implements AutoCloseable {
         /** All databases of clients without cluster support. */
         public static final Databases PLAIN = new Databases(PlainDatabases.inEngine(0), PlainDatabases.COUNT, 0);
 
+        /** Returns the numbers in the engine, except those of some databases. */
+        public IntStream without(DatabaseSet leftOut) {
+            return IntStream.range(first, first + count)
+                    .filter(number -> !leftOut.contains(PlainDatabases.forClients(number)));
+        }
+
         /** Reads {@code KEYS}, {@code DATABASES}, or the number of a database. */
         public static Databases parse(byte[] text) throws CommandException {
             return switch (new String(text, StandardCharsets.ISO_8859_1).toUpperCase(Locale.ROOT)) {
@@ -66,10 +73,11 @@ public final class ShardDump implements AutoCloseable {
     /**
      * What a file contains.
      *
+     * @param leftOut those of the databases that are not read
      * @param slots the hash slots whose keys are written. The caller must not change the set
      * @param isExact whether streams may have an encoding after Redis 7.0 to keep the times of their consumers
      */
-    public record Content(Databases databases, BitSet slots, boolean hasScripts, boolean isExact) {}
+    public record Content(Databases databases, DatabaseSet leftOut, BitSet slots, boolean hasScripts, boolean isExact) {}
 
     /** Freezes the present state. {@link #close} has to follow. */
     public ShardDump(Engine engine, Scripts scripts, long index) {
@@ -92,7 +100,7 @@ public final class ShardDump implements AutoCloseable {
 
     /** Returns the number of keys, with expired ones that were not removed yet. */
     public long keys(Content content) {
-        return numbers(content.databases)
+        return content.databases.without(content.leftOut)
                 .mapToLong(number -> count(data.read(number), content.slots))
                 .sum();
     }
@@ -106,10 +114,6 @@ public final class ShardDump implements AutoCloseable {
                     : view.count(Position.firstOf(first), Position.firstOf(end));
         }
         return keys;
-    }
-
-    private static IntStream numbers(Databases databases) {
-        return IntStream.range(databases.first, databases.first + databases.count);
     }
 
     /** Returns the number of keys that were written until now. Threads: any. */
@@ -131,7 +135,7 @@ public final class ShardDump implements AutoCloseable {
                 out.string(library);
             }
         }
-        numbers(databases).forEach(number -> {
+        databases.without(content.leftOut).forEach(number -> {
             View view = data.read(number);
             long keys = count(view, content.slots);
             if (keys > 0) {

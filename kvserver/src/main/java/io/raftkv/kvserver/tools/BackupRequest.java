@@ -1,0 +1,63 @@
+package io.raftkv.kvserver.tools;
+
+import io.raftkv.config.DatabaseSet;
+import io.raftkv.kvserver.apply.Ownership;
+import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.dump.ShardDump;
+import io.raftkv.protocol.SlotSets;
+import io.raftkv.resp.CommandSpec;
+import java.nio.charset.StandardCharsets;
+import java.util.BitSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The arguments of RKV.BACKUP OPEN behind the shard.
+ *
+ * @param slots null without SLOTS
+ */
+record BackupRequest(
+        ShardDump.Databases databases, DatabaseSet leftOut, @Nullable BitSet slots, boolean hasScripts, boolean isExact) {
+    static BackupRequest parse(byte[][] args) throws CommandException {
+        ShardDump.Databases databases = ShardDump.Databases.parse(args[3]);
+        DatabaseSet leftOut = DatabaseSet.NONE;
+        BitSet slots = null;
+        boolean hasScripts = false;
+        boolean isExact = false;
+        try {
+            for (int at = 4; at < args.length; ) {
+                String option = CommandSpec.lowerCase(args[at++]);
+                if (option.equals("scripts")) {
+                    hasScripts = true;
+                } else if (option.equals("exact")) {
+                    isExact = true;
+                } else if (option.equals("without") && at < args.length) {
+                    leftOut = DatabaseSet.parse(text(args[at++]));
+                } else if (option.equals("slots") && at < args.length && databases.equals(ShardDump.Databases.OF_CLUSTER)) {
+                    slots = SlotSets.parse(text(args[at++]));
+                } else {
+                    throw new CommandException("ERR syntax error");
+                }
+            }
+        } catch (IllegalArgumentException e) {
+            throw new CommandException("ERR " + e.getMessage());
+        }
+        return new BackupRequest(databases, leftOut, slots, hasScripts, isExact);
+    }
+
+    private static String text(byte[] argument) {
+        return new String(argument, StandardCharsets.US_ASCII);
+    }
+
+    boolean assumesFoundingSlots() {
+        return slots == null && databases.equals(ShardDump.Databases.OF_CLUSTER);
+    }
+
+    ShardDump.Content content(Ownership ownership) {
+        BitSet selected = slots == null ? SlotSets.all() : ownership.served();
+        if (slots != null) {
+            selected.and(slots);
+        }
+        // The scripts of a shard without slots may be old.
+        return new ShardDump.Content(databases, leftOut, selected, hasScripts && !selected.isEmpty(), isExact);
+    }
+}
