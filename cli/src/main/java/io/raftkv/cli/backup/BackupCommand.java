@@ -62,7 +62,8 @@ public final class BackupCommand implements Callable<Integer> {
     @Option(
             names = "--database",
             paramLabel = "LIST",
-            description = "Save only these databases, such as 0,2. The name cluster stands for the keys of cluster clients.")
+            description =
+                    "Save only these databases, such as 0,2. The name cluster stands for the keys of cluster clients.")
     private @Nullable List<String> included;
 
     @Option(
@@ -130,7 +131,12 @@ public final class BackupCommand implements Callable<Integer> {
             BackupSeries series = new BackupSeries(folder);
             String id = cluster.id();
             console.out()
-                    .println(new BackupRun(console, cluster, keep == null ? folder : series.next(id, leftOut, now), leftOut, now)
+                    .println(new BackupRun(
+                                    console,
+                                    cluster,
+                                    keep == null ? folder : series.next(id, leftOut, now),
+                                    leftOut,
+                                    now)
                             .run(hasOnlyKeys));
             if (keep != null) {
                 series.keep(keep, id, console);

@@ -39,7 +39,8 @@ final class BackupRun {
     private Manifest manifest;
     private long bytes;
 
-    BackupRun(Console console, ClusterServers cluster, BackupStore folder, DatabaseSet leftOut, Instant now) throws IOException {
+    BackupRun(Console console, ClusterServers cluster, BackupStore folder, DatabaseSet leftOut, Instant now)
+            throws IOException {
         this.console = console;
         this.cluster = cluster;
         this.folder = folder;

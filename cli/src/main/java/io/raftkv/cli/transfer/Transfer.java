@@ -184,7 +184,8 @@ public final class Transfer implements AutoCloseable {
             proof = "; NOT compared, because this user has no right to RKV.BACKUP";
             return true;
         }
-        Comparison.Result result = comparison.result(true, source.deadlineErrorMs(), kind -> stageOf(kind) == Stage.CACHE);
+        Comparison.Result result =
+                comparison.result(true, source.deadlineErrorMs(), kind -> stageOf(kind) == Stage.CACHE);
         counter(Outcome.STORED).add(-result.evicted());
         counter(Outcome.EVICTED).add(result.evicted());
         result.print(console.err());

@@ -289,6 +289,11 @@ public final class ShardGroup {
         return engine().heapBytes() + sessions.heapBytes() + eviction.heapBytes();
     }
 
+    /** Returns whether the engine of this replica keeps all data in the heap. Threads: any. */
+    public boolean isInHeap() {
+        return state.durableState() == null;
+    }
+
     /** Returns the present keys of cluster clients. */
     private View keys() {
         assert group.loop().inLoop();

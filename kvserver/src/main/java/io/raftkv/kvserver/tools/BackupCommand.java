@@ -6,16 +6,23 @@ import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.dump.ShardDump;
+import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.ledger.Account;
 import io.raftkv.protocol.SlotSets;
-import io.raftkv.raft.MemoryState;
+import io.raftkv.raft.RaftOptions;
+import io.raftkv.rdb.DumpOutput;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.Fields;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
+import java.nio.file.Path;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
@@ -43,14 +50,26 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Any replica can do this. A follower has more time for it than the leader.
  *
- * <p>Threads: the loops of the connections.
+ * <p>Threads: the loops of the connections. Each OPEN continues on a thread of its own.
  */
 final class BackupCommand implements CommandHandler {
     private static final int MAX_STREAMS = 4;
+    private static final int MAX_PART_BYTES = 1 << 20;
+    /** So the parts of all streams take 2 % of a small heap. */
+    private static final int PARTS_PER_HEAP = 1_024;
+    /** Twice the reserve of the log, so that the file of a backup never makes the server refuse writes. */
+    private static final long DISK_RESERVE_BYTES = 2 * new RaftOptions().reserveBytes;
+
+    private static final String MISSES_KEYS =
+            "ERR shards of this cluster were split or merged, so this program would miss keys; use raftkv of the release of the servers";
     private static final Logger LOG = LoggerFactory.getLogger(BackupCommand.class);
 
     private final ShardTable table;
     private final ServerMemory memory;
+    private final Path folder;
+    private final Account account;
+    private final BackupRoom room;
+    private final int partBytes;
     private final Map<Long, BackupStream> streams = new ConcurrentHashMap<>();
     private final AtomicLong lastId = new AtomicLong();
     /** One thread for each stream. They end when they are idle. */
@@ -62,9 +81,14 @@ final class BackupCommand implements CommandHandler {
             new SynchronousQueue<>(),
             new DefaultThreadFactory("raftkv-kvserver-backup", true, Thread.MIN_PRIORITY));
 
-    BackupCommand(ShardTable table, ServerMemory memory) {
+    /** @param folder the data folder of the server */
+    BackupCommand(ShardTable table, ServerMemory memory, Path folder) {
         this.table = table;
         this.memory = memory;
+        this.folder = folder;
+        this.account = memory.ledger().open("backups", Account.Kind.PASSING, 0);
+        this.room = new BackupRoom(memory);
+        this.partBytes = (int) Math.min(MAX_PART_BYTES, memory.heapBytes() / PARTS_PER_HEAP);
     }
 
     @Override
@@ -74,7 +98,7 @@ final class BackupCommand implements CommandHandler {
             if (subcommand.equals("open") && args.length >= 4) {
                 open(args, reply);
             } else if (subcommand.equals("read") && args.length == 4) {
-                reply.expect(BackupStream.PART_BYTES);
+                reply.expect(partBytes);
                 find(args[2]).read(Decimal.parse(args[3]), reply::send);
             } else if (subcommand.equals("close") && args.length == 3) {
                 BackupStream stream = streams.remove(Decimal.parse(args[2]));
@@ -107,65 +131,133 @@ final class BackupCommand implements CommandHandler {
         if (group == null) {
             throw new CommandException("ERR this server has no replica of shard " + shard);
         }
-        group.dump(
-                dump -> open(group, dump, request, reply),
-                failure -> reply.error("TRYAGAIN shard " + shard + ": " + failure.getMessage()));
-    }
-
-    private @Nullable String obstacle(ShardGroup group, boolean hadMemory) {
-        if (group.isLoading()) {
-            return "ERR the backup has ended, because this server gets a new copy of the shard; ask another server";
-        }
-        return hadMemory && memory.state() != MemoryState.FREE
-                ? "OOM the backup has ended, because it keeps old values in memory, and the server has reached 'maxmemory'"
-                : null;
-    }
-
-    /** Runs on the loop of the shard, in the task that froze the state. So the slots of the shard are those of this state. */
-    private void open(ShardGroup group, ShardDump dump, BackupRequest request, Reply reply) {
-        Ownership ownership = group.ownership();
-        if (request.assumesFoundingSlots()
-                && (ownership.hasChanged() || !table.state().map().layout().isFounding())) {
-            dump.close();
-            reply.error(
-                    "ERR shards of this cluster were split or merged, so this program would miss keys; use raftkv of the release of the servers");
-            return;
-        }
-        ShardDump.Content content = request.content(ownership);
-        streams.values().removeIf(BackupStream::isAbandoned);
-        long id = lastId.incrementAndGet();
-        boolean hadMemory = memory.state() == MemoryState.FREE;
-        BackupStream stream = new BackupStream(() -> obstacle(group, hadMemory));
-        streams.put(id, stream);
-        Fields facts = new Fields()
-                .add("backup", id)
-                .add("index", dump.index())
-                .add("time", dump.timeMs())
-                .add("keys", dump.keys(content));
-        if (request.slots() != null) {
-            facts.add("slots", SlotSets.text(content.slots()));
-        }
         try {
-            encoders.execute(() -> {
-                try {
-                    stream.write(dump, content);
-                } finally {
-                    release(group, dump);
-                }
-            });
-            reply.send(facts.toReply());
+            encoders.execute(() -> run(group, request, reply));
         } catch (RejectedExecutionException e) {
-            streams.remove(id);
-            dump.close();
             reply.error("TRYAGAIN this server has " + MAX_STREAMS + " open backups");
         }
     }
 
-    private static void release(ShardGroup group, ShardDump dump) {
+    /** Runs on the thread of the stream. */
+    private void run(ShardGroup group, BackupRequest request, Reply reply) {
+        FrozenShard frozen;
         try {
-            group.execute(dump::close);
-        } catch (RejectedExecutionException closed) {
-            LOG.debug("shard {}: the backup has ended after the server was closed", group.shard());
+            frozen = freeze(group, request);
+        } catch (CommandException e) {
+            reply.send(e.reply());
+            return;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            reply.error("ERR the server stops");
+            return;
+        }
+        streams.values().removeIf(BackupStream::isAbandoned);
+        long id = lastId.incrementAndGet();
+        BackupStream stream =
+                new BackupStream(partBytes, account.tab(), () -> new BackupSpill(folder, id, DISK_RESERVE_BYTES));
+        try {
+            Fields facts = new Fields()
+                    .add("backup", id)
+                    .add("index", frozen.dump.index())
+                    .add("time", frozen.dump.timeMs())
+                    .add("keys", frozen.dump.keys(frozen.content));
+            if (request.slots() != null) {
+                facts.add("slots", SlotSets.text(frozen.content.slots()));
+            }
+            streams.put(id, stream);
+            reply.send(facts.toReply());
+        } catch (RuntimeException e) {
+            frozen.release();
+            reply.error("ERR the backup failed on the server: " + e);
+            throw e;
+        }
+        stream.write(frozen);
+    }
+
+    private FrozenShard freeze(ShardGroup group, BackupRequest request) throws CommandException, InterruptedException {
+        Runnable leave = group.isInHeap() ? room.enter(heapOf(group, request), group::appliedIndex) : () -> {};
+        CompletableFuture<FrozenShard> result = new CompletableFuture<>();
+        try {
+            group.dump(
+                    dump -> {
+                        // In the task that froze the state, so the slots of the shard are those of this state.
+                        Ownership ownership = group.ownership();
+                        if (request.assumesFoundingSlots() && !hasFoundingSlots(ownership)) {
+                            dump.close();
+                            result.completeExceptionally(new CommandException(MISSES_KEYS));
+                        } else {
+                            result.complete(new FrozenShard(group, dump, request.content(ownership), leave));
+                        }
+                    },
+                    result::completeExceptionally);
+            return result.join();
+        } catch (CompletionException | RejectedExecutionException e) {
+            leave.run();
+            Throwable why = Objects.requireNonNullElse(e.getCause(), e);
+            throw why instanceof CommandException refusal
+                    ? refusal
+                    : new CommandException("TRYAGAIN shard " + group.shard() + ": " + why.getMessage());
+        }
+    }
+
+    private boolean hasFoundingSlots(Ownership ownership) {
+        return !ownership.hasChanged() && table.state().map().layout().isFounding();
+    }
+
+    /** Estimates the heap of the wanted keys. Fewer keys are encoded sooner, so the shard collects fewer old pages meanwhile. */
+    private static long heapOf(ShardGroup group, BackupRequest request) {
+        Engine engine = group.engine();
+        double keys = request.databases()
+                .without(request.leftOut())
+                .mapToLong(engine::size)
+                .sum();
+        return (long) (engine.heapBytes() * keys / Math.max(1, engine.size()));
+    }
+
+    private final class FrozenShard implements BackupStream.Source {
+        private final ShardGroup group;
+        private final ShardDump dump;
+        private final ShardDump.Content content;
+        private final Runnable leave;
+
+        FrozenShard(ShardGroup group, ShardDump dump, ShardDump.Content content, Runnable leave) {
+            this.group = group;
+            this.dump = dump;
+            this.content = content;
+            this.leave = leave;
+        }
+
+        @Override
+        public void encode(DumpOutput out) {
+            dump.write(content, out);
+        }
+
+        @Override
+        public long encodedKeys() {
+            return dump.written();
+        }
+
+        @Override
+        public boolean isInTheWay() {
+            return group.isInHeap() && memory.isShort();
+        }
+
+        @Override
+        public @Nullable String obstacle() {
+            return group.isLoading()
+                    ? "ERR the backup has ended, because this server gets a new copy of the shard; ask another server"
+                    : null;
+        }
+
+        @Override
+        public void release() {
+            dump.endReading();
+            leave.run();
+            try {
+                group.execute(dump::close);
+            } catch (RejectedExecutionException closed) {
+                LOG.debug("shard {}: the backup has ended after the server was closed", group.shard());
+            }
         }
     }
 }

@@ -16,7 +16,11 @@ import org.jspecify.annotations.Nullable;
  * @param slots null without SLOTS
  */
 record BackupRequest(
-        ShardDump.Databases databases, DatabaseSet leftOut, @Nullable BitSet slots, boolean hasScripts, boolean isExact) {
+        ShardDump.Databases databases,
+        DatabaseSet leftOut,
+        @Nullable BitSet slots,
+        boolean hasScripts,
+        boolean isExact) {
     static BackupRequest parse(byte[][] args) throws CommandException {
         ShardDump.Databases databases = ShardDump.Databases.parse(args[3]);
         DatabaseSet leftOut = DatabaseSet.NONE;
@@ -32,7 +36,9 @@ record BackupRequest(
                     isExact = true;
                 } else if (option.equals("without") && at < args.length) {
                     leftOut = DatabaseSet.parse(text(args[at++]));
-                } else if (option.equals("slots") && at < args.length && databases.equals(ShardDump.Databases.OF_CLUSTER)) {
+                } else if (option.equals("slots")
+                        && at < args.length
+                        && databases.equals(ShardDump.Databases.OF_CLUSTER)) {
                     slots = SlotSets.parse(text(args[at++]));
                 } else {
                     throw new CommandException("ERR syntax error");

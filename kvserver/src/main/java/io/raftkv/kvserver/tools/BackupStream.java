@@ -1,31 +1,43 @@
 package io.raftkv.kvserver.tools;
 
-import io.raftkv.kvserver.command.dump.ShardDump;
+import io.raftkv.kvserver.tools.BackupSpill.Part;
+import io.raftkv.ledger.Tab;
 import io.raftkv.rdb.DumpOutput;
 import io.raftkv.resp.RespValue;
+import java.io.IOException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The records of one frozen shard on their way to a client. One thread encodes them, at most one part ahead of the client. So neither the
  * size of the shard nor a slow client takes much memory.
  *
- * <p>A frozen state keeps old values in memory. So the stream ends if the client reads nothing for {@value #PATIENCE_SECONDS} s, or if the
- * server needs the memory.
+ * <p>A frozen state keeps old values in memory, and writers may wait for that memory. Then the thread no longer waits for the client: it
+ * encodes the rest into a {@link BackupSpill}, releases the state, and serves the client from the file.
+ *
+ * <p>The stream ends if the client reads nothing for {@value #PATIENCE_SECONDS} s.
  *
  * <p>Threads: any for {@link #read} and {@link #close}; a thread of its own for {@link #write}.
  */
 final class BackupStream {
     static final int PATIENCE_SECONDS = 60;
-    static final int PART_BYTES = 1 << 20;
 
+    private static final Logger LOG = LoggerFactory.getLogger(BackupStream.class);
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-    private static final long CHECK_MS = 1_000;
+    private static final long CHECK_MS = 10;
+    /** The buffer of the encoder, which doubles once, the new part, {@link #next} and {@link #last}. */
+    private static final int PARTS_IN_MEMORY = 5;
 
-    private final Supplier<@Nullable String> obstacle;
+    private final int partBytes;
+    private final Tab memory;
+    private final SpillOpener spills;
+    /** Null while the client sets the pace. Only the thread of {@link #write} uses it. */
+    private @Nullable BackupSpill spill;
 
     /** The number of the part that the client got last; -1 at first. */
     private long sent = -1;
@@ -40,6 +52,31 @@ final class BackupStream {
 
     private long readNanos = System.nanoTime();
 
+    /** A frozen state. */
+    interface Source {
+        /** Writes all records. */
+        void encode(DumpOutput out);
+
+        /** Returns the number of keys that were encoded until now. */
+        long encodedKeys();
+
+        /** Returns whether the server needs the memory that the state keeps. */
+        boolean isInTheWay();
+
+        /** Returns the error with which the encoding must end now, or null. */
+        @Nullable
+        String obstacle();
+
+        /** Called once, when the encoding has ended. */
+        void release();
+    }
+
+    /** Creates the file of a stream. */
+    @FunctionalInterface
+    interface SpillOpener {
+        BackupSpill open() throws IOException;
+    }
+
     /** Ends the encoding of a stream that nobody needs any more. */
     private static final class Ended extends RuntimeException {
         private static final long serialVersionUID = 1L;
@@ -49,9 +86,10 @@ final class BackupStream {
         }
     }
 
-    /** @param obstacle returns why the state must be released now, or null */
-    BackupStream(Supplier<@Nullable String> obstacle) {
-        this.obstacle = obstacle;
+    BackupStream(int partBytes, Tab memory, SpillOpener spills) {
+        this.partBytes = partBytes;
+        this.memory = memory;
+        this.spills = spills;
     }
 
     /**
@@ -102,6 +140,8 @@ final class BackupStream {
     private synchronized void fail(String why) {
         if (failure == null) {
             failure = RespValue.error(why);
+            last = RespValue.nil();
+            next = null;
             if (reader != null) {
                 reader.accept(failure);
                 reader = null;
@@ -110,33 +150,102 @@ final class BackupStream {
         }
     }
 
-    /** Encodes all records. Returns when the client has them, or does not need them any more. */
-    void write(ShardDump dump, ShardDump.Content content) {
+    /** Encodes all records, and releases the source. Returns when the client has them, or does not need them any more. */
+    void write(Source source) {
         try {
-            dump.write(content, new DumpOutput(records -> put(records, dump.written()), PART_BYTES));
-            put(RespValue.nil());
+            encode(source);
+            for (BackupSpill rest = spill; rest != null && !rest.isEmpty(); ) {
+                awaitClient(() -> false);
+                offer(reply(rest.remove()));
+            }
+            awaitClient(() -> false);
+            offer(RespValue.nil());
+            awaitClient(() -> false);
         } catch (Ended e) {
             // The reason is known to the client, or came from it.
+        } catch (IOException e) {
+            failAtFile(e);
         } catch (RuntimeException e) {
             fail("ERR the backup failed on the server: " + e);
             throw e;
+        } finally {
+            memory.set(0);
+            closeSpill();
         }
     }
 
-    private void put(byte[] part, long keys) {
-        CRC32C sum = new CRC32C();
-        sum.update(part, 0, part.length);
-        put(RespValue.array(RespValue.bulk(part), RespValue.integer(sum.getValue()), RespValue.integer(keys)));
+    private void encode(Source source) {
+        long fixedBytes = (long) PARTS_IN_MEMORY * partBytes;
+        DumpOutput.Receiver receiver = new DumpOutput.Receiver() {
+            @Override
+            public void write(byte[] records) {
+                try {
+                    put(new Part(records, source.encodedKeys()), source);
+                } catch (IOException e) {
+                    failAtFile(e);
+                    throw new Ended();
+                }
+            }
+
+            @Override
+            public void holding(int bytes) {
+                memory.set(fixedBytes + bytes);
+            }
+        };
+        try {
+            memory.set(fixedBytes);
+            source.encode(new DumpOutput(receiver, partBytes));
+        } finally {
+            source.release();
+        }
     }
 
-    private synchronized void put(RespValue part) {
-        try {
+    private void put(Part part, Source source) throws IOException {
+        if (spill == null && isTaken()) {
+            offer(reply(part));
+        } else {
+            BackupSpill file = spill == null ? spills.open() : spill;
+            spill = file;
+            file.add(part);
+            if (isTaken()) {
+                offer(reply(file.remove()));
+            }
+        }
+        awaitClient(() -> spill != null || source.isInTheWay() || source.obstacle() != null);
+        String obstacle = source.obstacle();
+        if (obstacle != null) {
+            fail(obstacle);
+            throw new Ended();
+        }
+    }
+
+    private static RespValue reply(Part part) {
+        CRC32C sum = new CRC32C();
+        sum.update(part.records());
+        return RespValue.array(
+                RespValue.bulk(part.records()), RespValue.integer(sum.getValue()), RespValue.integer(part.keys()));
+    }
+
+    private synchronized boolean isTaken() {
+        return next == null;
+    }
+
+    private synchronized void offer(RespValue part) {
+        if (failure == null) {
             next = part;
             pass();
-            check();
-            while (next != null && failure == null) {
+        }
+    }
+
+    /** Blocks until the client has taken the next part, or until the condition holds. Throws if the stream has ended. */
+    private synchronized void awaitClient(BooleanSupplier isUrgent) {
+        try {
+            while (next != null && !isUrgent.getAsBoolean()) {
                 wait(CHECK_MS);
-                check();
+                if (System.nanoTime() - readNanos > PATIENCE_NANOS) {
+                    fail("ERR the backup has ended, because nothing was read for " + PATIENCE_SECONDS
+                            + " s; open a new one");
+                }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -147,12 +256,20 @@ final class BackupStream {
         }
     }
 
-    private void check() {
-        String why = obstacle.get();
-        if (why != null) {
-            fail(why);
-        } else if (System.nanoTime() - readNanos > PATIENCE_NANOS) {
-            fail("ERR the backup has ended, because nothing was read for " + PATIENCE_SECONDS + " s; open a new one");
+    private void failAtFile(IOException why) {
+        LOG.warn("a backup has ended, because its temporary file failed: {}", why.toString());
+        fail(
+                "ERR the backup has ended: the server is short of memory, and its data folder cannot keep the rest of the shard ("
+                        + why.getMessage() + "); free space on that disk, or raise -Xmx");
+    }
+
+    private void closeSpill() {
+        try {
+            if (spill != null) {
+                spill.close();
+            }
+        } catch (IOException e) {
+            LOG.warn("could not close the temporary file of a backup; its space may stay in use: {}", e.toString());
         }
     }
 }

@@ -28,8 +28,8 @@ public record DatabaseSet(int bits) {
             } else if (name.matches("\\d\\d?") && Integer.parseInt(name) < DatabaseLayout.COUNT) {
                 bits |= bit(Integer.parseInt(name));
             } else {
-                throw new IllegalArgumentException("'" + name + "' is no database; allowed: 0 to "
-                        + (DatabaseLayout.COUNT - 1) + ", or cluster");
+                throw new IllegalArgumentException(
+                        "'" + name + "' is no database; allowed: 0 to " + (DatabaseLayout.COUNT - 1) + ", or cluster");
             }
         }
         return new DatabaseSet(bits);

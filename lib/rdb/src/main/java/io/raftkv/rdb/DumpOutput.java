@@ -31,6 +31,9 @@ public final class DumpOutput {
     public interface Receiver {
         /** Called with at least as many bytes as agreed, except for the last part. The receiver owns the array. */
         void write(byte[] part);
+
+        /** Receives the length of a string that is longer than a part, before it is written, and 0 afterwards. */
+        default void holding(int bytes) {}
     }
 
     /** Begins a payload. */
@@ -109,10 +112,17 @@ public final class DumpOutput {
 
     /** Writes bytes without their length. */
     void bytes(byte[] bytes) {
+        Receiver ofLong = bytes.length > partBytes ? receiver : null;
+        if (ofLong != null) {
+            ofLong.holding(bytes.length);
+        }
         int step = receiver == null ? Integer.MAX_VALUE : partBytes;
         for (long at = 0; at < bytes.length; at += step) {
             out.write(bytes, (int) at, (int) Math.min(step, bytes.length - at));
             flushIfFull();
+        }
+        if (ofLong != null) {
+            ofLong.holding(0);
         }
     }
 

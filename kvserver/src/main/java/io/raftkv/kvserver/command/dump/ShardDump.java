@@ -29,7 +29,8 @@ public final class ShardDump implements AutoCloseable {
     /** The name under which RDB files contain scripts. Redis before 7.0 wrote such records, and newer releases ignore them. */
     private static final byte[] SCRIPT = "lua".getBytes(StandardCharsets.US_ASCII);
 
-    private static final int PAGE_KEYS = 1_000;
+    /** Few, because each key is a copy, and may be long. */
+    private static final int PAGE_KEYS = 32;
 
     private final Engine.Frozen data;
     private final List<byte[]> scripts;
@@ -77,7 +78,8 @@ public final class ShardDump implements AutoCloseable {
      * @param slots the hash slots whose keys are written. The caller must not change the set
      * @param isExact whether streams may have an encoding after Redis 7.0 to keep the times of their consumers
      */
-    public record Content(Databases databases, DatabaseSet leftOut, BitSet slots, boolean hasScripts, boolean isExact) {}
+    public record Content(
+            Databases databases, DatabaseSet leftOut, BitSet slots, boolean hasScripts, boolean isExact) {}
 
     /** Freezes the present state. {@link #close} has to follow. */
     public ShardDump(Engine engine, Scripts scripts, long index) {
@@ -100,7 +102,8 @@ public final class ShardDump implements AutoCloseable {
 
     /** Returns the number of keys, with expired ones that were not removed yet. */
     public long keys(Content content) {
-        return content.databases.without(content.leftOut)
+        return content.databases
+                .without(content.leftOut)
                 .mapToLong(number -> count(data.read(number), content.slots))
                 .sum();
     }
@@ -181,6 +184,11 @@ public final class ShardDump implements AutoCloseable {
         out.type(code);
         out.string(key.bytes());
         ValueDumper.writeInPieces(out, view, key, type, code);
+    }
+
+    /** See {@link Engine.Frozen#endReading}. Threads: any. */
+    public void endReading() {
+        data.endReading();
     }
 
     @Override
