@@ -15,6 +15,7 @@
 
   <dependencies>
     <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId></dependency>
+    <dependency><groupId>io.raftkv</groupId><artifactId>ledger</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>resp</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>access</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>overview</artifactId></dependency>

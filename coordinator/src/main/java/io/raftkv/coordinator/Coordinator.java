@@ -16,6 +16,8 @@ import io.raftkv.coordinator.service.ClientCommands;
 import io.raftkv.coordinator.state.Command;
 import io.raftkv.coordinator.state.CommandCodec;
 import io.raftkv.coordinator.state.Node;
+import io.raftkv.ledger.Account;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.net.tls.PeerKey;
 import io.raftkv.overview.dashboard.Dashboard;
 import io.raftkv.protocol.FeatureLevel;
@@ -55,6 +57,9 @@ public final class Coordinator implements AutoCloseable {
 
     private static final String PROGRAM = "coordinator";
 
+    /** The heap of an idle node: classes, threads, the channel and the buffers of the log. */
+    private static final long BASE_BYTES = 16 << 20;
+
     private final CloseStack resources;
     private final HostPort address;
     private final CoordinatorNode node;
@@ -71,18 +76,23 @@ public final class Coordinator implements AutoCloseable {
      * @throws IOException if a port is in use, or the data folder is damaged, in use or belongs to another program
      */
     public static Coordinator start(CoordinatorConfig config) throws IOException {
+        return start(config, Ledger.ofHeap());
+    }
+
+    /** Like {@link #start(CoordinatorConfig)}, with the ledger of a process that runs only this node. */
+    public static Coordinator start(CoordinatorConfig config, Ledger ledger) throws IOException {
         config.checkExposure(); // The port for the other nodes is on the same host.
         FeatureLevel.own(); // Reports an invalid level.
         CloseStack resources = new CloseStack();
         try {
-            return start(config, resources);
+            return start(config, ledger, resources);
         } catch (IOException | RuntimeException e) {
             resources.close();
             throw e;
         }
     }
 
-    private static Coordinator start(CoordinatorConfig config, CloseStack resources) throws IOException {
+    private static Coordinator start(CoordinatorConfig config, Ledger ledger, CloseStack resources) throws IOException {
         ProcessSecurity security = ProcessSecurity.open(config.tls(), config.password(), config.insecure());
         OldCoordinator.convert(new FileDisk(config.data()), PROGRAM);
         ServerFolder folder = resources.add("the data folder", ServerFolder.open(config.data(), PROGRAM));
@@ -91,6 +101,7 @@ public final class Coordinator implements AutoCloseable {
         NodeUsers users = new NodeUsers(files, security.users());
         Threads threads =
                 resources.add("the threads", new Threads(config.listen().port()));
+        ledger.open("base", Account.Kind.LASTING, 0).add(BASE_BYTES);
         StartupHandler startup = new StartupHandler();
         RespServer server = resources.add(
                 "the port for clients",
@@ -99,6 +110,7 @@ public final class Coordinator implements AutoCloseable {
                         .port(config.listen().port())
                         .bossAndWorkers(threads.group())
                         .maxConnections(config.maxConnections())
+                        .ledger(ledger)
                         .handler(startup)
                         .tls(security.tls(), config.tls().tlsOnly())
                         .start());
@@ -108,7 +120,7 @@ public final class Coordinator implements AutoCloseable {
         NodeChannel channel =
                 resources.add("the channel to the other nodes", channel(config, security.peerKey(), self, bootstrap));
         CoordinatorNode node = resources.add(
-                "the node", new CoordinatorNode(config, folder, files, users, bootstrap, threads, channel));
+                "the node", new CoordinatorNode(config, folder, files, users, bootstrap, threads, channel, ledger));
         NodePages reports = new NodePages(node, security.tls());
         HostPort operators = config.admin().listen();
         if (operators != null) {

@@ -1,5 +1,6 @@
 package io.raftkv.coordinator;
 
+import io.raftkv.admin.LedgerLender;
 import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.coordinator.bootstrap.Bootstrap;
 import io.raftkv.coordinator.bootstrap.Cluster;
@@ -15,6 +16,7 @@ import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.coordinator.state.Node;
 import io.raftkv.coordinator.state.Refusal;
 import io.raftkv.coordinator.wire.WireException;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.protocol.UserLines;
 import io.raftkv.raft.GroupStatus;
 import io.raftkv.raft.MembershipGoal;
@@ -65,6 +67,7 @@ final class CoordinatorNode implements NodeChannel.Listener, AutoCloseable {
     private final JGroupsTransport transport;
     private final PeerDiscovery peers;
     private final ClientService service;
+    private final Ledger ledger;
     private final RaftCounters counters = new RaftCounters();
     private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
     /** These three are null until the node belongs to a cluster. */
@@ -82,7 +85,9 @@ final class CoordinatorNode implements NodeChannel.Listener, AutoCloseable {
             NodeUsers users,
             Bootstrap bootstrap,
             Threads threads,
-            NodeChannel channel) {
+            NodeChannel channel,
+            Ledger ledger) {
+        this.ledger = ledger;
         this.config = config;
         this.folder = folder;
         this.files = files;
@@ -98,11 +103,17 @@ final class CoordinatorNode implements NodeChannel.Listener, AutoCloseable {
                 self.id(),
                 new SecureRandom().nextLong(),
                 peers,
-                (node, frame) -> channel.send(node, FrameType.LEADER_REQUEST, frame));
+                (node, frame) -> channel.send(node, FrameType.LEADER_REQUEST, frame),
+                ledger);
     }
 
     ClientService service() {
         return service;
+    }
+
+    /** Threads: any. */
+    Ledger ledger() {
+        return ledger;
     }
 
     /** Returns what the Raft node has done. Threads: any. */
@@ -313,6 +324,7 @@ final class CoordinatorNode implements NodeChannel.Listener, AutoCloseable {
                 .dataFolder(folder)
                 .transport(transport, List.of(loop))
                 .options(options)
+                .memoryLender(new LedgerLender(ledger))
                 .metrics(counters)
                 .onFailure(this::fail);
         cluster.nodes().forEach(founder -> builder.peer(founder.id(), founder.address()));
@@ -399,7 +411,8 @@ final class CoordinatorNode implements NodeChannel.Listener, AutoCloseable {
                 service.leader(),
                 peers.reachable(),
                 peers::addressOf,
-                rejection == null ? bootstrap.waitingFor() : rejection);
+                rejection == null ? bootstrap.waitingFor() : rejection,
+                ledger);
     }
 
     /** Threads: those of JGroups. */

@@ -5,6 +5,7 @@ import io.raftkv.access.PageGate;
 import io.raftkv.admin.CertificateMetrics;
 import io.raftkv.admin.Health;
 import io.raftkv.admin.HealthPage;
+import io.raftkv.admin.LedgerMetrics;
 import io.raftkv.admin.LoopCheck;
 import io.raftkv.admin.Metrics;
 import io.raftkv.admin.MetricsPage;
@@ -89,6 +90,7 @@ final class NodePages implements NodeReports {
                 "When the last complete backup began, in seconds since 1970; 0 if there was none.",
                 node.service().lastBackupMs() / 1_000.0);
         CertificateMetrics.add(metrics, tls);
+        LedgerMetrics.add(metrics, node.ledger());
         metrics.gauge(
                 "raftkv_spare_servers",
                 "Servers that can take the place of a dead one now.",

@@ -4,6 +4,8 @@ import io.raftkv.cli.Console;
 import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
 import io.raftkv.coordinator.Coordinator;
+import io.raftkv.ledger.HeapWatch;
+import io.raftkv.ledger.Ledger;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -31,7 +33,12 @@ public final class CoordinatorCommand extends NodeCommand<CoordinatorConfig> {
                         config.admin().listen())
                 .filter(Objects::nonNull)
                 .toList();
-        Coordinator node = PortWaiter.start(ports, console.err()::println, () -> Coordinator.start(config));
+        Coordinator node = PortWaiter.start(ports, console.err()::println, () -> {
+            Ledger ledger = Ledger.ofHeap(); // A failed attempt leaves its accounts behind.
+            Coordinator started = Coordinator.start(config, ledger);
+            HeapWatch.start(ledger);
+            return started;
+        });
         console.err()
                 .println("coordinator listening " + node.address() + ", cluster size " + config.clusterSize()
                         + ", waiting for majority");

@@ -13,6 +13,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +36,7 @@ public final class LoadWatch {
     private static final long REPORT_VALID_MS = 3L * ServerReport.INTERVAL_MS;
 
     /** @param requests per second, of all shards that the server leads */
-    private record Server(ServerLoad load, long requests, long timeMs) {}
+    private record Server(String address, ServerLoad load, long requests, long timeMs) {}
 
     private record Seen(ShardLoad load, long term, Server leader) {}
 
@@ -62,7 +64,7 @@ public final class LoadWatch {
         long requests = report.led().stream()
                 .mapToLong(shard -> shard.load() == null ? 0 : shard.load().requests())
                 .sum();
-        Server server = new Server(report.load(), requests, nowMs);
+        Server server = new Server(report.address().toString(), report.load(), requests, nowMs);
         servers.put(report.server(), server);
         for (ServerReport.Shard shard : report.led()) {
             Seen known = shards.get(shard.number());
@@ -74,8 +76,7 @@ public final class LoadWatch {
 
     /** Returns the present use of all groups. Must be called more often than servers report. */
     public List<GroupUse> update(Inventory cluster, long nowMs) {
-        servers.values().removeIf(server -> nowMs - server.timeMs() > REPORT_VALID_MS);
-        shards.values().removeIf(seen -> nowMs - seen.leader().timeMs() > REPORT_VALID_MS);
+        dropOldReports(nowMs);
         busy.keySet().retainAll(shards.keySet());
         calm.keySet().retainAll(cluster.shards().keySet());
         Set<Integer> unused = Set.copyOf(cluster.map().layout().unused());
@@ -87,6 +88,32 @@ public final class LoadWatch {
             groups.add(useOf(gid, cluster.group(gid), used, actions.get(gid), nowMs));
         });
         return groups;
+    }
+
+    private void dropOldReports(long nowMs) {
+        servers.values().removeIf(server -> nowMs - server.timeMs() > REPORT_VALID_MS);
+        shards.values().removeIf(seen -> nowMs - seen.leader().timeMs() > REPORT_VALID_MS);
+    }
+
+    /** Returns the capacities and sizes of the recent reports. */
+    public Room room(Inventory cluster, long nowMs) {
+        dropOldReports(nowMs);
+        Map<Long, ServerLoad> loads = new HashMap<>();
+        Map<String, Server> claimants = new HashMap<>();
+        servers.forEach((id, server) -> {
+            loads.put(id, server.load());
+            Inventory.Server bound = cluster.servers().get(server.address());
+            if (bound != null && bound.id() != 0 && bound.id() != id) {
+                claimants.merge(server.address(), server, (one, other) -> one.timeMs() > other.timeMs() ? one : other);
+            }
+        });
+        return new Room(loads, mapValues(claimants, Server::load), mapValues(shards, seen -> seen.load()
+                .size()));
+    }
+
+    private static <K, A, B> Map<K, B> mapValues(Map<K, A> map, Function<A, B> change) {
+        return map.entrySet().stream()
+                .collect(Collectors.toMap(Map.Entry::getKey, row -> change.apply(row.getValue())));
     }
 
     /** Returns by group what is in progress there. A move concerns the group that it leaves too. */

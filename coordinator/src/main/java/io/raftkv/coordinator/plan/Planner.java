@@ -30,6 +30,7 @@ public final class Planner {
 
     private final Inventory cluster;
     private final Evidence evidence;
+    private final Room room;
 
     /** The servers of the groups that neither the coordinator nor a leader reaches. */
     private final List<Server> down;
@@ -40,9 +41,10 @@ public final class Planner {
     private final List<Plan.Step> steps = new ArrayList<>();
     private Command.@Nullable ReplaceDead action;
 
-    private Planner(Inventory cluster, Evidence evidence) {
+    private Planner(Inventory cluster, Evidence evidence, Room room) {
         this.cluster = cluster;
         this.evidence = evidence;
+        this.room = room;
         down = cluster.servers().values().stream()
                 .filter(server -> server.isMissing(evidence.replying()))
                 .sorted(Comparator.comparingLong(
@@ -51,8 +53,8 @@ public final class Planner {
         spares = new ArrayList<>(cluster.spares());
     }
 
-    public static Decision plan(Inventory cluster, Evidence evidence) {
-        Planner planner = new Planner(cluster, evidence);
+    public static Decision plan(Inventory cluster, Evidence evidence, Room room) {
+        Planner planner = new Planner(cluster, evidence, room);
         planner.down.forEach(planner::replace);
         cluster.map().groups().keySet().forEach(planner::showMoves);
         cluster.map().layout().migrations().forEach(planner::showMigration);
@@ -132,13 +134,23 @@ public final class Planner {
         steps.add(new Plan.Step(0, "finish the " + migration.text(), "it has begun; follow with: ctl wait"));
     }
 
-    /** Prefers a server at the same address, and then one of the same zone. */
-    private @Nullable Server successor(Server dead) {
+    /** Returns the servers that the zones allow in the place of a dead one. */
+    private Stream<Server> candidates(Server dead) {
         Stream<Server> empty = Stream.ofNullable(evidence.claimed().get(dead.address()))
                 .map(zone -> new Server(dead.address(), 0, 0, zone, true, false));
         boolean dependsOnZone = vitalZone(cluster.group(dead.gid()).stream()).isPresent();
         return Stream.concat(empty, spares.stream())
-                .filter(spare -> dependsOnZone || vitalZone(with(spare, dead)).isEmpty())
+                .filter(spare -> dependsOnZone || vitalZone(with(spare, dead)).isEmpty());
+    }
+
+    private @Nullable String shortage(Server spare, Server dead) {
+        return room.shortage(cluster, spare, cluster.shardsOf(dead.gid()));
+    }
+
+    /** Prefers a server at the same address, and then one of the same zone. */
+    private @Nullable Server successor(Server dead) {
+        return candidates(dead)
+                .filter(spare -> shortage(spare, dead) == null)
                 .min(Comparator.comparing((Server spare) -> !spare.address().equals(dead.address()))
                         .thenComparing(spare -> !spare.zone().equals(dead.zone()))
                         .thenComparing(spare -> spare.zone().isEmpty())
@@ -158,6 +170,12 @@ public final class Planner {
     }
 
     private String missingSpare(Server dead) {
+        Optional<String> tooSmall = candidates(dead)
+                .flatMap(spare -> Stream.ofNullable(shortage(spare, dead)))
+                .findFirst();
+        if (tooSmall.isPresent()) {
+            return "no spare server has room: " + tooSmall.get();
+        }
         String remedy = "; start a server with --spare" + (dead.zone().isEmpty() ? "" : " --zone " + dead.zone());
         return spares.isEmpty() && !evidence.claimed().containsKey(dead.address())
                 ? "there is no spare server" + remedy

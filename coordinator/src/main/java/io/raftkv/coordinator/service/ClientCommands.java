@@ -179,9 +179,9 @@ public final class ClientCommands implements RespHandler {
             return (id, done) -> service.requests.readOrStale(
                     state -> state.routing(name, false), state -> state.routing(name, true), done);
         });
-        write("join", Parsers::join);
-        write("leave", Parsers::leave);
-        write("shard.move", args -> new Command.MoveShard(args.integer(1), args.integer(2)));
+        move("join", Parsers::join);
+        move("leave", Parsers::leave);
+        move("shard.move", args -> new Command.MoveShard(args.integer(1), args.integer(2)));
         write("shard.unpin", args -> new Command.UnpinShard(args.integer(1)));
         write("shard.split", args -> new Command.SplitShard(args.integer(1), args.integer(2)));
         write("shard.merge", args -> new Command.MergeShard(args.integer(1), args.integer(2)));
@@ -210,7 +210,7 @@ public final class ClientCommands implements RespHandler {
         write("activate", args -> new Command.Activate(args.integer(1)));
         write("placed", Parsers::placed);
         read("placement", args -> CoordinatorState::placements);
-        write("server.replace", args -> new Command.ReplaceServer(args.text(1)));
+        move("server.replace", args -> new Command.ReplaceServer(args.text(1)));
         read("level", args -> state -> RespValue.integer(state.level()));
         read("upgrade", args -> state -> state.levels().toReply());
         write("upgrade.finish", args -> new Command.RaiseLevel());
@@ -312,6 +312,14 @@ public final class ClientCommands implements RespHandler {
 
     private void write(String name, Function<Args, Command> parser) {
         add(name, writing(parser));
+    }
+
+    /** Adds a write that may send shards to other servers. */
+    private void move(String name, Function<Args, Command> parser) {
+        add(name, (connection, args) -> {
+            Command command = parser.apply(args);
+            return (id, done) -> service.moveShards(id, command, done);
+        });
     }
 
     private Operation writing(Function<Args, Command> parser) {

@@ -39,6 +39,7 @@ final class ClientRequests {
 
     private final EventLoop loop;
     private final Supplier<String> whyNoLeader;
+    private final StateMemory memory;
     /** The client id of commands that came without a {@link RequestId}. */
     private final long clientId;
 
@@ -57,7 +58,8 @@ final class ClientRequests {
      * @param clientId random: different for each node, and after each restart
      * @param whyNoLeader describes why there is no leader, for error replies
      */
-    ClientRequests(EventLoop loop, long clientId, Supplier<String> whyNoLeader) {
+    ClientRequests(EventLoop loop, long clientId, Supplier<String> whyNoLeader, StateMemory memory) {
+        this.memory = memory;
         this.loop = loop;
         this.clientId = clientId;
         this.whyNoLeader = whyNoLeader;
@@ -76,12 +78,26 @@ final class ClientRequests {
     }
 
     /**
-     * Executes a command once.
+     * Executes a command once, if there is memory for what it adds. A refusal passes through the log, which recognizes a repetition of a
+     * command that was executed.
      *
      * @param id null if the client gave none
      * @param done called once, with the result or an error
      */
     void write(@Nullable RequestId id, Command command, Consumer<RespValue> done) {
+        long bytes = state == null ? 0 : state.size().addedBy(command);
+        String refusal = memory.admit(command, bytes);
+        if (refusal != null) {
+            propose(id, new Command.Refuse(refusal), done);
+            return;
+        }
+        propose(id, command, result -> {
+            memory.commandEnded(bytes);
+            done.accept(result);
+        });
+    }
+
+    private void propose(@Nullable RequestId id, Command command, Consumer<RespValue> done) {
         RequestId known = id == null ? nextOwnId() : id;
         submit(true, (opened, attempt) -> forward(opened, known, command, attempt), result -> {
             if (id == null) {

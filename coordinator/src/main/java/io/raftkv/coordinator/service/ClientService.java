@@ -4,6 +4,7 @@ import io.raftkv.coordinator.state.Command;
 import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.coordinator.state.Refusal;
 import io.raftkv.coordinator.state.ServiceSession;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.ServerReport;
 import io.raftkv.protocol.ShardRouting;
@@ -49,6 +50,7 @@ public final class ClientService implements AutoCloseable {
     private final long random;
     private final DiscoveredPeers peers;
     private final Sender sender;
+    private final StateMemory memory;
     private final NodeChangePlanner nodeChanges;
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
     private volatile @Nullable Opened opened;
@@ -76,13 +78,14 @@ public final class ClientService implements AutoCloseable {
      * @param self the id of this node
      * @param random a random number: different for each node, and after each restart
      */
-    public ClientService(EventLoop loop, long self, long random, DiscoveredPeers peers, Sender sender) {
+    public ClientService(EventLoop loop, long self, long random, DiscoveredPeers peers, Sender sender, Ledger ledger) {
         this.loop = loop;
         this.self = self;
         this.random = random;
         this.peers = peers;
         this.sender = sender;
-        requests = new ClientRequests(loop, random, peers::whyNoLeader);
+        memory = new StateMemory(ledger);
+        requests = new ClientRequests(loop, random, peers::whyNoLeader, memory);
         heartbeats = new Heartbeats(
                 (sessions, done) -> requests.ask(call -> leaderRequests().heartbeats(sessions, call), done));
         nodeChanges = new NodeChangePlanner(peers);
@@ -128,6 +131,11 @@ public final class ClientService implements AutoCloseable {
                     public RespValue plan() {
                         return planner.plan().toReply();
                     }
+
+                    @Override
+                    public RespValue fit(Command command) {
+                        return planner.fit(command);
+                    }
                 },
                 random);
         SessionExpiry requestClients = SessionExpiry.start(group, machine, REQUEST_CLIENT_TTL_MS);
@@ -152,6 +160,8 @@ public final class ClientService implements AutoCloseable {
                 Guard.run("a change of the coordinator's nodes", parts.members()::tick);
                 Guard.run("the end of an upgrade", parts.upgrades()::tick);
                 Guard.run("the planner", parts.planner()::tick);
+                Guard.run(
+                        "the count of memory", () -> memory.count(parts.state().size()));
                 scheduleTick(parts);
             }
         });
@@ -301,6 +311,31 @@ public final class ClientService implements AutoCloseable {
             }
             requests.write(id, command, done);
         });
+    }
+
+    /**
+     * Executes a command that moves shards, unless the leader has reports by which they do not fit. The refusal passes through the log, as in
+     * {@link #changeNodes}.
+     */
+    void moveShards(@Nullable RequestId id, Command command, Consumer<RespValue> done) {
+        requests.ask(
+                call -> {
+                    if (opened != null
+                            && Feature.ROOM_FOR_REPLICAS.isIn(opened.state().level())) {
+                        leaderRequests().fit(command, call);
+                    } else {
+                        call.succeeded(RespValue.ok()); // A leader of an earlier release would not reply.
+                    }
+                },
+                verdict -> {
+                    if (!(verdict instanceof RespValue.Error error)) {
+                        requests.write(id, command, done);
+                    } else if (error.code().equals("REFUSED")) {
+                        requests.write(id, new Command.Refuse(error.message()), done);
+                    } else {
+                        done.accept(error);
+                    }
+                });
     }
 
     /** Requests a description of the nodes from the leader. */

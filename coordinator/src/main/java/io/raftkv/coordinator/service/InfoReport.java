@@ -5,6 +5,8 @@ import io.raftkv.coordinator.bootstrap.Cluster;
 import io.raftkv.coordinator.bootstrap.ClusterPlan;
 import io.raftkv.coordinator.bootstrap.MemberList;
 import io.raftkv.coordinator.state.Node;
+import io.raftkv.ledger.Account;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.protocol.ClusterInfo;
 import io.raftkv.protocol.ClusterKey;
 import io.raftkv.raft.Configuration;
@@ -41,7 +43,8 @@ public record InfoReport(
         long leader,
         Set<Long> reachable,
         LongFunction<String> addressOf,
-        String waitingFor) {
+        String waitingFor,
+        Ledger ledger) {
     /** Returns the reply to {@code COORD.INFO}. */
     RespValue toReply() {
         List<ClusterInfo.CoordinatorNode> rows = new ArrayList<>();
@@ -126,6 +129,13 @@ public record InfoReport(
         }
         for (long node : nodes()) {
             line(text, "node_" + Long.toHexString(node), addressOf.apply(node) + "," + state(node));
+        }
+        text.append("\r\n# Memory\r\n");
+        line(text, "ledger_used", Long.toString(ledger.usedBytes()));
+        line(text, "ledger_free", Long.toString(ledger.freeBytes()));
+        line(text, "ledger_capacity", Long.toString(ledger.capacity()));
+        for (Account account : ledger.accounts()) {
+            line(text, "mem_account_" + account.name().replace('-', '_'), Long.toString(account.usedBytes()));
         }
         return text.toString();
     }

@@ -1,8 +1,11 @@
 package io.raftkv.coordinator.service;
 
+import io.raftkv.coordinator.state.Command;
+import io.raftkv.coordinator.state.CommandCodec;
 import io.raftkv.coordinator.wire.WireException;
 import io.raftkv.coordinator.wire.WireReader;
 import io.raftkv.coordinator.wire.WireWriter;
+import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.ServerReport;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
@@ -33,6 +36,7 @@ import org.slf4j.LoggerFactory;
  * 3 not leader
  * 4 report        text of a report; from feature level 4 on
  * 5 plan          the reply is that to PLAN; from feature level 4 on
+ * 6 fit           a command; the reply is OK, or its refusal for lack of room; from feature level 5 on
  * </pre>
  *
  * <p>Threads: the group's loop.
@@ -45,6 +49,7 @@ final class LeaderRequests {
     private static final int NOT_LEADER = 3;
     private static final int REPORT = 4;
     private static final int PLAN = 5;
+    private static final int FIT = 6;
     private static final long REPLY_NANOS = 1_000_000_000L;
 
     /** Serves the requests on the leader. */
@@ -60,6 +65,9 @@ final class LeaderRequests {
 
         /** Describes the actions of the planner. */
         RespValue plan();
+
+        /** Judges whether the shards that a command would move fit on their targets. */
+        RespValue fit(Command command);
     }
 
     private final RaftGroup group;
@@ -94,6 +102,11 @@ final class LeaderRequests {
     /** Completed with the reply to {@code PLAN}. */
     void plan(Completion completion) {
         request(new WireWriter().u8(PLAN).toBytes(), completion);
+    }
+
+    /** Completed with OK, or with the refusal of a command whose shards do not fit. */
+    void fit(Command command, Completion completion) {
+        request(new WireWriter().u8(FIT).bytes(CommandCodec.encode(command)).toBytes(), completion);
     }
 
     private void request(Bytes request, Completion completion) {
@@ -136,6 +149,10 @@ final class LeaderRequests {
                         yield () -> handler.report(ServerReport.parse(text));
                     }
                     case PLAN -> handler::plan;
+                    case FIT -> {
+                        Bytes command = request.bytes();
+                        yield () -> handler.fit(CommandCodec.decode(command, FeatureLevel.own()));
+                    }
                     default -> handler::nodes;
                 };
         request.end();
@@ -155,7 +172,7 @@ final class LeaderRequests {
             long number = in.i64();
             int kind = in.u8();
             switch (kind) {
-                case HEARTBEATS, NODES, REPORT, PLAN -> serve(kind, in, new Reply(node, number));
+                case HEARTBEATS, NODES, REPORT, PLAN, FIT -> serve(kind, in, new Reply(node, number));
                 case REPLY -> replied(number, in.reply());
                 case NOT_LEADER -> fail(number, "node " + Long.toHexString(node) + " is not the leader");
                 default -> throw new WireException("no request to the leader is of kind " + kind);

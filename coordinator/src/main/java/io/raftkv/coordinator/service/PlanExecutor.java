@@ -4,6 +4,7 @@ import io.raftkv.coordinator.plan.Balancer;
 import io.raftkv.coordinator.plan.GroupUse;
 import io.raftkv.coordinator.plan.LoadWatch;
 import io.raftkv.coordinator.plan.Planner;
+import io.raftkv.coordinator.plan.Room;
 import io.raftkv.coordinator.plan.ServerWatch;
 import io.raftkv.coordinator.state.Command;
 import io.raftkv.coordinator.state.CommandCodec;
@@ -98,7 +99,19 @@ final class PlanExecutor {
     }
 
     private Planner.Decision replacements(Inventory cluster) {
-        return Planner.plan(cluster, watch.update(cluster, nowMs()));
+        return Planner.plan(cluster, watch.update(cluster, nowMs()), room(cluster));
+    }
+
+    /** Servers of earlier levels do not report how much they may evict. */
+    private Room room(Inventory cluster) {
+        return Feature.ROOM_FOR_REPLICAS.isIn(state.level()) ? loads.room(cluster, nowMs()) : Room.UNKNOWN;
+    }
+
+    /** Returns OK, or the refusal of a command that would send shards to a server without room for them. */
+    RespValue fit(Command command) {
+        Inventory now = state.inventory();
+        String shortage = room(now).shortage(now, state.inventoryAfter(command));
+        return shortage == null ? RespValue.ok() : RespValue.error("REFUSED " + shortage);
     }
 
     private Command.@Nullable Planned decide(Inventory cluster) {

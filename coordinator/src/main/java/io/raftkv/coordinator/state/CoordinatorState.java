@@ -1,6 +1,7 @@
 package io.raftkv.coordinator.state;
 
 import io.raftkv.coordinator.wire.WireException;
+import io.raftkv.coordinator.wire.WireWriter;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.FeatureLevels;
@@ -13,9 +14,11 @@ import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.ResultCodec;
 import io.raftkv.raft.StateMachine;
 import io.raftkv.resp.RespValue;
+import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
@@ -177,6 +180,22 @@ public final class CoordinatorState implements StateMachine {
         return data.inventory();
     }
 
+    /** Returns the KV servers and their shards as a command would leave them, with no server up. Changes nothing. */
+    public Inventory inventoryAfter(Command command) {
+        StateData trial = data.copy();
+        try {
+            command.dispatch(new CommandApplier(trial, leaseMs, 0));
+            return trial.inventory();
+        } catch (Refusal refusal) {
+            return inventory();
+        }
+    }
+
+    /** Returns estimates of the memory of this state. Do not keep the object. */
+    public StateSize size() {
+        return new StateSize(data);
+    }
+
     /** Returns the last actions of the planner, the oldest first. */
     public List<Plan.Done> plannerActions() {
         return data.planner.done();
@@ -310,7 +329,13 @@ public final class CoordinatorState implements StateMachine {
         return new FrozenState() {
             @Override
             public void writeTo(OutputStream out) throws IOException {
-                out.write(frozen.encode());
+                OutputStream buffered = new BufferedOutputStream(out);
+                try {
+                    frozen.write(new WireWriter(buffered));
+                    buffered.flush();
+                } catch (UncheckedIOException e) {
+                    throw e.getCause();
+                }
             }
 
             @Override

@@ -91,4 +91,13 @@ final class EventHistory {
         events.addAll(in.list(Event::read));
         events.forEach(event -> bytes += event.bytes());
     }
+
+    int count() {
+        return events.size();
+    }
+
+    /** Returns the sum of {@link Event#bytes}. */
+    long bytes() {
+        return bytes;
+    }
 }

@@ -180,6 +180,11 @@ final class ShardRegistry {
         releaseDrained();
     }
 
+    /** Returns the stored versions of the map. */
+    Collection<ShardMap> maps() {
+        return Collections.unmodifiableCollection(history.values());
+    }
+
     /** Returns the number of shards, moved ranges and addresses in a map. */
     private static long items(ShardMap map) {
         return map.shards()

@@ -45,6 +45,17 @@ final class SlotArray {
         return textBytes;
     }
 
+    /** Returns the highest index with a text, plus one. */
+    int length() {
+        return slots.size();
+    }
+
+    /** Returns the size of the text of a slot; -1 if it has none. */
+    int textBytes(int index) {
+        Slot slot = get(index);
+        return slot == null ? -1 : slot.text().length;
+    }
+
     private @Nullable Slot get(int index) {
         return index < slots.size() ? slots.get(index) : null;
     }

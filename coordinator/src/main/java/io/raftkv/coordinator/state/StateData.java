@@ -139,8 +139,7 @@ final class StateData {
         return Feature.SERVICES.isIn(level) ? 2 : 1;
     }
 
-    byte[] encode() {
-        WireWriter out = new WireWriter();
+    void write(WireWriter out) {
         int version = shards.hasLayouts() || planner.hasBalancing() ? WITH_LAYOUTS : versionAt(level);
         out.i32(MAGIC).u8(version).u8(level).i64(levelChangedMs).i64(nextSession);
         if (Feature.SERVICES.isIn(level)) {
@@ -159,7 +158,6 @@ final class StateData {
         if (users.version() > 0) {
             RecordCodec.write(out, users);
         }
-        return out.toArray();
     }
 
     static StateData decode(byte[] bytes) {

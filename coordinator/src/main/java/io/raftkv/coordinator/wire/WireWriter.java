@@ -3,20 +3,37 @@ package io.raftkv.coordinator.wire;
 import io.raftkv.raft.Bytes;
 import io.raftkv.resp.RespValue;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.util.Collection;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes values to a growing array. Numbers are big-endian; texts and lists are preceded by their length.
+ * Writes values to a growing array, or to a stream. Numbers are big-endian; texts and lists are preceded by their length.
  *
  * <p>Threads: one at a time.
  */
 public final class WireWriter {
-    private final ByteArrayOutputStream out = new ByteArrayOutputStream(128);
+    private final OutputStream out;
+
+    /** Creates a writer for {@link #toArray} and {@link #toBytes}. */
+    public WireWriter() {
+        this(new ByteArrayOutputStream(128));
+    }
+
+    /** Creates a writer whose methods throw {@link UncheckedIOException} if the stream fails. */
+    public WireWriter(OutputStream out) {
+        this.out = out;
+    }
 
     public WireWriter u8(int value) {
-        out.write(value);
+        try {
+            out.write(value);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
         return this;
     }
 
@@ -26,7 +43,7 @@ public final class WireWriter {
 
     public WireWriter i32(int value) {
         for (int shift = 24; shift >= 0; shift -= 8) {
-            out.write(value >>> shift);
+            u8(value >>> shift);
         }
         return this;
     }
@@ -41,7 +58,11 @@ public final class WireWriter {
 
     public WireWriter bytes(byte[] value) {
         i32(value.length);
-        out.writeBytes(value);
+        try {
+            out.write(value);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
         return this;
     }
 
@@ -71,10 +92,10 @@ public final class WireWriter {
     }
 
     public byte[] toArray() {
-        return out.toByteArray();
+        return ((ByteArrayOutputStream) out).toByteArray();
     }
 
     public Bytes toBytes() {
-        return Bytes.wrap(out.toByteArray());
+        return Bytes.wrap(toArray());
     }
 }

@@ -7,6 +7,7 @@ import io.raftkv.coordinator.state.Command;
 import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.coordinator.state.Node;
 import io.raftkv.coordinator.state.Refusal;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.RaftException;
 import io.raftkv.resp.RespValue;
@@ -22,7 +23,8 @@ class ClientRequestsTest {
     private final List<RespValue> replies = new ArrayList<>();
     private final CoordinatorState state = new CoordinatorState(4, CoordinatorState.Observer.NONE);
     private final FakeGroup group = new FakeGroup(loop, state);
-    private final ClientRequests requests = new ClientRequests(loop, 77, () -> "no node is reachable");
+    private final ClientRequests requests =
+            new ClientRequests(loop, 77, () -> "no node is reachable", new StateMemory(new Ledger(1 << 30)));
 
     private void routing() {
         requests.readOrStale(s -> s.routing("kv", false), s -> s.routing("kv", true), replies::add);

@@ -8,6 +8,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.access.ProcessSecurity;
 import io.raftkv.access.User;
 import io.raftkv.access.Users;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.net.SocketIo;
 import io.raftkv.net.tls.CertificateBuilder;
 import io.raftkv.net.tls.PeerKey;
@@ -48,7 +49,9 @@ class CoordinatorRightsTest {
     }
 
     private static RespServer serve(Users users) throws Exception {
-        return serve(users, new ClientService(new ManualLoop(), 1, 1, new FakePeers(), (node, frame) -> {}));
+        return serve(
+                users,
+                new ClientService(new ManualLoop(), 1, 1, new FakePeers(), (node, frame) -> {}, new Ledger(1 << 30)));
     }
 
     private static RespServer serve(Users users, ClientService service) throws Exception {
@@ -152,7 +155,8 @@ class CoordinatorRightsTest {
     @Test
     void eventsEndWithTheRightToThem() throws Exception {
         Users users = new Users();
-        ClientService service = new ClientService(new ManualLoop(), 1, 1, new FakePeers(), (node, frame) -> {});
+        ClientService service =
+                new ClientService(new ManualLoop(), 1, 1, new FakePeers(), (node, frame) -> {}, new Ledger(1 << 30));
         List<RespValue> events = new CopyOnWriteArrayList<>();
         RespClient.Options options = RespClient.Options.DEFAULT.withProtocol(3).withOnPush(events::add);
         try (RespServer own = serve(users, service);

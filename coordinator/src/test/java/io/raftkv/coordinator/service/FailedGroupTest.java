@@ -3,6 +3,7 @@ package io.raftkv.coordinator.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.coordinator.state.CoordinatorState;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.raft.GroupFailure;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.resp.RespValue;
@@ -24,7 +25,8 @@ class FailedGroupTest {
 
     @Test
     void continuesToRunAndRedirectsItsClients() {
-        ClientService service = new ClientService(loop, 1, 77, FakePeers.NONE, (node, frame) -> {});
+        ClientService service =
+                new ClientService(loop, 1, 77, FakePeers.NONE, (node, frame) -> {}, new Ledger(1 << 30));
         service.open(group, state, group.machine, () -> {});
         listeners.get(0).leaderChanged(group.self(), 1, true);
         assertThat(service.leads()).isTrue();

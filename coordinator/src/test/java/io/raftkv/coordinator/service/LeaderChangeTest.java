@@ -3,6 +3,7 @@ package io.raftkv.coordinator.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.coordinator.state.CoordinatorState;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.ReplicaId;
 import java.util.ArrayList;
@@ -25,8 +26,8 @@ class LeaderChangeTest {
     /** The next leader ends sessions after their time-out, so their heartbeats must not wait for the reply of the former leader. */
     @Test
     void sendsTheHeartbeatsToTheNextLeaderAtOnce() {
-        ClientService service =
-                new ClientService(loop, 1, 77, FakePeers.NONE, (node, frame) -> requestedNodes.add(node));
+        ClientService service = new ClientService(
+                loop, 1, 77, FakePeers.NONE, (node, frame) -> requestedNodes.add(node), new Ledger(1 << 30));
         service.open(group, state, group.machine, () -> {});
         changeLeader(new ReplicaId(2, 1));
         service.heartbeats.add(5, reply -> {});

@@ -2,6 +2,7 @@ package io.raftkv.coordinator.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftkv.coordinator.state.Command;
 import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.protocol.ServerReport;
 import io.raftkv.raft.Completion;
@@ -35,6 +36,11 @@ class LeaderRequestsTest {
         @Override
         public RespValue report(ServerReport report) {
             return RespValue.bulk(report.format());
+        }
+
+        @Override
+        public RespValue fit(Command command) {
+            return RespValue.bulk(command.toString());
         }
 
         @Override

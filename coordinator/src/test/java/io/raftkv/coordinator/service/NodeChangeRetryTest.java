@@ -10,6 +10,7 @@ import io.raftkv.coordinator.state.Command;
 import io.raftkv.coordinator.state.CommandCodec;
 import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.coordinator.state.Node;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.RaftException;
 import io.raftkv.resp.RespValue;
@@ -35,7 +36,8 @@ class NodeChangeRetryTest {
             CoordinatorState.Observer.NONE);
     private final FakeGroup group = new FakeGroup(loop, state);
     private final FakePeers peers = new FakePeers();
-    private final ClientService service = new ClientService(loop, 1, 77, peers, (node, frame) -> {});
+    private final ClientService service =
+            new ClientService(loop, 1, 77, peers, (node, frame) -> {}, new Ledger(1 << 30));
     private final List<RespValue> replies = new ArrayList<>();
 
     @BeforeEach

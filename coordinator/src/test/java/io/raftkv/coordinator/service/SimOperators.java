@@ -8,6 +8,7 @@ import io.raftkv.coordinator.bootstrap.NodeAnnouncement;
 import io.raftkv.coordinator.state.CoordinatorMembers;
 import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.coordinator.state.Node;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.GroupStatus;
 import io.raftkv.raft.RaftGroup;
@@ -124,7 +125,8 @@ final class SimOperators implements Embedder<SessionMachine> {
             this.group = group;
             this.state = state;
             self = node(group.self().server(), chance(0.25) ? 1 : 0);
-            service = new ClientService(group.loop(), self.id(), random.nextLong(), this, this::send);
+            service = new ClientService(
+                    group.loop(), self.id(), random.nextLong(), this, this::send, new Ledger(1 << 30));
         }
 
         // ---- operators

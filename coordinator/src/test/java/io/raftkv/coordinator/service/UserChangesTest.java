@@ -6,6 +6,7 @@ import io.raftkv.access.User;
 import io.raftkv.access.Users;
 import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.coordinator.state.Node;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.ReadMode;
@@ -36,7 +37,8 @@ class UserChangesTest {
             completion.succeeded(read);
         }
     };
-    private final ClientRequests requests = new ClientRequests(loop, 77, () -> "no node is reachable");
+    private final ClientRequests requests =
+            new ClientRequests(loop, 77, () -> "no node is reachable", new StateMemory(new Ledger(1 << 30)));
     private final UserChanges changes = new UserChanges(loop, requests, new Users(), true);
 
     UserChangesTest() {

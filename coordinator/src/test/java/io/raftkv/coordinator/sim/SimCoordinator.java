@@ -7,6 +7,7 @@ import io.raftkv.coordinator.service.ClientService;
 import io.raftkv.coordinator.service.FakePeers;
 import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.coordinator.state.Node;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.MemoryLender;
@@ -61,7 +62,8 @@ final class SimCoordinator {
                 id,
                 world.random.nextLong(),
                 new FakePeers(),
-                (node, frame) -> toLeader.send(node, Lane.CONTROL, frame));
+                (node, frame) -> toLeader.send(node, Lane.CONTROL, frame),
+                new Ledger(1 << 30));
         toLeader.start(Machine.proxy(Transport.Receiver.class, (name, args) -> {
             if (name.equals("received")) {
                 machine.loop.execute(() -> service.received((long) args[0], (ByteBuffer) args[1]));

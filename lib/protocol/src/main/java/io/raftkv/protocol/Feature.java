@@ -36,7 +36,8 @@ public enum Feature {
     SHARED_CLIENT_LIST(4, "`CLIENT LIST` and `CLIENT KILL` at the plain port cover all servers."),
 
     GROWTH_AT_THE_LIMIT(5, "While the heap is nearly full, each command that would add data is refused."),
-    PARTIAL_BACKUPS(5, "Backups that leave out databases.");
+    PARTIAL_BACKUPS(5, "Backups that leave out databases."),
+    ROOM_FOR_REPLICAS(5, "A shard moves only to servers that have room for it.");
 
     /** The level of the last row. */
     static final int NEWEST_LEVEL = 5;

@@ -10,7 +10,7 @@ import java.util.stream.LongStream;
  *
  * <p>Threads: immutable.
  *
- * @param capacityBytes {@code maxmemory}; for shards on disk, their files and the free space
+ * @param capacityBytes {@code maxmemory}, or less if the heap lacks room; for shards on disk, their files and the free space
  * @param usedBytes what the replicas take of that
  * @param dataBytes the logical bytes of the replicas, as in {@link ShardLoad#bytes}
  * @param cores how many cores can serve requests
@@ -31,6 +31,13 @@ public record ServerLoad(long capacityBytes, long usedBytes, long dataBytes, boo
     /** Returns the bytes that a logical byte takes on this server. */
     public double overhead() {
         return dataBytes < LEAST_DATA_BYTES ? 1 : (double) usedBytes / dataBytes;
+    }
+
+    /** Returns what gives a server more room, for the texts of refusals. */
+    public static String remedy(boolean isOnDisk) {
+        return isOnDisk
+                ? "free its disk, delete data, or add a group"
+                : "raise its -Xmx and maxmemory, delete data, set maxmemory-policy, or add a group";
     }
 
     static ServerLoad of(RespValue reply) {

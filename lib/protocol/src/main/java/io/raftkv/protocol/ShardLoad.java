@@ -12,9 +12,25 @@ import java.util.List;
  * @param bytes logical bytes, equal on all replicas
  * @param requests per second
  * @param hotKey a key with most of the requests, as printable ASCII; empty for none
+ * @param heapBytes see {@link ShardSize}
+ * @param evictableBytes see {@link ShardSize}
  */
 @Internal
-public record ShardLoad(long bytes, long requests, Cut bySize, Cut byLoad, String hotKey) {
+public record ShardLoad(
+        long bytes, long requests, Cut bySize, Cut byLoad, String hotKey, long heapBytes, long evictableBytes) {
+    /** Creates the load of a shard on disk without a policy. */
+    public ShardLoad(long bytes, long requests, Cut bySize, Cut byLoad, String hotKey) {
+        this(bytes, requests, bySize, byLoad, hotKey, 0, 0);
+    }
+
+    public ShardLoad(ShardSize size, long requests, Cut bySize, Cut byLoad, String hotKey) {
+        this(size.bytes(), requests, bySize, byLoad, hotKey, size.heapBytes(), size.evictableBytes());
+    }
+
+    public ShardSize size() {
+        return new ShardSize(bytes, heapBytes, evictableBytes);
+    }
+
     /**
      * The split that comes closest to two equal halves.
      *
@@ -37,8 +53,11 @@ public record ShardLoad(long bytes, long requests, Cut bySize, Cut byLoad, Strin
 
     static ShardLoad of(RespValue reply) {
         List<RespValue> row = reply.asRow(5);
+        long bytes = row.get(0).asLong();
         return new ShardLoad(
-                row.get(0).asLong(),
+                row.size() < 7 // Release 0.3 sends five values.
+                        ? new ShardSize(bytes, 0, 0)
+                        : new ShardSize(bytes, row.get(5).asLong(), row.get(6).asLong()),
                 row.get(1).asLong(),
                 Cut.of(row.get(2)),
                 Cut.of(row.get(3)),
@@ -51,6 +70,8 @@ public record ShardLoad(long bytes, long requests, Cut bySize, Cut byLoad, Strin
                 RespValue.integer(requests),
                 bySize.toReply(),
                 byLoad.toReply(),
-                RespValue.bulk(hotKey));
+                RespValue.bulk(hotKey),
+                RespValue.integer(heapBytes),
+                RespValue.integer(evictableBytes));
     }
 }
