@@ -17,6 +17,7 @@ import io.raftkv.kvserver.cluster.ClusterSettings;
 import io.raftkv.kvserver.cluster.ClusterState;
 import io.raftkv.kvserver.cluster.ClusterUsers;
 import io.raftkv.kvserver.cluster.CoordinatorLink;
+import io.raftkv.kvserver.cluster.PeerCalls;
 import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.cluster.ServerReporter;
 import io.raftkv.kvserver.cluster.ShardTable;
@@ -112,7 +113,17 @@ public final class KvServer implements AutoCloseable {
         this.reporter = new ServerReporter(table, config.placement(), changes);
         Migrator.start(table, memory, Migrator.Sizes.DEFAULT);
         this.link = new CoordinatorLink(
-                coordinator, table, shards.routing, file, users, settings, reporter, replicas, control, this::fail);
+                coordinator,
+                table,
+                shards.routing,
+                file,
+                users,
+                settings,
+                reporter,
+                replicas,
+                new PeerCalls(peers, loops.next()),
+                control,
+                this::fail);
     }
 
     /** Leaves one core for the threads that write the log and snapshots. */

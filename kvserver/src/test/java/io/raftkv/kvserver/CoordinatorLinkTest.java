@@ -28,6 +28,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -167,6 +168,7 @@ class CoordinatorLinkTest {
                 settings,
                 new ServerReporter(table, PlacementSettings.NONE, client),
                 opener,
+                (server, command) -> new CompletableFuture<>(),
                 control,
                 fatal::add)) {
             link.start();

@@ -95,6 +95,7 @@ public final class CoordinatorLink implements AutoCloseable {
             ClusterSettings settings,
             ServerReporter reporter,
             ShardOpener opener,
+            MoveGate.Peers peers,
             ScheduledExecutorService control,
             Consumer<Exception> onFatal) {
         this.config = config;
@@ -108,7 +109,7 @@ public final class CoordinatorLink implements AutoCloseable {
         this.onFatal = onFatal;
         this.registrar = new SlotRegistrar(table);
         this.slotUpdates = new SlotUpdates(table);
-        this.reconciler = new Reconciler(table, this::roundSoon, () -> submit(() -> again(RETRY_MS)));
+        this.reconciler = new Reconciler(table, peers, this::roundSoon, () -> submit(() -> again(RETRY_MS)));
         this.balancer = new LeaderBalancer(table, routing);
         table.onLeaderChange(this::leaderChanged);
         table.onSlotsChange(group -> {

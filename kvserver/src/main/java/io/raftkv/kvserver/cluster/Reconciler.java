@@ -14,6 +14,7 @@ import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.SnapshotProgress;
 import java.util.Collections;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -31,7 +32,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A round compares the map with the configuration of each group, and asks the group for the next step. Only the group stores
  * the progress of a move. So a round may be repeated at any time and by any leader, and a move survives the loss of servers.
- * Shards do not wait for each other.
+ * A move begins when its targets have room for the shard ({@link MoveGate}).
  *
  * <p>Threads: the control thread.
  */
@@ -39,6 +40,7 @@ public final class Reconciler {
     private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
 
     private final ShardTable table;
+    private final MoveGate gate;
     private final Runnable roundSoon;
     private final Runnable roundLater;
     /** The voters of the requested changes that are still pending, by shard. The loops of the groups change this, too. */
@@ -51,7 +53,8 @@ public final class Reconciler {
      * @param roundSoon starts another round
      * @param roundLater starts another round after a pause
      */
-    Reconciler(ShardTable table, Runnable roundSoon, Runnable roundLater) {
+    Reconciler(ShardTable table, MoveGate.Peers peers, Runnable roundSoon, Runnable roundLater) {
+        this.gate = new MoveGate(table, peers, roundSoon);
         this.table = table;
         this.roundSoon = roundSoon;
         this.roundLater = roundLater;
@@ -61,10 +64,14 @@ public final class Reconciler {
     boolean round() {
         boolean settled = true;
         ClusterState known = table.state();
-        for (ShardGroup group : table.groups()) {
-            if (group.view().ready()) {
-                settled &= reconcile(known, group);
-            }
+        gate.forgetOthers();
+        // The largest shard asks for room first. A smaller one can still use what is left.
+        for (ShardGroup group : table.led().stream()
+                .map(led -> Map.entry(led, -led.engine().bytes()))
+                .sorted(Map.Entry.comparingByValue())
+                .map(Map.Entry::getKey)
+                .toList()) {
+            settled &= reconcile(known, group);
         }
         return settled;
     }
@@ -82,13 +89,14 @@ public final class Reconciler {
         MembershipGoal goal = known.goal(group.shard());
         switch (goal.next(current, requested.get(group.shard()))) {
             case NOTHING -> {
+                gate.renew(group, goal.voters(current));
                 return true;
             }
             case WAIT -> {
                 return false;
             }
             case CHANGE -> {
-                if (waitsForBatch(group)) {
+                if (waitsForBatch(group) || !gate.admits(group, goal.voters(current))) {
                     return false;
                 }
                 ask(group, goal.voters(current), goal.version());
@@ -228,7 +236,11 @@ public final class Reconciler {
                             .collect(Collectors.joining(", "))
                     + followedBy(goal.voters(current), current);
         }
-        return wanted.servers().isEmpty() || goal.isReached(current) ? "" : "moving: starts soon";
+        if (wanted.servers().isEmpty() || goal.isReached(current)) {
+            return "";
+        }
+        String note = group.moveNote();
+        return note.isEmpty() ? "moving: starts soon" : "waiting for room: " + note;
     }
 
     private static String followedBy(SortedSet<ReplicaId> wanted, Configuration current) {

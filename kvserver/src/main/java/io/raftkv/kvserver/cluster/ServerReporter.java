@@ -79,9 +79,10 @@ public final class ServerReporter {
         }
     }
 
-    /** Reports that this server waits for an address that belongs to another one. Blocks. */
+    /** Reports that this server waits for an address that belongs to another one, and how much it can take. Blocks. */
     void claimAddress() {
-        send(List.of(), null).join();
+        send(List.of(), survey == null ? null : survey.measure(List.of(), (shard, load) -> {}))
+                .join();
     }
 
     /** The result never fails. The next report replaces a lost one. */

@@ -18,6 +18,7 @@ import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.kvserver.shard.upkeep.KeyEviction;
 import io.raftkv.kvserver.shard.upkeep.KeyExpiry;
 import io.raftkv.kvserver.shard.upkeep.ReplicaComparison;
+import io.raftkv.protocol.ShardSize;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.EventLoop;
@@ -55,6 +56,7 @@ public final class ShardGroup {
 
     private volatile LeaderView view = LeaderView.NONE;
     private volatile String migrationNote = "";
+    private volatile String moveNote = "";
     private volatile int middle = -1;
     /** Null until the first leader is known. */
     private @Nullable ReplicaId lastLeader;
@@ -185,6 +187,27 @@ public final class ShardGroup {
 
     public void setMigrationNote(String note) {
         migrationNote = note;
+    }
+
+    /** Returns why the targets of a move are not ready for the shard; or an empty text. Threads: any. */
+    public String moveNote() {
+        return moveNote;
+    }
+
+    public void setMoveNote(String note) {
+        moveNote = note;
+    }
+
+    /** Returns the approximate size of the shard. Threads: any. */
+    public ShardSize size() {
+        long bytes = Math.max(0, engine().bytes());
+        long heap = state.isOnDisk() ? 0 : Math.max(0, heapBytes() - engine().oldBytes());
+        return new ShardSize(bytes, heap, Math.max(0, Math.min(bytes, eviction.evictableBytes())));
+    }
+
+    /** See {@link KeyEviction#limitTo}. Threads: any. */
+    public void evictDownTo(long bytes) {
+        eviction.limitTo(bytes);
     }
 
     /** Returns the first slot of the upper half of the data, as this replica has last estimated it as the leader; or -1. Threads: any. */

@@ -74,7 +74,7 @@ public final class ServerSurvey implements ServerReporter.Survey {
                 ? replicas.stream().mapToLong(ShardGroup::heapBytes).sum()
                 : local.disk.status().dataBytes();
         long capacity =
-                disk == null ? local.memory.maxBytes() : used + disk.toFile().getUsableSpace();
+                disk == null ? local.memory.dataLimit() : used + disk.toFile().getUsableSpace();
         return new ServerLoad(Math.max(1, capacity), lasting(used, data), data, disk != null, loops.cores(), (int)
                 (loops.takeNanos() / 1e6 / seconds));
     }

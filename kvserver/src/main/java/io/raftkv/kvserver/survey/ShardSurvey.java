@@ -4,6 +4,7 @@ import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.migration.Migrator;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.ShardLoad;
+import io.raftkv.protocol.ShardSize;
 import java.util.BitSet;
 import java.util.HexFormat;
 import java.util.concurrent.TimeUnit;
@@ -59,7 +60,8 @@ final class ShardSurvey {
 
     /** @param seconds since the last call */
     ShardLoad measure(double seconds, Traffic traffic) {
-        long bytes = shard.engine().bytes();
+        ShardSize size = shard.size();
+        long bytes = size.bytes();
         BitSet slots = shard.ownership().served();
         long received = shard.requests();
         long requests = Math.round((received - requestsBefore) / seconds);
@@ -81,7 +83,7 @@ final class ShardSurvey {
             shard.execute(() -> step(new KeySample(limits)));
         }
         if (requests < LEAST_REQUESTS) {
-            return new ShardLoad(bytes, requests, known.cut(), ShardLoad.Cut.UNKNOWN, "");
+            return new ShardLoad(size, requests, known.cut(), ShardLoad.Cut.UNKNOWN, "");
         }
         SlotWeights weights = traffic.of(slots);
         ShardLoad.Cut byLoad = weights.cut(
@@ -89,7 +91,7 @@ final class ShardSurvey {
                 shard.keyCount() > shard.engine().size(0) ? PLAIN : "commands without keys",
                 known.staying());
         Key hot = traffic.keyAbove(requests / 2.0, slots);
-        return new ShardLoad(bytes, requests, known.cut(), byLoad, hot == null ? "" : printable(hot.bytes()));
+        return new ShardLoad(size, requests, known.cut(), byLoad, hot == null ? "" : printable(hot.bytes()));
     }
 
     private void step(KeySample keys) {

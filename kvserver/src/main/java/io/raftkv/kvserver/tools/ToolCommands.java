@@ -3,6 +3,8 @@ package io.raftkv.kvserver.tools;
 import io.raftkv.access.AclCommands;
 import io.raftkv.access.UserGate;
 import io.raftkv.config.ServerConfig;
+import io.raftkv.config.StorageEngine;
+import io.raftkv.kvserver.cluster.ArrivingShards;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.cluster.SharedSettings;
 import io.raftkv.kvserver.command.PlainDatabases;
@@ -25,7 +27,9 @@ import io.raftkv.resp.RespValue;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Builds the commands by which operators, tools and client libraries observe and configure a server. Threads: any. */
 public final class ToolCommands {
@@ -105,6 +109,11 @@ public final class ToolCommands {
         metrics = text;
     }
 
+    /** Returns the source of the free bytes of the disk; null if new shards are kept in memory. */
+    private @Nullable LongSupplier freeDisk() {
+        return config.engine() == StorageEngine.ROCKSDB ? config.data().toFile()::getUsableSpace : null;
+    }
+
     /**
      * Adds the commands to the table of a port.
      *
@@ -141,6 +150,7 @@ public final class ToolCommands {
             Handlers.add(rows, "rkv.status", new StatusCommand(shards, zone));
             Handlers.add(rows, "rkv.transfer", new TransferCommand(table));
             Handlers.add(rows, "rkv.backup", new BackupCommand(table, shards.memory, config.data()));
+            Handlers.add(rows, "rkv.reserve", new ReserveCommand(new ArrivingShards(table, shards.memory, freeDisk())));
             Handlers.add(rows, "rkv.clients", plainClients::forPeer);
             Handlers.add(rows, "rkv.settings", settings::forPeer);
             Handlers.add(rows, "rkv.sentinel", sentinel::forPeer);

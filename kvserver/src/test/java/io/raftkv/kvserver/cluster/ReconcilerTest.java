@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -32,8 +33,11 @@ class ReconcilerTest {
     private final ServerMemory memory = new ServerMemory(1 << 30, 1 << 30);
     private final ShardTable table = new ShardTable(FakeGroup.SELF.server(), new HostPort("127.0.0.1", 7001));
     private final List<String> rounds = new ArrayList<>();
-    private final Reconciler reconciler =
-            new Reconciler(table, () -> rounds.add("soon"), () -> rounds.add("after a pause"));
+    private final Reconciler reconciler = new Reconciler(
+            table,
+            (server, command) -> new CompletableFuture<>(),
+            () -> rounds.add("soon"),
+            () -> rounds.add("after a pause"));
     private FakeGroup group;
     private ShardGroup shard;
 

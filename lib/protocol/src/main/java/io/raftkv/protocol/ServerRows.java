@@ -263,6 +263,12 @@ final class ServerRows {
                         "Reports a server with a plain port, and returns the master of the Sentinels.",
                         "admin",
                         "internal")
+                .keyless(
+                        "rkv.reserve",
+                        -2,
+                        "Keeps room on this server for a shard that will arrive.",
+                        "admin",
+                        "internal")
                 .keyless("rkv.transfer", 3, "Lets another server lead a shard.", "admin")
                 .categories("@cluster")
                 .keyless(

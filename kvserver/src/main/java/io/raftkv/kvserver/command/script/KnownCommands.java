@@ -23,6 +23,7 @@ final class KnownCommands {
             Map.entry("clusterscan", Feature.REDIS_8),
             Map.entry("commandlog", Feature.REDIS_8),
             Map.entry("lastsave", Feature.REDIS_8),
+            Map.entry("rkv.reserve", Feature.ROOM_FOR_REPLICAS),
             Map.entry("script|show", Feature.REDIS_8),
             Map.entry("waitaof", Feature.REDIS_8));
 

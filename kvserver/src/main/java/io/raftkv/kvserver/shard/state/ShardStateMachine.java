@@ -218,6 +218,11 @@ public final class ShardStateMachine implements StateMachine {
         return log.scripts();
     }
 
+    /** Returns whether the data are on disk. Threads: any. */
+    public boolean isOnDisk() {
+        return stored != null;
+    }
+
     /** Returns whether a received snapshot is being loaded. The old state was dropped before. Threads: any. */
     public boolean isLoading() {
         return isLoading;

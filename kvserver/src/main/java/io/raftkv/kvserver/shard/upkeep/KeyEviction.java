@@ -51,6 +51,9 @@ public final class KeyEviction implements CacheBudget.Share, KeyUsage.Source {
     /** What is left to evict for followers. */
     private long forFollowers;
 
+    /** See {@link #limitTo}. */
+    private volatile long maxBytes = Long.MAX_VALUE;
+
     private boolean isUnderWay;
     private boolean isClosed;
     private Runnable onRoom = () -> {};
@@ -120,6 +123,11 @@ public final class KeyEviction implements CacheBudget.Share, KeyUsage.Source {
         }
     }
 
+    /** Keeps the shard at so many logical bytes, as far as the policies allow, so that it fits on another server. Threads: any. */
+    public void limitTo(long bytes) {
+        maxBytes = bytes;
+    }
+
     /** Called before each write. Cheap unless there is something to do. */
     public void beforeWrite() {
         if (budget.isOn() && !isUnderWay && memory.excessBytes() > 0) {
@@ -134,6 +142,7 @@ public final class KeyEviction implements CacheBudget.Share, KeyUsage.Source {
         measure();
         long bytes = Math.max(forFollowers, budget.quotaOf(this, memory.excessBytes()));
         Engine engine = state.engine();
+        bytes = Math.max(bytes, engine.bytes() - maxBytes);
         int database = bytes == 0 ? -1 : victims.database(engine, budget);
         if (database < 0) {
             return;
