@@ -1,6 +1,7 @@
 package io.raftkv.raft.driver;
 
 import io.raftkv.raft.Configuration;
+import io.raftkv.raft.GroupFailure;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.StateMachine;
 import io.raftkv.raft.core.GroupWrite.LogPosition;
@@ -233,6 +234,11 @@ final class DataFolder implements RollbackGuard.Folder {
         marks.forget(groups, why);
     }
 
+    /** Stores that the replica of one group is about to lose its entries. */
+    void markLost(long groupId, String why) throws IOException {
+        marks.mark(List.of(groupId), "group " + groupId + ": " + why);
+    }
+
     @Override
     public boolean isDataLossKnown() {
         return marks.hasForgotten();
@@ -244,7 +250,7 @@ final class DataFolder implements RollbackGuard.Folder {
      *
      * @param incarnation that of the replica
      */
-    RaftCore.Recovered recover(long groupId, long incarnation, @Nullable Configuration genesis, StateMachine machine)
+    Start recover(long groupId, long incarnation, @Nullable Configuration genesis, StateMachine machine)
             throws IOException {
         RecoveredGroup fromLog = recovered.get(groupId);
         snapshots.deleteLeftovers(groupId);
@@ -294,7 +300,7 @@ final class DataFolder implements RollbackGuard.Folder {
         if (meta.index() > start.index() && snapshot.isPresent()) {
             snapshots.syncFound(groupId);
         }
-        state.load(meta);
+        GroupFailure notLoaded = state.load(meta);
         boolean isIncomplete = marks.isMarked(groupId);
         if (isIncomplete) {
             LOG.warn(
@@ -302,10 +308,12 @@ final class DataFolder implements RollbackGuard.Folder {
                             + " recovered from a majority of the other voters. Without such a majority the group has no leader",
                     groupId);
         }
-        return fromLog == null
-                ? new RaftCore.Recovered(HardState.INITIAL, StoredLog.EMPTY, meta, isIncomplete)
-                : new RaftCore.Recovered(fromLog.hardState(), fromLog.log(), meta, isIncomplete);
+        RecoveredGroup stored = fromLog == null ? RecoveredGroup.none(groupId) : fromLog;
+        return new Start(new RaftCore.Recovered(stored.hardState(), stored.log(), meta, isIncomplete), notLoaded);
     }
+
+    /** @param notLoaded why the state machine lacks the state of the snapshot, or null */
+    record Start(RaftCore.Recovered recovered, @Nullable GroupFailure notLoaded) {}
 
     /**
      * Returns whether the group starts here with {@code genesis}. That is not the case for a replica that a leader has

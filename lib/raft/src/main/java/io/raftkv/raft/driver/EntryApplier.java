@@ -164,7 +164,7 @@ final class EntryApplier {
         Throwable cause = one.cause();
         if (cause != null) {
             one.failRest(notApplied(one.failure()));
-            throw failed(one.failure(), cause);
+            throw failed(one, cause);
         }
         snapshots.applied(entry);
         replica.metrics().applied(entry.index());
@@ -225,7 +225,7 @@ final class EntryApplier {
         }
         Throwable cause = done.cause();
         if (cause != null) {
-            throw failed(done.failure(), cause);
+            throw failed(done, cause);
         }
         // Immediately: a snapshot of this state may arrive before the next loop iteration.
         core.appliedTo(last.index());
@@ -233,9 +233,9 @@ final class EntryApplier {
     }
 
     /** No other command can follow, because the state may contain a part of this one. */
-    private ApplyException failed(GroupFailure failure, Throwable cause) {
-        last = new EntryInfo(failure.index() - 1, last.logTimeMs(), last.clusterTimeMs());
-        return new ApplyException(failure, cause);
+    private ApplyException failed(EntryBatch partly, Throwable cause) {
+        last = new EntryInfo(partly.last(), last.logTimeMs(), last.clusterTimeMs());
+        return new ApplyException(partly.failure(), cause);
     }
 
     private static RaftException notApplied(Object why) {

@@ -5,6 +5,7 @@ import io.raftkv.raft.Completion;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.GroupFailure;
 import io.raftkv.raft.RaftException;
+import io.raftkv.raft.StateDoesNotFit;
 import io.raftkv.raft.StateMachine;
 import io.raftkv.raft.core.CommandBatch;
 import io.raftkv.raft.core.Entry;
@@ -106,7 +107,7 @@ final class EntryBatch {
 
     /** Returns which command has failed. */
     GroupFailure failure() {
-        return new GroupFailure(last() + 1, commands, String.valueOf(cause));
+        return cause instanceof StateDoesNotFit full ? GroupFailure.of(full) : new GroupFailure(last() + 1, commands, String.valueOf(cause));
     }
 
     /** Fails the commands that were not applied. */

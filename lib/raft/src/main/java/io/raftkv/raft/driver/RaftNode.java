@@ -177,7 +177,7 @@ public final class RaftNode implements AutoCloseable {
 
     /**
      * Returns the incarnation of this server's replica on disk, even after damage to the log. 0 if there is none, or if
-     * the group was opened since the start.
+     * the group was opened since the start and not {@linkplain #releaseGroup released}.
      */
     public long incarnationOnDisk(long groupId) {
         return opener.incarnationOnDisk(groupId);
@@ -230,6 +230,31 @@ public final class RaftNode implements AutoCloseable {
      */
     public void closeGroup(long groupId) {
         opener.close(groupId);
+    }
+
+    /**
+     * Closes this server's replica of a group, which may have stopped by itself, so that {@link #openGroup} can open it again with a new
+     * state machine. The replica keeps its votes and entries, as in a restart.
+     *
+     * @return completes on another thread when the group can be opened. Fails if its entries cannot be read, or with
+     *     {@link io.raftkv.raft.RaftException.Stopped} if the node stops before
+     * @throws IllegalStateException if the group was not opened, or was closed by a call
+     */
+    public CompletionStage<@Nullable Void> releaseGroup(long groupId) {
+        return opener.release(groupId, null);
+    }
+
+    /**
+     * Like {@link #releaseGroup}, but deletes the snapshots and entries of a replica whose state is in memory. When it is opened again, it
+     * recovers from its leader as after a data loss: until then it neither votes nor counts for a majority.
+     *
+     * <p>Check first that a majority of the voters runs without this replica, and has all committed entries. Otherwise the group stays
+     * without a leader, and the last copy of an entry may be lost.
+     *
+     * @param why is stored with the recovery mark
+     */
+    public CompletionStage<@Nullable Void> discardState(long groupId, String why) {
+        return opener.release(groupId, why);
     }
 
     /**
@@ -316,7 +341,7 @@ public final class RaftNode implements AutoCloseable {
                 LOG.error("this server stops: {}", failure.toString(), failure);
                 firstLoop().runInLoop(this::stopSending);
                 replicas.forEachInLoop(replica -> replica.close("the server stopped: " + failure));
-                opener.failDrops();
+                opener.failPending();
             } finally {
                 // Also if memory is too short for the steps above.
                 UserCode.call(options.onFailure(), () -> options.onFailure().accept(failure));
@@ -345,7 +370,7 @@ public final class RaftNode implements AutoCloseable {
             firstLoop().runInLoop(this::stopSending);
             awaitEnd(opener.ending());
         } finally {
-            opener.failDrops();
+            opener.failPending();
         }
     }
 

@@ -6,6 +6,7 @@ import io.raftkv.raft.GroupFailure;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.ReplicaId;
+import io.raftkv.raft.StateDoesNotFit;
 import io.raftkv.raft.core.Effect;
 import io.raftkv.raft.core.Input;
 import io.raftkv.raft.core.Message;
@@ -49,7 +50,8 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
     private long observedCommitIndex;
     private Input.Shortage shortage = Input.Shortage.NONE;
 
-    ReplicaDriver(NodeResources node, LoopScheduler scheduler, long groupId, RaftCore core, HostedMachine machine) {
+    /** @param notLoaded why the state machine lacks the state on disk, or null. Such a replica has stopped from the beginning */
+    ReplicaDriver(NodeResources node, LoopScheduler scheduler, long groupId, RaftCore core, HostedMachine machine, @Nullable GroupFailure notLoaded) {
         this.node = node;
         this.scheduler = scheduler;
         this.loop = scheduler.loop();
@@ -63,6 +65,11 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
                 node.options().observer(),
                 new ReplicaMetrics(node.options().metrics(), node.requestTimes(), groupId, loop),
                 this);
+        if (notLoaded != null) {
+            // Before any message can arrive.
+            replica.setFailure(notLoaded);
+            replica.close();
+        }
         this.parts = new ReplicaParts(replica, machine, node, scheduler, this::step);
         this.effects = new EffectExecutor(parts, node, scheduler);
         this.handle = new GroupHandle(parts, machine.codec() != null);
@@ -70,7 +77,7 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
         this.timer = new DeadlineTimer(loop, replica::wake);
         this.observedCommitIndex = core.commitIndex();
         // The first iteration sets the timer.
-        loop.execute(replica::wake);
+        loop.execute(notLoaded == null ? replica::wake : () -> stopAfter(notLoaded));
     }
 
     /** Threads: any. */
@@ -315,16 +322,30 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
             LOG.error("group {} {}: failed after it was closed; the failure has no effect", groupId, self, cause);
             return;
         }
-        GroupFailure failure = cause instanceof EntryApplier.ApplyException entry
-                ? entry.failure()
-                : new GroupFailure(String.valueOf(cause));
+        GroupFailure failure = failureOf(cause);
         replica.setFailure(failure);
-        LOG.error(
-                "group {} {}: stopped on this server, the other groups continue: {}; docs/recovery.md says what to do",
-                groupId,
-                self,
-                failure,
-                cause);
+        if (!failure.lacksMemory()) {
+            LOG.error(
+                    "group {} {}: stopped on this server, the other groups continue: {}; docs/recovery.md says what to do",
+                    groupId,
+                    self,
+                    failure,
+                    cause);
+        }
+        stopAfter(failure);
+    }
+
+    private static GroupFailure failureOf(Throwable cause) {
+        if (cause instanceof EntryApplier.ApplyException entry) {
+            return entry.failure();
+        }
+        return cause instanceof StateDoesNotFit full ? GroupFailure.of(full) : new GroupFailure(String.valueOf(cause));
+    }
+
+    private void stopAfter(GroupFailure failure) {
+        if (failure.lacksMemory()) {
+            LOG.warn("group {} {}: closed on this server, the other groups continue: {}", groupId, self, failure);
+        }
         replica.observer().failed(groupId, self, failure);
         close("the replica stopped: " + failure);
         if (!node.isStopped().getAsBoolean()) {

@@ -32,6 +32,7 @@ final class ReplicaOpener {
     private final OpenReplicas replicas;
     private final List<LoopScheduler> schedulers;
     private final RollbackGuard rollbackGuard;
+    private final ReleasedGroups released;
     /** The drops that are not durable in the log yet. */
     private final Queue<CompletableFuture<@Nullable Void>> drops = new ConcurrentLinkedQueue<>();
 
@@ -46,11 +47,12 @@ final class ReplicaOpener {
         this.replicas = replicas;
         this.schedulers = schedulers;
         this.rollbackGuard = rollbackGuard;
+        this.released = new ReleasedGroups(node);
     }
 
     /** See {@link RaftNode#incarnationOnDisk}. */
     long incarnationOnDisk(long groupId) {
-        return replicas.opened().contains(groupId) ? 0 : folder.incarnation(groupId);
+        return replicas.opened().contains(groupId) ? released.incarnation(groupId) : folder.incarnation(groupId);
     }
 
     /** See {@link RaftNode#openGroup}. */
@@ -60,26 +62,32 @@ final class ReplicaOpener {
             throw new IllegalArgumentException(self + " is not a replica of server " + options.serverId());
         }
         HostedMachine hosted = HostedMachine.of(machine);
-        if (!replicas.opened().add(groupId)) {
+        RecoveredGroup again = released.take(groupId);
+        if (again != null) {
+            folder.recovered().put(groupId, again);
+        } else if (!replicas.opened().add(groupId)) {
             // The recovered state lacks what the replica has written since. It would forget its votes.
             throw new IllegalStateException("group " + groupId
-                    + " was opened before, or is being dropped; wait for the end of the drop, or restart the server");
+                    + " was opened before, or is being dropped; wait for the end of the drop, or release the group first");
         }
         int storedLosses = rollbackGuard.storedLosses();
         LoopScheduler scheduler = LoopScheduler.of(groupId, schedulers);
+        DataFolder.Start start;
         RaftCore core;
         try {
             checkIdentity(groupId, self);
-            core = recover(groupId, self, genesis, machine, scheduler.loop());
+            start = recover(groupId, self, genesis, machine);
+            core = createCore(groupId, self, start.recovered(), scheduler.loop());
         } catch (Throwable e) {
             // The folder keeps the recovered votes and entries for the next call.
             replicas.opened().remove(groupId);
             throw e;
         }
         folder.opened(groupId);
+        log.reopenGroup(groupId);
         // From here on, only the event loop uses the core.
         Set<ReplicaId> members = core.configuration().members();
-        ReplicaDriver replica = new ReplicaDriver(node, scheduler, groupId, core, hosted);
+        ReplicaDriver replica = new ReplicaDriver(node, scheduler, groupId, core, hosted, start.notLoaded());
         replicas.put(groupId, replica);
         rollbackGuard.opened(groupId, storedLosses, () -> scheduler.loop().runInLoop(replica::recover));
         members.stream().filter(member -> !member.equals(self)).forEach(member -> node.handshake()
@@ -87,16 +95,19 @@ final class ReplicaOpener {
         return replica;
     }
 
-    private RaftCore recover(
-            long groupId, ReplicaId self, @Nullable Configuration genesis, StateMachine machine, EventLoop loop)
+    private DataFolder.Start recover(long groupId, ReplicaId self, @Nullable Configuration genesis, StateMachine machine)
             throws IOException {
         boolean joins = Configuration.EMPTY.equals(genesis);
         if (joins) {
             folder.joins(groupId);
         }
-        RaftCore.Recovered start = folder.recover(groupId, self.incarnation(), joins ? null : genesis, machine);
+        DataFolder.Start start = folder.recover(groupId, self.incarnation(), joins ? null : genesis, machine);
         // After the first configuration: a replica without one in the log was added by others.
         folder.createReplica(groupId, self.incarnation());
+        return start;
+    }
+
+    private RaftCore createCore(long groupId, ReplicaId self, RaftCore.Recovered start, EventLoop loop) {
         RaftCore core = new RaftCore(
                 groupId, self, options.raft(), random(options, groupId, loop.nowNanos()), start, loop.nowNanos());
         observeRecovery(groupId, core, start);
@@ -175,12 +186,30 @@ final class ReplicaOpener {
         }
     }
 
+    /**
+     * See {@link RaftNode#releaseGroup} and {@link RaftNode#discardState}.
+     *
+     * @param discard why the replica gives up its state; null to keep it
+     */
+    CompletionStage<@Nullable Void> release(long groupId, @Nullable String discard) {
+        ReplicaDriver replica = remove(groupId);
+        if (replica == null) {
+            throw new IllegalStateException("group " + groupId + " is not open on this server");
+        }
+        return released.add(replica, LoopScheduler.of(groupId, schedulers), discard);
+    }
+
     /** See {@link RaftNode#dropGroup}. */
     CompletionStage<@Nullable Void> drop(long groupId) {
+        CompletionStage<@Nullable Void> release = released.remove(groupId);
+        return release == null ? dropNow(groupId) : release.thenCompose(ended -> dropNow(groupId));
+    }
+
+    private CompletionStage<@Nullable Void> dropNow(long groupId) {
         CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
         drops.add(done);
         if (node.isStopped().getAsBoolean()) {
-            failDrops();
+            failPending();
             return done;
         }
         // The group cannot be opened before its data is deleted.
@@ -211,8 +240,9 @@ final class ReplicaOpener {
         return done;
     }
 
-    /** Fails the drops that wait for the log, because the node has stopped. */
-    void failDrops() {
+    /** Fails the drops and releases that wait for the log, because the node has stopped. */
+    void failPending() {
+        released.failAll();
         for (var drop = drops.poll(); drop != null; drop = drops.poll()) {
             drop.completeExceptionally(
                     new RaftException.Stopped("the server has stopped; drop the group after the next start"));

@@ -1,6 +1,8 @@
 package io.raftkv.raft.driver;
 
 import io.raftkv.raft.DurableState;
+import io.raftkv.raft.GroupFailure;
+import io.raftkv.raft.StateDoesNotFit;
 import io.raftkv.raft.StateMachine;
 import io.raftkv.raft.core.SnapshotMeta;
 import io.raftkv.raft.snapshot.SnapshotStore;
@@ -83,8 +85,10 @@ final class StateRecovery {
      * Loads the state that {@link #found} has returned. Then the newest snapshot describes it.
      *
      * @param start the place of that state, or the beginning of the log
+     * @return why the state does not fit, or null if it was loaded
      */
-    void load(SnapshotMeta start) throws IOException {
+    @Nullable
+    GroupFailure load(SnapshotMeta start) throws IOException {
         StoredSnapshot loaded = snapshotToLoad();
         if (durable != null && (loaded != null || kept == null)) {
             clear();
@@ -92,6 +96,8 @@ final class StateRecovery {
         if (loaded != null && start.index() > 0) {
             try (InputStream state = loaded.openState()) {
                 machine.load(state).run();
+            } catch (StateDoesNotFit e) {
+                return GroupFailure.of(e);
             }
             if (durable != null) {
                 durable.commit(new StatePosition(groupId, incarnation, start).encode());
@@ -112,5 +118,6 @@ final class StateRecovery {
             durable.sync();
             snapshots.writeWithoutState(groupId, start);
         }
+        return null;
     }
 }

@@ -442,6 +442,10 @@ final class LogWriter {
         }
     }
 
+    void reopened(long groupId) {
+        closed.remove(groupId);
+    }
+
     /**
      * Returns the limit for the number of files, plus twice the size of the closed groups. Copying does not reduce the
      * size of their entries. With this limit, at most half of all written bytes are copies.

@@ -1,7 +1,6 @@
 package io.raftkv.raft.log;
 
 import io.raftkv.raft.Configuration;
-import io.raftkv.raft.core.Entry;
 import io.raftkv.raft.core.GroupWrite.LogPosition;
 import io.raftkv.raft.core.HardState;
 import java.util.HashMap;
@@ -23,18 +22,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the one that opens the log.
  */
 final class RecoveredState implements RecordView.Visitor {
-    /** Facts from the entries that a replica needs before it reads them. */
-    private static final class Notes {
-        /** The entries that contain a configuration, by index. */
-        final TreeMap<Long, Entry> configurations = new TreeMap<>();
-
-        long lastTimeMs;
-        long lastClusterTimeMs;
-    }
-
     private final ConcurrentSkipListMap<Long, GroupIndex> groups = new ConcurrentSkipListMap<>();
     private final ConcurrentSkipListMap<Long, Long> tombstones = new ConcurrentSkipListMap<>();
-    private final Map<Long, Notes> notes = new HashMap<>();
+    private final Map<Long, EntryNotes> notes = new HashMap<>();
     private @Nullable Segment segment;
     private @Nullable RecordView record;
     private boolean summaryIsAll;
@@ -54,18 +44,7 @@ final class RecoveredState implements RecordView.Visitor {
 
     SortedMap<Long, RecoveredGroup> recovered() {
         TreeMap<Long, RecoveredGroup> recovered = new TreeMap<>();
-        for (Map.Entry<Long, GroupIndex> entry : groups.entrySet()) {
-            GroupIndex group = entry.getValue();
-            Notes of = notesOf(entry.getKey());
-            recovered.put(
-                    entry.getKey(),
-                    new RecoveredGroup(
-                            entry.getKey(),
-                            group.incarnation(),
-                            group.genesis(),
-                            group.hardState(),
-                            group.stored(of.configurations.values(), of.lastTimeMs, of.lastClusterTimeMs)));
-        }
+        groups.forEach((id, group) -> recovered.put(id, notesOf(id).describe(group)));
         return recovered;
     }
 
@@ -159,7 +138,7 @@ final class RecoveredState implements RecordView.Visitor {
         RecordView in = record();
         Extent extent = new Extent(
                 segment(), in.offset(), in.end(), run.term(), run.firstIndex(), run.lastIndex(), run.bytes(), true);
-        Notes of = notesOf(run.groupId());
+        EntryNotes of = notesOf(run.groupId());
         if (run.moved()) {
             group(run.groupId()).move(extent);
         } else {
@@ -170,11 +149,7 @@ final class RecoveredState implements RecordView.Visitor {
             if (!entry.isReadable()) {
                 throw new IllegalArgumentException("entry of unknown type: " + entry);
             }
-            of.lastTimeMs = Math.max(of.lastTimeMs, entry.timeMs());
-            of.lastClusterTimeMs = Math.max(of.lastClusterTimeMs, entry.clusterTimeMs());
-            if (entry.type() == Entry.Type.CONFIGURATION) {
-                of.configurations.put(entry.index(), EntryRun.copyOf(entry));
-            }
+            of.add(entry);
         });
     }
 
@@ -286,8 +261,8 @@ final class RecoveredState implements RecordView.Visitor {
         return groups.computeIfAbsent(groupId, GroupIndex::new);
     }
 
-    private Notes notesOf(long groupId) {
-        return notes.computeIfAbsent(groupId, id -> new Notes());
+    private EntryNotes notesOf(long groupId) {
+        return notes.computeIfAbsent(groupId, id -> new EntryNotes());
     }
 
     private Segment segment() {

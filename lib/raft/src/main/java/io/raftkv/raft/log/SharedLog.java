@@ -12,7 +12,9 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.SortedMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -60,6 +62,7 @@ public final class SharedLog implements Closeable {
     private final SortedMap<Long, RecoveredGroup> recovered;
 
     private final ConcurrentLinkedQueue<QueuedOperation> queue = new ConcurrentLinkedQueue<>();
+    private final Set<Long> closedGroups = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean scheduled = new AtomicBoolean();
     private final AtomicLong queuedBytes = new AtomicLong();
     private final DurationHistogram syncTimes = new DurationHistogram();
@@ -325,11 +328,30 @@ public final class SharedLog implements Closeable {
     }
 
     /**
-     * Marks the group as closed until the next start. Its entries are kept, and are copied to the newest
+     * Marks the group as closed until {@link #reopenGroup} or the next start. Its entries are kept, and are copied to the newest
      * file if there are too many files.
      */
     public void closeGroup(long groupId) {
+        closedGroups.add(groupId);
         submit(new QueuedOperation(writer -> writer.closed(groupId), OPERATION_BYTES, () -> {}));
+    }
+
+    /** Undoes {@link #closeGroup}, so that the group takes snapshots for the log again. Does nothing for any other group. */
+    public void reopenGroup(long groupId) {
+        if (closedGroups.remove(groupId)) {
+            submit(new QueuedOperation(writer -> writer.reopened(groupId), OPERATION_BYTES, () -> {}));
+        }
+    }
+
+    /**
+     * Returns the state of a group as the next start would recover it. Reads all its entries. The writes of the group must be durable,
+     * and no further one may follow meanwhile.
+     *
+     * @throws LogException if durable data is damaged
+     */
+    public RecoveredGroup recover(long groupId) throws IOException {
+        GroupIndex group = groups.get(groupId);
+        return group == null ? RecoveredGroup.none(groupId) : EntryNotes.read(group).describe(group);
     }
 
     /** Returns the highest incarnation of the group that was dropped from this server, 0 if there is none. */

@@ -26,8 +26,8 @@ class DataFolderTest {
         byte[] damaged = files.disk.content(file);
 
         DataFolder folder = files.open();
-        RaftCore.Recovered first = folder.recover(1, 1, null, files.machine);
-        RaftCore.Recovered second = folder.recover(2, 1, null, files.machine);
+        RaftCore.Recovered first = folder.recover(1, 1, null, files.machine).recovered();
+        RaftCore.Recovered second = folder.recover(2, 1, null, files.machine).recovered();
 
         assertThat(first.isIncomplete()).isTrue();
         assertThat(first.snapshot().index()).isEqualTo(4);
@@ -49,12 +49,12 @@ class DataFolderTest {
         files.open();
 
         DataFolder again = files.open();
-        assertThat(again.recover(1, 1, null, files.machine).isIncomplete()).isTrue();
+        assertThat(again.recover(1, 1, null, files.machine).recovered().isIncomplete()).isTrue();
         again.recovered(1, again.loss(1));
 
         DataFolder later = files.open();
-        assertThat(later.recover(1, 1, null, files.machine).isIncomplete()).isFalse();
-        assertThat(later.recover(2, 1, null, files.machine).isIncomplete()).isTrue();
+        assertThat(later.recover(1, 1, null, files.machine).recovered().isIncomplete()).isFalse();
+        assertThat(later.recover(2, 1, null, files.machine).recovered().isIncomplete()).isTrue();
     }
 
     /** The mark may be deleted late, because the executor is busy with a snapshot. */
@@ -67,7 +67,7 @@ class DataFolderTest {
         long first = folder.loss(1);
         folder.markLost(Set.of(1L), "the folder is an older copy");
         folder.recovered(1, first);
-        assertThat(files.open().recover(1, 1, null, files.machine).isIncomplete())
+        assertThat(files.open().recover(1, 1, null, files.machine).recovered().isIncomplete())
                 .isTrue();
     }
 
@@ -87,7 +87,7 @@ class DataFolderTest {
     @Test
     void theFirstConfigurationSurvivesARestart() throws IOException {
         files.open().recover(1, 1, FolderFixture.GENESIS, files.machine);
-        RaftCore.Recovered again = files.open().recover(1, 1, null, files.machine);
+        RaftCore.Recovered again = files.open().recover(1, 1, null, files.machine).recovered();
         assertThat(again.snapshot().configuration()).isEqualTo(FolderFixture.GENESIS);
         assertThat(files.disk.list("snapshots/0000000000000001")).isEmpty();
     }
@@ -107,7 +107,7 @@ class DataFolderTest {
             boolean[] promised = new boolean[1];
             try {
                 DataFolder folder = files.openNow();
-                folder.recover(3, 1, FolderFixture.GENESIS, files.machine);
+                folder.recover(3, 1, FolderFixture.GENESIS, files.machine).recovered();
                 folder.log().append(List.of(FolderFixture.write(3, null, 1, 1)), () -> promised[0] = true);
                 folder.log().append(List.of(FolderFixture.write(1, null, 1, 1)), () -> {});
                 done = !files.disk.hasStopped();
@@ -120,7 +120,7 @@ class DataFolderTest {
                 promises++;
                 rotAllButTheLastRecord();
                 assertThat(files.open()
-                                .recover(3, 1, FolderFixture.GENESIS, files.machine)
+                                .recover(3, 1, FolderFixture.GENESIS, files.machine).recovered()
                                 .isIncomplete())
                         .as("step %d", step)
                         .isTrue();
@@ -150,10 +150,10 @@ class DataFolderTest {
         assertThatThrownBy(() -> before.snapshots().write(1, meta, out -> out.write(new byte[100])))
                 .isInstanceOf(IOException.class);
 
-        assertThat(files.open().recover(1, 1, null, files.machine).snapshot().index())
+        assertThat(files.open().recover(1, 1, null, files.machine).recovered().snapshot().index())
                 .isEqualTo(4);
         files.disk.crash(SimDisk.Survival.NOTHING);
-        assertThat(files.open().recover(1, 1, null, files.machine).snapshot().index())
+        assertThat(files.open().recover(1, 1, null, files.machine).recovered().snapshot().index())
                 .isEqualTo(4);
     }
 
@@ -163,12 +163,12 @@ class DataFolderTest {
         files.disk.flipBit("snapshots/0000000000000001/0000000000000004.snap", 50, 3);
 
         DataFolder folder = files.open();
-        RaftCore.Recovered first = folder.recover(1, 1, null, files.machine);
+        RaftCore.Recovered first = folder.recover(1, 1, null, files.machine).recovered();
 
         assertThat(first.isIncomplete()).isTrue();
         assertThat(first.hardState()).isEqualTo(new HardState(3, FolderFixture.SELF));
         assertThat(first.log().isEmpty()).isTrue();
-        assertThat(folder.recover(2, 1, null, files.machine).isIncomplete()).isFalse();
+        assertThat(folder.recover(2, 1, null, files.machine).recovered().isIncomplete()).isFalse();
         assertThat(files.disk.list("snapshots/0000000000000001")).contains("0000000000000004.snap.damaged");
     }
 
@@ -181,7 +181,7 @@ class DataFolderTest {
                 .write(1, new SnapshotMeta(4, 3, FolderFixture.GENESIS, 0, 0, 0), out -> out.write(new byte[100]));
         files.disk.flipBit("snapshots/0000000000000001/0000000000000004.snap", 50, 3);
 
-        RaftCore.Recovered group = files.open().recover(1, 1, null, files.machine);
+        RaftCore.Recovered group = files.open().recover(1, 1, null, files.machine).recovered();
 
         assertThat(group.isIncomplete()).isFalse();
         assertThat(group.snapshot().index()).isZero();
@@ -194,8 +194,8 @@ class DataFolderTest {
         files.disk.flipBit(files.firstLogFile(), 200, 3);
         DataFolder folder = files.open();
 
-        assertThat(folder.recover(3, 1, null, files.machine).isIncomplete()).isTrue();
-        assertThat(folder.recover(4, 1, FolderFixture.GENESIS, files.machine).isIncomplete())
+        assertThat(folder.recover(3, 1, null, files.machine).recovered().isIncomplete()).isTrue();
+        assertThat(folder.recover(4, 1, FolderFixture.GENESIS, files.machine).recovered().isIncomplete())
                 .isFalse();
     }
 
@@ -227,10 +227,10 @@ class DataFolderTest {
             done = opens();
             files.disk.crash();
             DataFolder folder = files.open();
-            assertThat(folder.recover(1, 1, null, files.machine).isIncomplete())
+            assertThat(folder.recover(1, 1, null, files.machine).recovered().isIncomplete())
                     .as("step %d", step)
                     .isTrue();
-            assertThat(folder.recover(2, 1, null, files.machine).isIncomplete())
+            assertThat(folder.recover(2, 1, null, files.machine).recovered().isIncomplete())
                     .as("step %d", step)
                     .isTrue();
         }
