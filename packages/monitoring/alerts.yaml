@@ -41,6 +41,13 @@ groups:
           summary: "{{ $value }} replicas on {{ $labels.instance }} have stopped"
           description: "Do not restart other servers. The log of this server has the reason, and docs/recovery.md the remedy."
 
+      - alert: RaftKVReplicaDoesNotFit
+        expr: raftkv_replicas{state="closed"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} replicas do not fit the heap of {{ $labels.instance }}"
+          description: "Their data are on disk. Restart this server with a larger heap. raftkv ctl status has the figures."
+
       - alert: RaftKVCoordinatorWithoutLeader
         expr: >-
           max by (job) (raftkv_server_is_leader) == 0

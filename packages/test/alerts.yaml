@@ -132,6 +132,19 @@ tests:
         exp_samples:
           - {labels: '{alertname="RaftKVReplicaFailed", severity="critical"}', value: 1}
 
+  - name: a replica does not fit the heap
+    interval: 1m
+    input_series:
+      - {series: 'raftkv_replicas{job="raftkv-servers", instance="a", state="closed"}', values: 0 1}
+      - {series: 'raftkv_replicas{job="raftkv-servers", instance="b", state="closed"}', values: 0 0}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 0m
+      - expr: *firing
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="RaftKVReplicaDoesNotFit", severity="critical"}', value: 1}
+
   - name: leaders change once per shard, and then all the time
     interval: 1m
     input_series:

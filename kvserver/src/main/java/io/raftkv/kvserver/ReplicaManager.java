@@ -2,25 +2,20 @@ package io.raftkv.kvserver;
 
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.admin.LedgerLender;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.ServerConfig;
-import io.raftkv.config.StorageEngine;
 import io.raftkv.kvserver.apply.Allowance;
 import io.raftkv.kvserver.apply.AnswerCodec;
-import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.cluster.ShardOpener;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.reopen.ClosedReplicas;
 import io.raftkv.kvserver.resources.ServerDisk;
 import io.raftkv.kvserver.resources.ServerMemory;
-import io.raftkv.kvserver.rocksdb.ShardStores;
 import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.shard.LeaderView;
 import io.raftkv.kvserver.shard.ShardGroup;
-import io.raftkv.kvserver.shard.loop.DataLoops;
-import io.raftkv.kvserver.shard.loop.ShardLoop;
 import io.raftkv.kvserver.shard.state.ShardIds;
 import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.net.tls.PeerKey;
@@ -43,17 +38,14 @@ import io.raftkv.raft.transport.netty.NettyLoop;
 import io.raftkv.raft.transport.netty.NettyTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -64,18 +56,13 @@ import org.slf4j.LoggerFactory;
  * Opens, closes and deletes this server's replicas of shards. All replicas share one {@link RaftServer}, whose groups run on
  * the event loops that also serve the clients.
  *
- * <p>Threads: {@link #open} the control thread; {@link #accept} any; the other methods the thread that starts and closes
+ * <p>Threads: {@link #open} the control thread; {@link #accept} any; {@link #reopen} that of {@link ClosedReplicas}; the other methods the thread that starts and closes
  * the server.
  */
 final class ReplicaManager implements ShardOpener {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaManager.class);
 
     private static final int DRAIN_MS = 3_000;
-
-    private static final String SHARDS_ON_DISK = "shards-on-disk";
-
-    /** The system property by which tests run all shards on data loops. */
-    private static final String DATA_LOOPS = "raftkv.dataLoops";
 
     private final ServerConfig config;
     private final @Nullable PeerKey peerKey;
@@ -90,20 +77,15 @@ final class ReplicaManager implements ShardOpener {
     private final Consumer<Throwable> onFailure;
     private final ShardGroup.Listener listener;
     private final RaftCounters counters = new RaftCounters();
-    /** Null if the data of all shards are in memory. Then the event loops can do all work. */
-    private @Nullable DataLoops dataLoops = Boolean.getBoolean(DATA_LOOPS) ? new DataLoops() : null;
-    /** Has a thread for each shard that executes a long write. */
-    private final ExecutorService longWrites =
-            Executors.newCachedThreadPool(new DefaultThreadFactory("raftkv-kvserver-long-write", true));
-    /** The shards on disk; null if there are none. */
-    private @Nullable ShardStores stores;
+    private final ShardStates states;
+    private final ClosedReplicas closed;
 
     private volatile @Nullable NettyTransport transport;
     private volatile @Nullable RaftServer server;
     /** Replicas that a leader has added and that are not open yet, by group. */
     private final Map<Long, ReplicaId> invited = new ConcurrentHashMap<>();
-    /** Groups whose data is being deleted. */
-    private final Set<Long> dropping = ConcurrentHashMap.newKeySet();
+    /** Groups that are being deleted or opened again. */
+    private final Set<Long> changing = ConcurrentHashMap.newKeySet();
 
     /**
      * @param peerKey the key that the other servers must have; null to accept all
@@ -130,6 +112,8 @@ final class ReplicaManager implements ShardOpener {
         this.control = control;
         this.onFailure = onFailure;
         this.listener = new Listener(new LeaderChangeLog(table, loops));
+        this.states = new ShardStates(config, local);
+        this.closed = new ClosedReplicas(table, memory, loops, this::reopen, onFailure);
     }
 
     @Override
@@ -137,13 +121,7 @@ final class ReplicaManager implements ShardOpener {
         if (server != null) {
             return;
         }
-        Path onDisk = config.data().resolve(SHARDS_ON_DISK);
-        if (config.engine() == StorageEngine.ROCKSDB || Files.exists(onDisk)) {
-            ShardStores opened = new ShardStores(onDisk, memory.newPageCache());
-            stores = opened;
-            disk.followShards(opened::status);
-            dataLoops = dataLoops == null ? new DataLoops() : dataLoops;
-        }
+        states.start();
         NettyTransport links = new NettyTransport(
                         clusterKey,
                         folder.serverId(),
@@ -164,21 +142,7 @@ final class ReplicaManager implements ShardOpener {
                 .start();
         transport = links;
         disk.followLog(node().log()::isDiskNearlyFull);
-        deleteLeftovers();
-    }
-
-    /** The process may have ended before the data of a dropped replica was deleted. */
-    private void deleteLeftovers() throws IOException {
-        ShardStores disk = stores;
-        if (disk == null) {
-            return;
-        }
-        Set<Long> present = node().groupsOnDisk();
-        for (long groupId : disk.groups()) {
-            if (!present.contains(groupId) && node().droppedIncarnation(groupId) > 0) {
-                disk.delete(groupId).join();
-            }
-        }
+        states.deleteLeftovers(node());
     }
 
     /**
@@ -235,7 +199,7 @@ final class ReplicaManager implements ShardOpener {
                 .map(voter -> new ReplicaId(voter.server(), voter.incarnation()))
                 .toList();
         long groupId = ShardIds.groupId(genesis.generation(), genesis.shard());
-        if (dropping.contains(groupId)) {
+        if (changing.contains(groupId)) {
             return; // Must precede droppedIncarnation(), which changes only when the deletion is complete.
         }
         for (ReplicaId voter : voters) {
@@ -269,10 +233,17 @@ final class ReplicaManager implements ShardOpener {
 
     /** @param initial the first configuration of the group; null if this replica was added later */
     private synchronized void open(long groupId, long incarnation, @Nullable Configuration initial) throws IOException {
-        if (table.group(ShardIds.shardOf(groupId)) != null || dropping.contains(groupId)) {
+        if (table.group(ShardIds.shardOf(groupId)) != null || changing.contains(groupId)) {
             return;
         }
-        ShardStateMachine state = createState(groupId);
+        ShardGroup opened = load(groupId, incarnation, initial);
+        table.add(opened);
+        opened.start();
+    }
+
+    /** Returns a replica with the state on disk. A replica that does not fit the heap is closed from the beginning. */
+    private ShardGroup load(long groupId, long incarnation, @Nullable Configuration initial) throws IOException {
+        ShardStateMachine state = states.create(node(), groupId);
         SessionMachine sessions = new SessionMachine(state, AnswerCodec.INSTANCE);
         RaftGroup group;
         try {
@@ -281,27 +252,32 @@ final class ReplicaManager implements ShardOpener {
             state.abandon(); // The next attempt opens the same files.
             throw e;
         }
-        ShardGroup opened =
-                new ShardGroup(group, state, sessions, table, memory, listener, config.clientSessionTtlMs());
-        table.add(opened);
-        opened.start();
+        return new ShardGroup(group, state, sessions, table, memory, listener, config.clientSessionTtlMs());
     }
 
-    /** A replica that was on disk stays there, because a snapshot of its data may not exist. */
-    private ShardStateMachine createState(long groupId) throws IOException {
-        int shard = ShardIds.shardOf(groupId);
-        ShardLoop loop = new ShardLoop(dataLoops == null ? node().loopOf(groupId) : dataLoops.of(shard), longWrites);
-        Ownership first = Ownership.first(shard, table.state().map().owners().founders());
-        ShardStores disk = stores;
-        if (disk == null || config.engine() == StorageEngine.MEMORY && !disk.contains(groupId)) {
-            return new ShardStateMachine(loop, first, memory);
+    /** See {@link ClosedReplicas.Opener}. The closed replica stays in the table and redirects clients until the new one is loaded. */
+    private void reopen(ShardGroup old, @Nullable String discard) throws IOException {
+        long groupId = old.group().id();
+        if (!changing.add(groupId)) {
+            return;
         }
-        if (config.engine() == StorageEngine.MEMORY) {
-            LOG.warn(
-                    "shard {}: the data stays on disk, although the engine is 'memory'; move the shard away and back to change that",
-                    shard);
+        ShardGroup opened;
+        try {
+            if (table.group(old.shard()) != old) {
+                return;
+            }
+            CompletionStage<@Nullable Void> released =
+                    discard == null ? node().releaseGroup(groupId) : node().discardState(groupId, discard);
+            released.toCompletableFuture().join();
+            opened = load(groupId, old.group().self().incarnation(), null);
+            table.replace(old, opened);
+            old.close();
+        } catch (CompletionException e) {
+            throw new IOException("could not open shard " + old.shard() + " again: " + e.getCause(), e);
+        } finally {
+            changing.remove(groupId);
         }
-        return new ShardStateMachine(loop, first, memory, rest -> disk.open(groupId, rest));
+        opened.start();
     }
 
     /** Notes that a leader has added a replica on this server, and opens it on the control thread. */
@@ -331,7 +307,7 @@ final class ReplicaManager implements ShardOpener {
 
     private void openOrReplace(long groupId, ReplicaId added) throws IOException {
         int shard = ShardIds.shardOf(groupId);
-        if (shard >= table.shards() || dropping.contains(groupId)) {
+        if (shard >= table.shards() || changing.contains(groupId)) {
             return; // The shard map is not known yet, or the earlier replica is still being deleted.
         }
         ShardGroup earlier = table.group(shard);
@@ -350,18 +326,15 @@ final class ReplicaManager implements ShardOpener {
     /** Deletes a replica that has left its group. Returns before the data is deleted. Threads: any. */
     private void drop(ShardGroup shard) {
         long groupId = shard.group().id();
-        if (!dropping.add(groupId)) {
+        if (!changing.add(groupId)) {
             return;
         }
         table.remove(shard);
         shard.close();
-        ShardStores disk = stores;
-        CompletionStage<@Nullable Void> dropped = node().dropGroup(groupId);
-        if (disk != null) {
-            dropped = dropped.thenCompose(nothing -> disk.delete(groupId));
-        }
+        CompletionStage<@Nullable Void> dropped =
+                node().dropGroup(groupId).thenCompose(nothing -> states.delete(groupId));
         dropped.whenComplete((nothing, failure) -> {
-            dropping.remove(groupId);
+            changing.remove(groupId);
             if (failure instanceof RaftException.Stopped
                     || (failure != null && failure.getCause() instanceof RaftException.Stopped)) {
                 LOG.debug("shard {}: not deleted, because this server stops", shard.shard());
@@ -384,6 +357,9 @@ final class ReplicaManager implements ShardOpener {
         public void leaderChanged(ShardGroup shard, LeaderView before) {
             leaders.changed(shard, before);
             table.leaderChanged(shard);
+            if (shard.isClosedForMemory()) {
+                closed.closed();
+            }
         }
 
         @Override
@@ -420,19 +396,14 @@ final class ReplicaManager implements ShardOpener {
 
     /** Closes all replicas. The event loops must still run. */
     void close() throws IOException {
+        closed.close();
         table.groups().forEach(ShardGroup::close);
         try {
             if (server != null) {
                 server.close();
             }
         } finally {
-            longWrites.shutdown();
-            if (dataLoops != null) {
-                dataLoops.close();
-            }
-            if (stores != null) {
-                stores.close();
-            }
+            states.close();
         }
     }
 }

@@ -8,6 +8,7 @@ import io.raftkv.config.ReadPolicy;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.config.StorageEngine;
 import io.raftkv.kvserver.cluster.ClusterFiles;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.protocol.Genesis;
 import io.raftkv.protocol.ShardMap;
 import io.raftkv.raft.server.ServerFolder;
@@ -119,6 +120,11 @@ final class TestCluster implements AutoCloseable {
 
     void start(int server, ServerConfig config) throws IOException {
         servers.set(server, KvServer.start(config));
+    }
+
+    /** Starts a server that keeps its shards in memory, and counts with a heap of this size. */
+    void startWithHeap(int server, long heapBytes) throws IOException {
+        servers.set(server, KvServer.start(config(server, StorageEngine.MEMORY), new Ledger(heapBytes)));
     }
 
     /** Waits for the leader of the shard that has a key, and returns its number. Another server may lead a moment later. */

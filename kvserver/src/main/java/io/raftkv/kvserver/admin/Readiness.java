@@ -76,7 +76,7 @@ final class Readiness {
     private @Nullable String problem(ShardGroup group) {
         GroupStatus status = group.group().status();
         if (status.failure() != null) {
-            return "failed: " + status.failure();
+            return (group.isClosedForMemory() ? "closed: " : "failed: ") + status.failure();
         } else if (group.difference() != null) {
             return "failed: " + group.difference();
         } else if (!status.configuration().isVoter(status.self())) {

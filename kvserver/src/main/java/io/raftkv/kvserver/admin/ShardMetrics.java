@@ -9,6 +9,7 @@ import io.raftkv.raft.GroupStatus;
 import io.raftkv.raft.ReplicaId;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Sums up the replicas of a server. The leader of each shard reports its keys and its missing replicas, so that the sum over all servers is
@@ -19,8 +20,8 @@ import java.util.TreeMap;
 final class ShardMetrics {
     private final ShardTable table;
     /** The number of replicas in each state. All states are present, because a missing value cannot trigger an alert. */
-    private final Map<String, Integer> replicas =
-            new TreeMap<>(Map.of("leader", 0, "follower", 0, "learner", 0, "leaderless", 0, "failed", 0, "waiting", 0));
+    private final Map<String, Integer> replicas = new TreeMap<>(
+            Map.of("leader", 0, "follower", 0, "learner", 0, "leaderless", 0, "failed", 0, "closed", 0, "waiting", 0));
 
     private int degraded;
     private int moving;
@@ -54,7 +55,9 @@ final class ShardMetrics {
     }
 
     private static String stateOf(ShardGroup group, GroupStatus status) {
-        if (status.failure() != null || group.difference() != null) {
+        if (group.isClosedForMemory()) {
+            return "closed";
+        } else if (status.failure() != null || group.difference() != null) {
             return "failed";
         } else if (group.view().leader() == null) {
             return "leaderless";
@@ -73,11 +76,12 @@ final class ShardMetrics {
         metrics.gauge("raftkv_shards", "Shards of the cluster. Each needs one leader.", table.shards());
         replicas.forEach((state, number) -> metrics.gauge(
                 "raftkv_replicas",
-                "Replicas on this server, by state: leader, follower, learner, leaderless, failed or waiting.",
+                "Replicas on this server, by state: leader, follower, learner, leaderless, failed, closed (for lack of memory) or waiting.",
                 number,
                 "state",
                 state));
-        boolean hasLeaders = replicas.getOrDefault("leaderless", 0) + replicas.getOrDefault("failed", 0) == 0;
+        boolean hasLeaders =
+                Stream.of("leaderless", "failed", "closed").allMatch(state -> replicas.getOrDefault(state, 0) == 0);
         metrics.gauge(
                 "raftkv_server_has_leader",
                 "1 if all Raft groups of this server have a leader, otherwise 0.",

@@ -267,6 +267,12 @@ public final class ShardTable implements ShardFinder {
         changed();
     }
 
+    /** Puts a replica that was opened again in the place of the closed one. */
+    public synchronized void replace(ShardGroup closed, ShardGroup opened) {
+        removalListeners.forEach(listener -> listener.accept(closed));
+        add(opened);
+    }
+
     /** Removes a replica of this server. Clients are redirected to its last leader. */
     public synchronized void remove(ShardGroup group) {
         int shard = group.shard();

@@ -12,7 +12,7 @@ public final class NoRoomException extends IllegalStateException {
      * @param availableBytes the heap that the other users of memory leave for it
      */
     public NoRoomException(long neededBytes, long availableBytes) {
-        super("the replica needs at least " + (neededBytes >> 20) + " MiB of the heap, and "
+        super("the replica needs at least " + ((neededBytes + (1 << 20) - 1) >> 20) + " MiB of the heap, and "
                 + (Math.max(0, availableBytes) >> 20) + " MiB are free; raise -Xmx");
         this.neededBytes = neededBytes;
         this.availableBytes = Math.max(0, availableBytes);

@@ -282,6 +282,17 @@ public final class ShardGroup {
         return keys;
     }
 
+    /** Returns whether this replica has stopped because its data do not fit the heap. Threads: any. */
+    public boolean isClosedForMemory() {
+        GroupFailure failure = group.status().failure();
+        return failure != null && failure.lacksMemory();
+    }
+
+    /** See {@link ShardStateMachine#neededBytes}. Threads: any. */
+    public long neededBytes() {
+        return state.neededBytes();
+    }
+
     /** Returns whether a received snapshot is still being loaded. Threads: any. */
     public boolean isLoading() {
         return state.isLoading();

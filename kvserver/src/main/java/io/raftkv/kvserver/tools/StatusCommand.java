@@ -99,6 +99,7 @@ final class StatusCommand implements CommandHandler {
                 .add("waits-for-disk", group.engine().waitsForDisk() ? 1 : 0)
                 .add("long-write", group.longWrite())
                 .add("disk-nearly-full", local.disk.isNearlyFull() ? 1 : 0)
+                .add("recovering", status.isRecovering() ? 1 : 0)
                 .add("state", state(group, status.failure()))
                 .add("map-version", status.configuration().mapVersion())
                 .add("move", view.ready() ? Reconciler.waitsFor(table, group) : "")
@@ -113,7 +114,7 @@ final class StatusCommand implements CommandHandler {
     private static String state(ShardGroup group, @Nullable GroupFailure failure) {
         LeaderView view = group.view();
         if (failure != null) {
-            return "failed: " + failure;
+            return (failure.lacksMemory() ? "closed: " : "failed: ") + failure;
         }
         String difference = group.difference();
         if (difference != null) {

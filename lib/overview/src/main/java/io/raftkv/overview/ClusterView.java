@@ -252,7 +252,7 @@ public record ClusterView(
         leader.unapplied().keySet().forEach(member -> state.add(member + " " + leader.unappliedText(member)));
         replicas.forEach((server, replica) -> {
             if (replica.hasFailed()) {
-                state.add("the replica on " + server + " failed");
+                state.add("the replica on " + server + (replica.isClosed() ? " is " + replica.state() : " failed"));
             }
         });
         List<String> waiting = waitingForDisk(shard);

@@ -100,6 +100,10 @@ public record ProcessStatus(
         if (failed > 0) {
             problems.add(failed + (failed == 1 ? " replica failed" : " replicas failed"));
         }
+        long closed = (long) metrics.get("raftkv_replicas{state=\"closed\"}");
+        if (closed > 0) {
+            problems.add(closed + (closed == 1 ? " replica does" : " replicas do") + " not fit the heap");
+        }
         if (leaderless > 0) {
             problems.add(leaderless + (leaderless == 1 ? " shard" : " shards") + " without a leader");
         }

@@ -136,9 +136,14 @@ public record ReplicaStatus(
         return role.equalsIgnoreCase("leader");
     }
 
-    /** Returns whether the replica has failed. {@link #state} contains the reason. */
+    /** Returns whether the replica has failed or is closed. {@link #state} contains the reason. */
     public boolean hasFailed() {
-        return state.startsWith("failed: ");
+        return state.startsWith("failed: ") || isClosed();
+    }
+
+    /** Returns whether the replica does not fit the heap of its server. {@link #state} contains the figures. */
+    public boolean isClosed() {
+        return state.startsWith("closed: ");
     }
 
     public boolean serves() {

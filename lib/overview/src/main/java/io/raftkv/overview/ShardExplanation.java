@@ -53,6 +53,7 @@ public final class ShardExplanation {
                             ? "The shard refuses writes that add data. Delete data, or free some space."
                             : "The other servers accept writes. Free some space."));
         }
+        addClosed(view, shard, lines);
         lines.add(place);
         lines.add(shard.leader() + " is its leader in term " + leader.term() + ".");
         leader.members().keySet().forEach(member -> lines.add(member(view, shard, leader, member)));
@@ -63,6 +64,17 @@ public final class ShardExplanation {
         }
         addSlots(view, shard, lines);
         return lines;
+    }
+
+    private static void addClosed(ClusterView view, ClusterView.Shard shard, List<String> lines) {
+        view.replicas(shard).forEach((server, replica) -> {
+            if (replica.isClosed()) {
+                lines.add(
+                        "The replica on " + server
+                                + " does not fit the heap, and does not count for a majority. Its data are on disk."
+                                + " Restart the server with a larger heap, or delete data or move other shards away: it then opens by itself.");
+            }
+        });
     }
 
     private static void addSlots(ClusterView view, ClusterView.Shard shard, List<String> lines) {
@@ -127,11 +139,12 @@ public final class ShardExplanation {
                 replicas.add("  " + server + " does not reply: " + reason + ".");
             }
         });
-        if (copies.stream().anyMatch(ReplicaStatus::hasFailed)) {
+        addClosed(view, shard, lines);
+        if (copies.stream().anyMatch(copy -> copy.hasFailed() && !copy.isClosed())) {
             lines.add(
                     "Failed replicas do not count for a majority. docs/recovery.md explains how to skip a command that"
                             + " cannot be applied.");
-        } else if (!copies.isEmpty()) {
+        } else if (!copies.isEmpty() && copies.stream().noneMatch(ReplicaStatus::isClosed)) {
             lines.add(majority(view, copies.get(0)));
         }
         lines.add(place);

@@ -6,6 +6,7 @@ import io.raftkv.kvserver.apply.Observers;
 import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.engine.Engine;
+import io.raftkv.kvserver.engine.NoRoomException;
 import io.raftkv.kvserver.engine.PageEngine;
 import io.raftkv.kvserver.firstformat.OldWrite;
 import io.raftkv.kvserver.resources.ReplicaRoom;
@@ -16,6 +17,7 @@ import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.DurableState;
 import io.raftkv.raft.EntryInfo;
+import io.raftkv.raft.StateDoesNotFit;
 import io.raftkv.raft.StateMachine;
 import java.io.IOException;
 import java.io.InputStream;
@@ -48,6 +50,7 @@ public final class ShardStateMachine implements StateMachine {
 
     private volatile @Nullable ReplicaRoom loadingRoom;
     private volatile boolean isReleased;
+    private volatile long neededBytes;
     private LongSupplier besideEngine = () -> 0;
     private long countedRest;
     private final @Nullable ShardLoop loop;
@@ -234,7 +237,23 @@ public final class ShardStateMachine implements StateMachine {
             stored.beginCommand();
         }
         countRest(REST_GRAIN_BYTES);
-        return OldWrite.isOne(command) ? OldWrite.apply(command, engine) : log.apply(entry, command, engine);
+        try {
+            return OldWrite.isOne(command) ? OldWrite.apply(command, engine) : log.apply(entry, command, engine);
+        } catch (NoRoomException e) {
+            throw doesNotFit(e);
+        }
+    }
+
+    /** Returns the memory at once, so that no other replica is closed for it. */
+    private StateDoesNotFit doesNotFit(NoRoomException cause) {
+        neededBytes = cause.neededBytes();
+        release();
+        return new StateDoesNotFit(String.valueOf(cause.getMessage()));
+    }
+
+    /** Returns the heap that this state had when it did not fit any more; 0 until then. Threads: any. */
+    public long neededBytes() {
+        return neededBytes;
     }
 
     @Override
@@ -306,6 +325,8 @@ public final class ShardStateMachine implements StateMachine {
             PageEngine loaded = new PageEngine(next);
             loaded.load(in, FeatureLevel.own());
             return loaded;
+        } catch (NoRoomException e) {
+            throw doesNotFit(e);
         } catch (IOException | RuntimeException e) {
             next.close();
             throw e;

@@ -107,7 +107,9 @@ final class EntryBatch {
 
     /** Returns which command has failed. */
     GroupFailure failure() {
-        return cause instanceof StateDoesNotFit full ? GroupFailure.of(full) : new GroupFailure(last() + 1, commands, String.valueOf(cause));
+        return cause instanceof StateDoesNotFit full
+                ? GroupFailure.of(full)
+                : new GroupFailure(last() + 1, commands, String.valueOf(cause));
     }
 
     /** Fails the commands that were not applied. */

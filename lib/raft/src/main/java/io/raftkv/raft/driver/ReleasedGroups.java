@@ -51,10 +51,11 @@ final class ReleasedGroups {
         }
         // In a later task: the caller may be a callback of the replica.
         replica.closeFromOutside("the group was closed");
-        scheduler.loop().execute(() -> replica.replica().whenIdle(() -> release.attempt(() -> {
-            scheduler.writes().flush();
-            release.begin();
-        })));
+        scheduler.loop().execute(() -> replica.replica()
+                .whenIdle(() -> release.attempt(() -> {
+                    scheduler.writes().flush();
+                    release.begin();
+                })));
         return release.done.minimalCompletionStage();
     }
 
@@ -111,14 +112,16 @@ final class ReleasedGroups {
                 return;
             }
             // The file executor also deletes marks, and closes a partially received snapshot.
-            node.options().fileExecutor().execute(() -> attempt(() -> {
-                node.folder().markLost(groupId, why);
-                log.restartGroup(groupId);
-                afterSync(() -> {
-                    node.folder().snapshots().dropGroup(groupId);
-                    read();
-                });
-            }));
+            node.options()
+                    .fileExecutor()
+                    .execute(() -> attempt(() -> {
+                        node.folder().markLost(groupId, why);
+                        log.restartGroup(groupId);
+                        afterSync(() -> {
+                            node.folder().snapshots().dropGroup(groupId);
+                            read();
+                        });
+                    }));
         }
 
         private void afterSync(Step step) {

@@ -51,7 +51,13 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
     private Input.Shortage shortage = Input.Shortage.NONE;
 
     /** @param notLoaded why the state machine lacks the state on disk, or null. Such a replica has stopped from the beginning */
-    ReplicaDriver(NodeResources node, LoopScheduler scheduler, long groupId, RaftCore core, HostedMachine machine, @Nullable GroupFailure notLoaded) {
+    ReplicaDriver(
+            NodeResources node,
+            LoopScheduler scheduler,
+            long groupId,
+            RaftCore core,
+            HostedMachine machine,
+            @Nullable GroupFailure notLoaded) {
         this.node = node;
         this.scheduler = scheduler;
         this.loop = scheduler.loop();

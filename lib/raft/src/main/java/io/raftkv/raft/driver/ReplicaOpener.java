@@ -67,8 +67,9 @@ final class ReplicaOpener {
             folder.recovered().put(groupId, again);
         } else if (!replicas.opened().add(groupId)) {
             // The recovered state lacks what the replica has written since. It would forget its votes.
-            throw new IllegalStateException("group " + groupId
-                    + " was opened before, or is being dropped; wait for the end of the drop, or release the group first");
+            throw new IllegalStateException(
+                    "group " + groupId
+                            + " was opened before, or is being dropped; wait for the end of the drop, or release the group first");
         }
         int storedLosses = rollbackGuard.storedLosses();
         LoopScheduler scheduler = LoopScheduler.of(groupId, schedulers);
@@ -95,8 +96,8 @@ final class ReplicaOpener {
         return replica;
     }
 
-    private DataFolder.Start recover(long groupId, ReplicaId self, @Nullable Configuration genesis, StateMachine machine)
-            throws IOException {
+    private DataFolder.Start recover(
+            long groupId, ReplicaId self, @Nullable Configuration genesis, StateMachine machine) throws IOException {
         boolean joins = Configuration.EMPTY.equals(genesis);
         if (joins) {
             folder.joins(groupId);

@@ -351,7 +351,9 @@ public final class SharedLog implements Closeable {
      */
     public RecoveredGroup recover(long groupId) throws IOException {
         GroupIndex group = groups.get(groupId);
-        return group == null ? RecoveredGroup.none(groupId) : EntryNotes.read(group).describe(group);
+        return group == null
+                ? RecoveredGroup.none(groupId)
+                : EntryNotes.read(group).describe(group);
     }
 
     /** Returns the highest incarnation of the group that was dropped from this server, 0 if there is none. */

@@ -73,7 +73,10 @@ class DamageOutcomesTest {
         DataFolder folder = files.open();
         Map<Long, RaftCore.Recovered> recovered = new TreeMap<>();
         for (long group = 1; group <= 2; group++) {
-            recovered.put(group, folder.recover(group, 1, FolderFixture.GENESIS, files.machine).recovered());
+            recovered.put(
+                    group,
+                    folder.recover(group, 1, FolderFixture.GENESIS, files.machine)
+                            .recovered());
         }
         return recovered;
     }
@@ -224,7 +227,8 @@ class DamageOutcomesTest {
         files.disk.crash(survival);
         DataFolder folder = files.open();
         for (int group = 1; group <= 2; group++) {
-            RaftCore.Recovered found = folder.recover(group, 1, FolderFixture.GENESIS, files.machine).recovered();
+            RaftCore.Recovered found = folder.recover(group, 1, FolderFixture.GENESIS, files.machine)
+                    .recovered();
             String what = "group " + group + ", step " + step + ", " + survival;
             assertThat(found.isIncomplete()).as(what).isFalse();
             assertThat(found.hardState()).as(what).isEqualTo(new HardState(3, FolderFixture.SELF));

@@ -49,12 +49,15 @@ class DataFolderTest {
         files.open();
 
         DataFolder again = files.open();
-        assertThat(again.recover(1, 1, null, files.machine).recovered().isIncomplete()).isTrue();
+        assertThat(again.recover(1, 1, null, files.machine).recovered().isIncomplete())
+                .isTrue();
         again.recovered(1, again.loss(1));
 
         DataFolder later = files.open();
-        assertThat(later.recover(1, 1, null, files.machine).recovered().isIncomplete()).isFalse();
-        assertThat(later.recover(2, 1, null, files.machine).recovered().isIncomplete()).isTrue();
+        assertThat(later.recover(1, 1, null, files.machine).recovered().isIncomplete())
+                .isFalse();
+        assertThat(later.recover(2, 1, null, files.machine).recovered().isIncomplete())
+                .isTrue();
     }
 
     /** The mark may be deleted late, because the executor is busy with a snapshot. */
@@ -87,7 +90,8 @@ class DataFolderTest {
     @Test
     void theFirstConfigurationSurvivesARestart() throws IOException {
         files.open().recover(1, 1, FolderFixture.GENESIS, files.machine);
-        RaftCore.Recovered again = files.open().recover(1, 1, null, files.machine).recovered();
+        RaftCore.Recovered again =
+                files.open().recover(1, 1, null, files.machine).recovered();
         assertThat(again.snapshot().configuration()).isEqualTo(FolderFixture.GENESIS);
         assertThat(files.disk.list("snapshots/0000000000000001")).isEmpty();
     }
@@ -120,7 +124,8 @@ class DataFolderTest {
                 promises++;
                 rotAllButTheLastRecord();
                 assertThat(files.open()
-                                .recover(3, 1, FolderFixture.GENESIS, files.machine).recovered()
+                                .recover(3, 1, FolderFixture.GENESIS, files.machine)
+                                .recovered()
                                 .isIncomplete())
                         .as("step %d", step)
                         .isTrue();
@@ -150,10 +155,18 @@ class DataFolderTest {
         assertThatThrownBy(() -> before.snapshots().write(1, meta, out -> out.write(new byte[100])))
                 .isInstanceOf(IOException.class);
 
-        assertThat(files.open().recover(1, 1, null, files.machine).recovered().snapshot().index())
+        assertThat(files.open()
+                        .recover(1, 1, null, files.machine)
+                        .recovered()
+                        .snapshot()
+                        .index())
                 .isEqualTo(4);
         files.disk.crash(SimDisk.Survival.NOTHING);
-        assertThat(files.open().recover(1, 1, null, files.machine).recovered().snapshot().index())
+        assertThat(files.open()
+                        .recover(1, 1, null, files.machine)
+                        .recovered()
+                        .snapshot()
+                        .index())
                 .isEqualTo(4);
     }
 
@@ -168,7 +181,8 @@ class DataFolderTest {
         assertThat(first.isIncomplete()).isTrue();
         assertThat(first.hardState()).isEqualTo(new HardState(3, FolderFixture.SELF));
         assertThat(first.log().isEmpty()).isTrue();
-        assertThat(folder.recover(2, 1, null, files.machine).recovered().isIncomplete()).isFalse();
+        assertThat(folder.recover(2, 1, null, files.machine).recovered().isIncomplete())
+                .isFalse();
         assertThat(files.disk.list("snapshots/0000000000000001")).contains("0000000000000004.snap.damaged");
     }
 
@@ -181,7 +195,8 @@ class DataFolderTest {
                 .write(1, new SnapshotMeta(4, 3, FolderFixture.GENESIS, 0, 0, 0), out -> out.write(new byte[100]));
         files.disk.flipBit("snapshots/0000000000000001/0000000000000004.snap", 50, 3);
 
-        RaftCore.Recovered group = files.open().recover(1, 1, null, files.machine).recovered();
+        RaftCore.Recovered group =
+                files.open().recover(1, 1, null, files.machine).recovered();
 
         assertThat(group.isIncomplete()).isFalse();
         assertThat(group.snapshot().index()).isZero();
@@ -194,8 +209,11 @@ class DataFolderTest {
         files.disk.flipBit(files.firstLogFile(), 200, 3);
         DataFolder folder = files.open();
 
-        assertThat(folder.recover(3, 1, null, files.machine).recovered().isIncomplete()).isTrue();
-        assertThat(folder.recover(4, 1, FolderFixture.GENESIS, files.machine).recovered().isIncomplete())
+        assertThat(folder.recover(3, 1, null, files.machine).recovered().isIncomplete())
+                .isTrue();
+        assertThat(folder.recover(4, 1, FolderFixture.GENESIS, files.machine)
+                        .recovered()
+                        .isIncomplete())
                 .isFalse();
     }
 

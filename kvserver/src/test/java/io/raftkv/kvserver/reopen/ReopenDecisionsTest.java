@@ -1,0 +1,102 @@
+package io.raftkv.kvserver.reopen;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftkv.kvserver.reopen.ClosedReplica.Action;
+import io.raftkv.kvserver.reopen.ClosedReplica.Room;
+import io.raftkv.resp.Fields;
+import io.raftkv.resp.RespValue;
+import java.util.HashMap;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class ReopenDecisionsTest {
+    private static final long SECOND = 1_000_000_000;
+
+    private final ClosedReplica replica = new ClosedReplica();
+
+    private Action next(long free, long reachable, LeaderCopy copy, long second) {
+        return replica.next(new Room(free, reachable), () -> copy, second * SECOND);
+    }
+
+    @Test
+    void aReplicaOpensOnlyWithAMargin() {
+        replica.closed(800, 0);
+        assertThat(next(899, 899, null, 5)).isEqualTo(Action.WAIT);
+        assertThat(next(900, 900, null, 6)).isEqualTo(Action.OPEN);
+    }
+
+    @Test
+    void aReplicaThatIsClosedEachTimeOpensEverMoreRarely() {
+        replica.closed(800, 0);
+        int attempts = 0;
+        for (long second = 0; second < 3_600; second++) {
+            if (next(900, 900, null, second) == Action.OPEN) {
+                attempts++;
+                replica.opened(second * SECOND);
+                replica.closed(800, second * SECOND);
+            }
+        }
+        assertThat(attempts).isBetween(10, 15);
+    }
+
+    @Test
+    void aCacheEvictsOnlyIfThatCanSufficeAndNotForEver() {
+        replica.closed(800, 0);
+        assertThat(next(0, 899, null, 5)).isEqualTo(Action.WAIT);
+        assertThat(next(0, 900, null, 6)).isEqualTo(Action.EVICT);
+        assertThat(replica.wantedBytes()).isEqualTo(900);
+        assertThat(next(0, 900, null, 40)).isEqualTo(Action.WAIT);
+        assertThat(next(0, 900, null, 90)).isEqualTo(Action.WAIT);
+        assertThat(next(0, 900, null, 100)).isEqualTo(Action.EVICT);
+    }
+
+    @Test
+    void aReplicaGivesUpItsStateOnlyForASmallSnapshot() {
+        replica.closed(800, 0);
+        assertThat(next(500, 500, new LeaderCopy("a", 500, 70, 70), 5)).isEqualTo(Action.WAIT);
+        assertThat(next(500, 500, new LeaderCopy("a", 100, 80, 70), 6)).isEqualTo(Action.ASK_FOR_SNAPSHOT);
+        assertThat(next(500, 500, new LeaderCopy("a", 100, 95, 90), 7)).isEqualTo(Action.DISCARD);
+    }
+
+    @Test
+    void aReplicaThatTheMajorityNeedsKeepsItsState() {
+        assertThat(proven(row("following", 2, 0), 10, 10)).isNotNull();
+
+        assertThat(proven(null, 10, 10)).as("no reply").isNull();
+        assertThat(proven(row("closed: no room", 2, 0), 10, 10)).isNull();
+        assertThat(proven(row("following", 2, 1), 10, 10)).as("recovers").isNull();
+        assertThat(proven(row("following", 3, 0), 10, 10)).as("another leader").isNull();
+        assertThat(proven(row("following", 2, 0), 9, 10)).as("lags").isNull();
+        assertThat(proven(row("following", 2, 0), 10, 11))
+                .as("an outdated leader")
+                .isNull();
+    }
+
+    /** Server a leads with commit index 10, b follows, and c is closed. */
+    private static LeaderCopy proven(Fields follower, long match, long ownCommit) {
+        Map<String, Fields> rows = new HashMap<>();
+        rows.put(
+                "a",
+                row("serving", 2, 0)
+                        .add("commit", 10)
+                        .add("applied", 10)
+                        .add("snapshot", 0)
+                        .add("bytes", 0)
+                        .add("session-bytes", 0)
+                        .add("members", RespValue.array(voter("a", 10), voter("b", match), voter("c", 10))));
+        if (follower != null) {
+            rows.put("b", follower);
+        }
+        rows.replaceAll((server, row) -> Fields.of(row.toReply()));
+        return LeaderCopy.proven(rows, 2, ownCommit);
+    }
+
+    private static Fields row(String state, long term, long recovering) {
+        return new Fields().add("state", state).add("term", term).add("recovering", recovering);
+    }
+
+    private static RespValue voter(String address, long match) {
+        return RespValue.array(RespValue.bulk(address), RespValue.integer(match), RespValue.bulk("voter"));
+    }
+}
