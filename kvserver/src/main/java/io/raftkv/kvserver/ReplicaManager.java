@@ -163,6 +163,8 @@ final class ReplicaManager implements ShardOpener {
             // These bytes are outside the heap, where the limit is also its size.
             o.maxPeerQueueBytes =
                     Math.min(o.maxPeerQueueBytes, Runtime.getRuntime().maxMemory() / 32);
+            o.snapshotWindowChunks = (int) Math.max(
+                    2, Math.min(o.snapshotWindowChunks, Runtime.getRuntime().maxMemory() / 128 / o.snapshotChunkBytes));
             o.snapshotBytesPerSecond = config.fillBytesPerSecond();
         });
     }

@@ -10,6 +10,8 @@ import io.raftkv.config.ServerConfig;
 import io.raftkv.coordinator.Coordinator;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.kvserver.KvServer;
+import io.raftkv.ledger.HeapWatch;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.protocol.ShardRouting;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -221,16 +223,20 @@ final class LocalCluster implements AutoCloseable {
     }
 
     private void startServers(Path data) throws Exception {
+        Ledger ledger = Ledger.ofHeap();
+        running.push(HeapWatch.start(ledger));
         for (int i = 0; i < servers.size(); i++) {
             HostPort address = servers.get(i);
-            KvServer node = KvServer.start(build(ServerConfig.builder()
-                    .set("ip", address)
-                    .set("plain", plain.get(i).port())
-                    .set("admin", admin.get(coordinators.size() + i))
-                    .set("coordinator", coordinators)
-                    .set("engine", plan.engine())
-                    .set("data", data.resolve("server-" + address.port()))
-                    .set("maxmemory", MemoryLimit.percent(Math.max(1, MEMORY_PERCENT / servers.size())))));
+            KvServer node = KvServer.start(
+                    build(ServerConfig.builder()
+                            .set("ip", address)
+                            .set("plain", plain.get(i).port())
+                            .set("admin", admin.get(coordinators.size() + i))
+                            .set("coordinator", coordinators)
+                            .set("engine", plan.engine())
+                            .set("data", data.resolve("server-" + address.port()))
+                            .set("maxmemory", MemoryLimit.percent(Math.max(1, MEMORY_PERCENT / servers.size())))),
+                    ledger);
             running.push(node);
             node.failure().thenAccept(failure::complete);
         }

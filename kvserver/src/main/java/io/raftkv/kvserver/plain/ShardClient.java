@@ -25,9 +25,14 @@ public final class ShardClient {
 
     public static final int TIMEOUT_MS = LeaderCall.TIMEOUT_MS;
 
+    private static final int READS_OF_FULL_SIZE = 4;
+    private static final int LEAST_READ_BYTES = 16 << 10;
+
     private final NettyLoop loop;
     private final LeaderLink link;
     private final Sessions sessions;
+    /** The reads that wait for the leader. */
+    private int reads;
 
     /** @param leader executes work if this server leads the shard */
     public ShardClient(ShardTable table, int shard, EventLoop loop, LeaderLink.Leader leader) {
@@ -62,12 +67,16 @@ public final class ShardClient {
      * @param result receives an array with the replies to the first commands, or an error for all
      */
     public void read(List<Queued> commands, Reply reply, Consumer<RespValue> result) {
-        read(new ShardWork.Read(ShardWork.Read.SMALL_BYTES, commands), reply, result);
+        // No memory is reserved for these bytes. So they shrink with the number of reads that may all end at once.
+        long bytes = Math.max(LEAST_READ_BYTES, ShardWork.Read.SMALL_BYTES / (1 + reads / READS_OF_FULL_SIZE));
+        read(new ShardWork.Read(bytes, commands), reply, result);
     }
 
     /** Reserves the memory for a large reply before the leader sends it. */
     private void read(ShardWork.Read work, Reply reply, Consumer<RespValue> result) {
+        reads++;
         LeaderCall.repeat(link, loop, work, reply, value -> {
+            reads--;
             long bytes = ShardWork.Read.bytesOfLarge(value);
             if (bytes == 0) {
                 result.accept(value);

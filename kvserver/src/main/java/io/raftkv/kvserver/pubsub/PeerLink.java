@@ -3,6 +3,7 @@ package io.raftkv.kvserver.pubsub;
 import io.netty.channel.EventLoop;
 import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.cluster.PeerConnector;
+import io.raftkv.ledger.Account;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import java.io.IOException;
@@ -20,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: {@link #send} any; the rest the event loop of the connection.
  */
 final class PeerLink {
-    /** Messages without a reply, in bytes. */
-    private static final long MAX_WAITING_BYTES = 32 << 20;
+    /** So many bytes may wait for a reply in any case. Otherwise a server that hangs would cost the messages for all others. */
+    private static final long UNASKED_BYTES = 1 << 20;
 
     /** Memory of a message, besides its bytes. */
     private static final int MESSAGE_BYTES = 256;
@@ -37,6 +38,7 @@ final class PeerLink {
     private final EventLoop loop;
     private final PeerConnector peers;
     private final DropLog drops;
+    private final Account account;
     private final AtomicLong waitingBytes = new AtomicLong();
     /** Messages that wait for the connection. */
     private final ArrayDeque<Message> waiting = new ArrayDeque<>();
@@ -54,7 +56,8 @@ final class PeerLink {
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
     private record Message(byte[][] command, CompletableFuture<RespValue> reply) {}
 
-    PeerLink(HostPort server, EventLoop loop, PeerConnector peers) {
+    PeerLink(HostPort server, EventLoop loop, PeerConnector peers, Account account) {
+        this.account = account;
         this.peers = peers;
         this.server = server;
         this.loop = loop;
@@ -65,7 +68,10 @@ final class PeerLink {
     /** Sends a command, or drops it. The reply fails if the server has not replied, or is not expected to do so soon. */
     CompletableFuture<RespValue> send(byte[]... command) {
         Message message = new Message(command, new CompletableFuture<>());
-        if (waitingBytes.addAndGet(bytesOf(command)) > MAX_WAITING_BYTES) {
+        long bytes = bytesOf(command);
+        boolean fits = waitingBytes.get() < UNASKED_BYTES || account.hasRoomFor(bytes);
+        count(bytes);
+        if (!fits) {
             drop(message);
             return message.reply;
         }
@@ -90,8 +96,13 @@ final class PeerLink {
         return bytes;
     }
 
+    private void count(long bytes) {
+        waitingBytes.addAndGet(bytes);
+        account.add(bytes);
+    }
+
     private void drop(Message message) {
-        waitingBytes.addAndGet(-bytesOf(message.command));
+        count(-bytesOf(message.command));
         drops.count();
         fail(message);
     }
@@ -121,7 +132,7 @@ final class PeerLink {
         open.send(message.command).whenComplete((reply, failure) -> {
             silentSinceNanos = System.nanoTime();
             if (failure == null && !reply.isError()) {
-                waitingBytes.addAndGet(-bytesOf(message.command));
+                count(-bytesOf(message.command));
                 message.reply.complete(reply);
             } else {
                 drop(message);

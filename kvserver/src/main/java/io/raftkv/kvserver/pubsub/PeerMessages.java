@@ -4,6 +4,7 @@ import io.netty.channel.EventLoop;
 import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.cluster.Topology;
+import io.raftkv.ledger.Account;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -24,10 +25,12 @@ public final class PeerMessages {
     private static final byte[] SHARD_PUBLISH = "RKV.SPUBLISH".getBytes(StandardCharsets.US_ASCII);
 
     private final ShardTable table;
+    private final Account account;
     private final Map<HostPort, PeerLink> links = new ConcurrentHashMap<>();
     private volatile @Nullable EventLoop loop;
 
-    public PeerMessages(ShardTable table) {
+    public PeerMessages(ShardTable table, Account account) {
+        this.account = account;
         this.table = table;
     }
 
@@ -74,7 +77,7 @@ public final class PeerMessages {
         for (Topology.Node node : table.topology().nodes()) {
             if (!node.self()) {
                 replies.add(links.computeIfAbsent(
-                                node.address(), address -> new PeerLink(address, ofNewLinks, table.peers()))
+                                node.address(), address -> new PeerLink(address, ofNewLinks, table.peers(), account))
                         .send(command));
             }
         }

@@ -31,6 +31,8 @@ public final class ServerMemory {
 
     private static final int WORK_PART = 32;
     private static final long GUARANTEED_BYTES = 256 << 10;
+    /** See {@link #hold}. */
+    private static final long MOST_HELD_BYTES = 4 << 10;
     /** Eviction keeps the data at this percentage of their limit, so that writes rarely wait for it. */
     private static final int TARGET_PERCENT = 90;
     /** The part of {@code maxmemory} for frequently used pages of shards on disk. */
@@ -56,6 +58,8 @@ public final class ServerMemory {
     public final Account transactions;
 
     public final Account subscriptions;
+    /** Published messages on their way to other servers. */
+    public final Account messages;
     /** The keys that clients with caches have read. */
     public final Account tracking;
 
@@ -90,10 +94,11 @@ public final class ServerMemory {
         oldPages = ledger.open("old-pages", Kind.PASSING, 0);
         pages = ledger.open("page-cache", Kind.CACHE, 0);
         longWrites = ledger.open("long-writes", Kind.PASSING, 0);
-        heldRequests = ledger.open("held-requests", Kind.PASSING, GUARANTEED_BYTES);
+        heldRequests = ledger.open("held-requests", Kind.RESERVED, GUARANTEED_BYTES);
         blockedClients = ledger.open("blocked-clients", Kind.LASTING, GUARANTEED_BYTES);
         transactions = ledger.open("transactions", Kind.LASTING, GUARANTEED_BYTES);
         subscriptions = ledger.open("subscriptions", Kind.LASTING, GUARANTEED_BYTES);
+        messages = ledger.open("messages", Kind.PASSING, 0);
         tracking = ledger.open("tracking", Kind.CACHE, 0);
         ledger.evictBy(() -> cache.canFreeMemory() ? Math.max(0, dataBytes() - workBytes) : 0);
         setMaxBytes(maxBytes);
@@ -161,6 +166,11 @@ public final class ServerMemory {
         return ledger.lastingFreeBytes() - workBytes;
     }
 
+    /** Like {@link #roomBytes}, beside the requests that have reserved more than the room for work. */
+    private long unreservedBytes() {
+        return ledger.lastingFreeBytes() - Math.max(workBytes, ledger.borrowedBytes(Kind.RESERVED) - workBytes / 2);
+    }
+
     /** Returns the heap that eviction should free now; negative if none. Neither old pages nor unknown memory raise it. */
     public long excessBytes() {
         long belowLimit = dataBytes() - Math.max(0, dataLimit() - demandedAsData.get()) / 100 * TARGET_PERCENT;
@@ -169,7 +179,7 @@ public final class ServerMemory {
 
     /** Returns what the claims and demands lack; negative if nothing. */
     private long missingBytes() {
-        return demanded.get() + ledger.wantedBytes() - roomBytes();
+        return demanded.get() + Math.max(ledger.wantedBytes() - roomBytes(), -unreservedBytes());
     }
 
     /** Returns whether writes that need memory are allowed. */
@@ -184,13 +194,13 @@ public final class ServerMemory {
         }
         // A cache is not emptied for a transaction, which ends soon.
         long kept = dataBytes() + (cache.isOn() ? 0 : transactions.usedBytes() + blockedClients.usedBytes());
-        return room < 0 || kept > maxBytes ? MemoryState.FULL : MemoryState.FREE;
+        return unreservedBytes() < unknownBytes || kept > maxBytes ? MemoryState.FULL : MemoryState.FREE;
     }
 
     /** Returns the state for the leaders on other servers. They evict for a full member, so unknown memory does not make it full. */
     public MemoryState reportedState() {
         MemoryState state = state();
-        if (state != MemoryState.FREE && ledger.unknown().usedBytes() > 0 && state != MemoryState.EXHAUSTED) {
+        if (state == MemoryState.FULL) {
             state = stateWith(0);
         }
         if (state != MemoryState.FREE || demanded.get() + ledger.wantedBytes() == 0) {
@@ -231,20 +241,27 @@ public final class ServerMemory {
      * @param reservedBytes the memory that the request has reserved for its execution
      */
     public Allowance allowance(MemoryState state, long addedBytes, long reservedBytes) {
-        // Caches give way, and so do other requests in time. A little is always allowed, so that a write can free
-        // memory.
-        long free = ledger.lastingFreeBytes() - ledger.unknown().usedBytes() - oldPages.usedBytes() - workBytes / 2;
+        // A little is always allowed, so that a write can free memory.
+        long free = ledger.freeBytes() + reservedBytes;
         long bytes = Math.max(Math.max(heapBytes() / WORK_PART, reservedBytes), free);
         return Allowance.of(state, maxWriteSteps, Math.min(maxWriteBytes, bytes), addedBytes);
     }
 
-    /** Counts a request that must wait. The pool is often used up then, so this fails only if it is far overdrawn. */
+    /**
+     * Counts a request that must wait, until {@link #release}. The pool is often used up then, so the room for work is enough. A large request
+     * has reserved its memory before.
+     */
     public boolean hold(long bytes) {
-        boolean fits = heldRequests.usedBytes() < workBytes / 2 || heldRequests.hasRoomFor(bytes);
+        long counted = Math.min(bytes, MOST_HELD_BYTES);
+        boolean fits = heldRequests.usedBytes() < workBytes / 2 || heldRequests.hasRoomFor(counted);
         if (fits) {
-            heldRequests.add(bytes);
+            heldRequests.add(counted);
         }
         return fits;
+    }
+
+    public void release(long bytes) {
+        heldRequests.release(Math.min(bytes, MOST_HELD_BYTES));
     }
 
     /** Asks eviction to make room for data that will arrive. */

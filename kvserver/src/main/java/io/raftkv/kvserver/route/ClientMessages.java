@@ -35,7 +35,7 @@ public final class ClientMessages {
         ShardTable table = shards.table;
         Limits limits = shards.limits;
         pubsub = new PubSub(shards.memory.subscriptions);
-        peers = new PeerMessages(table);
+        peers = new PeerMessages(table, shards.memory.messages);
         notifier = new ChangeNotifier(
                 table,
                 shards.memory.tracking,

@@ -45,6 +45,7 @@ public final class KvHandler implements RespHandler {
     private final ClientPause pause = new ClientPause(this::execute);
     private final ServerMemory memory;
     private final MemoryGate memoryGate;
+    private final SkippedWrites skipped;
 
     private final UserGate gate;
     private final SizeGate sizes;
@@ -65,6 +66,7 @@ public final class KvHandler implements RespHandler {
                 PlainDatabases.forRights(ClientState.of(connection).nextDatabase()));
         gate.onChange(KvHandler::rightsChanged);
         memory = shards.memory;
+        skipped = new SkippedWrites(shards);
         memoryGate = new MemoryGate(memory, () -> shards.table.groups().size(), this::executeNow);
         activity = new ServerActivity(statistics, shards.memory);
         messages = new ClientMessages(shards, access.log(), statistics, monitors);
@@ -185,11 +187,9 @@ public final class KvHandler implements RespHandler {
         TransactionCommands.refuse(connection, error + Limits.SETTING, reply);
     }
 
-    /** A write of a session may have been executed before, so its refusal must not look like its result. */
     @Override
-    public void noMemory(RespConnection connection, byte[] name, String reason, Reply reply) {
-        boolean mayBeRepeated = CommandSpec.lowerCase(name).matches("rkv\\.(once|forward)");
-        TransactionCommands.refuse(connection, (mayBeRepeated ? "TRYAGAIN " : "OOM ") + reason, reply);
+    public void noMemory(RespConnection connection, byte[][] head, String reason, Reply reply) {
+        skipped.reply(portOf(connection).commands(), head, reason, reply);
     }
 
     private void execute(RespConnection connection, byte[][] args, Reply reply) {

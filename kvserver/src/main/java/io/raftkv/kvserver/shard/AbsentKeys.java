@@ -44,6 +44,15 @@ public final class AbsentKeys implements CommandLog.Observer {
     private int writesSinceTicket;
     private volatile boolean isNeeded;
 
+    /** Returns the memory of the keys. */
+    long heapBytes() {
+        return isNeeded ? lockedBytes() : 0;
+    }
+
+    private synchronized long lockedBytes() {
+        return bytes;
+    }
+
     /** Returns what a client keeps for a key that has this version now. */
     public synchronized long ticket(int database, Key key, long version) {
         if (version != 0) {

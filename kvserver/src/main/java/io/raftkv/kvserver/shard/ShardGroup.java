@@ -97,7 +97,7 @@ public final class ShardGroup {
         this.sessions = sessions;
         this.eviction = new KeyEviction(group, state, memory);
         this.service = new ShardService(group, state, sessions, directory, memory, eviction);
-        state.countAlso(() -> sessions.heapBytes() + eviction.heapBytes());
+        state.countAlso(() -> sessions.heapBytes() + eviction.heapBytes() + absentKeys.heapBytes());
         this.keyExpiry = new KeyExpiry(group, state);
         this.comparison = new ReplicaComparison(group, state);
         this.listener = listener;

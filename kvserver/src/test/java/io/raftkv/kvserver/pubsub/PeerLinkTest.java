@@ -8,6 +8,8 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.FreePorts;
 import io.raftkv.kvserver.cluster.PeerConnector;
+import io.raftkv.ledger.Account;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.net.SocketIo;
 import io.raftkv.resp.RespLimits;
 import io.raftkv.resp.RespServer;
@@ -32,7 +34,11 @@ class PeerLinkTest {
     }
 
     private PeerLink link(int port) {
-        return new PeerLink(new HostPort("127.0.0.1", port), loops.next(), PeerConnector.PLAIN);
+        return new PeerLink(
+                new HostPort("127.0.0.1", port),
+                loops.next(),
+                PeerConnector.PLAIN,
+                new Ledger(64 << 20).open("messages", Account.Kind.PASSING, 0));
     }
 
     @Test

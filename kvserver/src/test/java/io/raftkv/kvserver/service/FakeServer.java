@@ -55,7 +55,7 @@ final class FakeServer implements AutoCloseable {
     /** Room for few pages, so that most are read from the store. */
     private static final int CACHE_BYTES = 20_000;
 
-    private static final int HEAP_BYTES = 64 << 20;
+    private static final int HEAP_BYTES = 128 << 20;
 
     /** Opens the pages of a shard. */
     interface Disk {
@@ -163,6 +163,7 @@ final class FakeServer implements AutoCloseable {
                 .bossAndWorkers(loops)
                 .handler(handler)
                 .secondPort(0)
+                .ledger(memory.ledger())
                 .limits(requests)
                 .start();
     }

@@ -13,6 +13,7 @@ import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.ledger.Account;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.raft.MemoryState;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespLimits;
@@ -111,9 +112,19 @@ class LargeRequestsTest {
         String[] once = {"RKV.ONCE", "k", session, "1", "1", "APPEND", "k", VALUE};
         assertThat(get(client.send(once))).isEqualTo(RespValue.integer(VALUE.length()));
         assertThat(get(client.send(once))).isEqualTo(RespValue.integer(VALUE.length()));
-        leader.memory.ledger().open("test", Account.Kind.LASTING, 0).add((1 << 30) - 5L * VALUE.length());
+        leaveFree(4L * VALUE.length());
         assertThat(get(client.send(once))).isEqualTo(RespValue.integer(VALUE.length()));
-        assertThat(get(client.send("APPEND", "k", VALUE))).isEqualTo(Errors.NO_MEMORY_REPLY);
+        once[3] = "2";
+        assertThat(get(client.send(once))).isEqualTo(Errors.NO_MEMORY_REPLY);
+        assertThat(get(client.send("APPEND", "k", VALUE)).errorMessage())
+                .startsWith("OOM")
+                .contains("'clients'", "-Xmx");
+        assertThat(get(client.send("STRLEN", "k"))).isEqualTo(RespValue.integer(VALUE.length()));
+    }
+
+    private void leaveFree(long bytes) {
+        Ledger ledger = leader.memory.ledger();
+        ledger.open("test", Account.Kind.LASTING, 0).add(ledger.lastingFreeBytes() - bytes);
     }
 
     @Test
@@ -121,7 +132,7 @@ class LargeRequestsTest {
         leader.groups.get(0).keepBack();
         CompletableFuture<RespValue> large = connect(Way.CLUSTER).send("SET", "k", VALUE);
         await().until(() -> leader.groups.get(0).proposals() > 0);
-        leader.memory.ledger().open("test", Account.Kind.LASTING, 0).add((1 << 30) - 3L * VALUE.length());
+        leaveFree(leader.memory.heapBytes() / 32 + VALUE.length() / 8);
         await().until(() -> leader.memory.state() == MemoryState.FULL);
         leader.groups.get(0).release();
         assertThat(get(large)).isEqualTo(RespValue.ok());

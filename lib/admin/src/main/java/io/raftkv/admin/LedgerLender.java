@@ -51,8 +51,8 @@ public final class LedgerLender implements MemoryLender {
     }
 
     @Override
-    public long allowedEntryBytes() {
-        return entries.allowedBytes();
+    public long excessEntryBytes() {
+        return entries.usedBytes() - entries.allowedBytes();
     }
 
     @Override

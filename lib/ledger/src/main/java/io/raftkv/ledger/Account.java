@@ -19,6 +19,8 @@ public final class Account {
         LASTING,
         /** It belongs to work that ends by itself. */
         PASSING,
+        /** The same, for work that reserves more than it has allocated yet. Lasting memory must not grow into it. */
+        RESERVED,
         /** It can be made again. The owner drops it while {@link Account#mustShrink}. */
         CACHE
     }
@@ -72,7 +74,7 @@ public final class Account {
             long after = used.addAndGet(bytes);
             long more = borrowed(after) - borrowed(after - bytes);
             if (more != 0) {
-                ledger.commit(more);
+                ledger.borrow(kind, more);
             }
         }
     }

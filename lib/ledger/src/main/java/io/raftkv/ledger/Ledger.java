@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.LongSupplier;
 
 /**
@@ -32,9 +33,10 @@ public final class Ledger {
 
     private final long heapBytes;
     private final List<Account> accounts = new CopyOnWriteArrayList<>();
-    /** The sum of max(used, guarantee) over all accounts. */
-    private final AtomicLong committed = new AtomicLong();
-    /** The highest value of {@link #committed} since {@link #takePeak}. */
+    private final AtomicLong guaranteed = new AtomicLong();
+    /** By kind. */
+    private final AtomicLongArray borrowed = new AtomicLongArray(Account.Kind.values().length);
+    /** The highest value of {@link #committed()} since {@link #takePeak}. */
     private final AtomicLong peak = new AtomicLong();
 
     /** Guarded by this object. */
@@ -61,7 +63,7 @@ public final class Ledger {
     public Account open(String name, Account.Kind kind, long guaranteedBytes) {
         Account account = new Account(this, name, kind, guaranteedBytes, !name.equals(System.getProperty(UNCOUNTED)));
         accounts.add(account);
-        commit(guaranteedBytes);
+        guaranteed.addAndGet(guaranteedBytes);
         return account;
     }
 
@@ -103,7 +105,7 @@ public final class Ledger {
 
     /** Returns the size of the pool. It is negative if memory that cannot be refused has overdrawn it. */
     public long freeBytes() {
-        return capacity - committed.get();
+        return capacity - committed();
     }
 
     /** Returns how large the pool must be for the largest {@link Claim} that waits, or 0. */
@@ -123,11 +125,20 @@ public final class Ledger {
 
     /** Returns the size of the pool after all work has ended and all caches were dropped. */
     public long lastingFreeBytes() {
-        long free = capacity;
-        for (Account account : accounts) {
-            free -= account.guaranteedBytes() + (account.kind() == Account.Kind.LASTING ? account.borrowedBytes() : 0);
+        return capacity - guaranteed.get() - borrowedBytes(Account.Kind.LASTING);
+    }
+
+    /** Returns what the accounts of one kind have beyond their guarantees. */
+    public long borrowedBytes(Account.Kind kind) {
+        return borrowed.get(kind.ordinal());
+    }
+
+    private long committed() {
+        long bytes = guaranteed.get();
+        for (int kind = 0; kind < borrowed.length(); kind++) {
+            bytes += borrowed.get(kind);
         }
-        return free;
+        return bytes;
     }
 
     /** Returns the most that a claim can get, however long it waits. */
@@ -136,16 +147,16 @@ public final class Ledger {
                 + evictable.stream().mapToLong(LongSupplier::getAsLong).sum();
     }
 
-    void commit(long bytes) {
-        long now = committed.addAndGet(bytes);
-        if (now > peak.get()) {
-            peak.accumulateAndGet(now, Math::max);
+    void borrow(Account.Kind kind, long bytes) {
+        borrowed.addAndGet(kind.ordinal(), bytes);
+        if (bytes > 0 && committed() > peak.get()) {
+            peak.accumulateAndGet(committed(), Math::max);
         }
     }
 
     /** Returns the most that the known accounts have had since the last call. */
     long takePeak() {
-        return peak.getAndSet(committed.get()) - unknown.usedBytes();
+        return peak.getAndSet(committed()) - unknown.usedBytes();
     }
 
     synchronized void await(Claim claim) {

@@ -68,8 +68,19 @@ public final class MetricValues {
     public String label(String name) {
         return labelled(name).keySet().stream()
                 .findFirst()
-                .map(labels -> labels.replaceFirst(".*=\"(.*)\"}", "$1"))
+                .map(MetricValues::valueOf)
                 .orElse("");
+    }
+
+    /** Returns the values of a metric with one label, by that label. */
+    public Map<String, Double> byLabel(String name) {
+        Map<String, Double> found = new TreeMap<>();
+        labelled(name).forEach((labels, value) -> found.put(valueOf(labels), value));
+        return found;
+    }
+
+    private static String valueOf(String oneLabel) {
+        return oneLabel.replaceFirst(".*=\"(.*)\"}", "$1");
     }
 
     private Map<String, Double> labelled(String name) {

@@ -190,7 +190,7 @@ public record ServerConfig(
         @Setting(
                 text =
                         "The most memory for one command, transaction or script: its new data, temporary values and replies. Above it,"
-                                + " or if the heap would be more than 85 % full, the write fails and changes nothing.",
+                                + " or above the free heap, the write fails and changes nothing.",
                 defaultValue = DEFAULT_WRITE_BYTES)
         MemoryLimit maxWriteBytes,
 

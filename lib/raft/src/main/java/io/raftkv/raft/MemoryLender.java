@@ -24,9 +24,9 @@ public interface MemoryLender {
     /** Counts the log entries in memory, which have grown by so many bytes, or shrunk if the number is negative. */
     default void countEntries(long bytes) {}
 
-    /** Returns how much memory the entries may keep now. Above it, the server drops those that it can read from the disk again. */
-    default long allowedEntryBytes() {
-        return Long.MAX_VALUE;
+    /** Returns how much memory of the entries the program wants back. The server drops those that it can read from the disk again. */
+    default long excessEntryBytes() {
+        return 0;
     }
 
     /** Returns whether there is room for further entries from a leader. */

@@ -55,7 +55,7 @@ final class OutputBudget {
     /** @param name of the account */
     OutputBudget(long maxBytes, Ledger ledger, String name) {
         this.maxBytes = maxBytes;
-        this.account = ledger.open(name, Account.Kind.PASSING, GUARANTEED_BYTES);
+        this.account = ledger.open(name, Account.Kind.RESERVED, GUARANTEED_BYTES);
     }
 
     /** Creates a budget of one eighth of the heap, and at least twice the size of the largest request. */

@@ -46,6 +46,10 @@ final class RequestDecoder {
     private static final int COPIES = 5;
     /** Of these, so many have an array for each argument. */
     private static final int COPIES_OF_ARGUMENTS = 2;
+    /** What is kept of a request without memory. */
+    private static final int HEAD_ARGUMENTS = 8;
+
+    private static final int HEAD_ARGUMENT_BYTES = 512;
 
     /** The most arguments of a client that has not authenticated, as in Redis. */
     private static final int MAX_ARGUMENTS_OF_STRANGER = 10;
@@ -70,10 +74,10 @@ final class RequestDecoder {
     private long admitted;
     /** The same, for the heap of all its copies. */
     private long admittedHeap;
-    /** The heap that the request was refused, or 0; and the name of its command. */
+    /** The heap that the request was refused, or 0; and its first arguments. */
     private long refusedHeap;
 
-    private byte[] refusedName = BulkReader.EMPTY;
+    private byte[][] refusedHead = NO_ARGUMENTS;
 
     private int lastRequestBytes;
 
@@ -186,9 +190,9 @@ final class RequestDecoder {
         return refusedHeap;
     }
 
-    /** Returns the name of its command; empty if it was not received. */
-    byte[] refusedName() {
-        return refusedName;
+    /** Returns the short arguments with which it began. */
+    byte[][] refusedHead() {
+        return refusedHead;
     }
 
     /** Returns the total size of the last request's arguments. */
@@ -281,7 +285,9 @@ final class RequestDecoder {
             Claim.Outcome outcome = heap.apply(wanted);
             if (outcome == Claim.Outcome.REFUSED) {
                 refusedHeap = wanted;
-                refusedName = complete == 0 ? BulkReader.EMPTY : arguments[0];
+                refusedHead = Arrays.stream(arguments, 0, Math.min(complete, HEAD_ARGUMENTS))
+                        .takeWhile(argument -> argument.length <= HEAD_ARGUMENT_BYTES)
+                        .toArray(byte[][]::new);
                 skipArgument();
             }
             if (outcome != Claim.Outcome.GRANTED) {

@@ -223,7 +223,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         } else {
             String reason =
                     "there is no memory for the request: " + connection.memory().refusal(decoder.refusedHeap());
-            handler.noMemory(connection, decoder.refusedName(), reason, reply);
+            handler.noMemory(connection, decoder.refusedHead(), reason, reply);
         }
     }
 

@@ -36,10 +36,10 @@ public interface RespHandler {
     /**
      * A request was skipped, because the heap has no room for it. The handler must reply as to a command.
      *
-     * @param name of the command; empty if it was not received
+     * @param head the first few arguments, as far as they are short; may be empty
      * @param reason names the account and the settings, without the code of an error
      */
-    default void noMemory(RespConnection connection, byte[] name, String reason, Reply reply) {
+    default void noMemory(RespConnection connection, byte[][] head, String reason, Reply reply) {
         reply.error("OOM " + reason);
     }
 

@@ -20,6 +20,7 @@ class ArchitectureTest {
                 .resideInAnyPackage(
                         "io.raftkv.resp..",
                         "io.raftkv.net..",
+                        "io.raftkv.ledger..",
                         "java..",
                         "io.netty.bootstrap..",
                         "io.netty.buffer..",

@@ -124,7 +124,7 @@ public final class Departures {
         List<Waiting> all = List.copyOf(waiting);
         waiting.clear();
         for (Waiting next : all) {
-            memory.heldRequests.release(next.request.bytes());
+            memory.release(next.request.bytes());
             how.accept(next);
         }
     }

@@ -47,7 +47,7 @@ public final class HeldRequests {
     public boolean remove(Request request) {
         boolean isRemoved = queue.remove(request);
         if (isRemoved) {
-            memory.heldRequests.release(request.bytes());
+            memory.release(request.bytes());
         }
         return isRemoved;
     }
@@ -55,7 +55,7 @@ public final class HeldRequests {
     public void removeFirst() {
         Request first = queue.poll();
         if (first != null) {
-            memory.heldRequests.release(first.bytes());
+            memory.release(first.bytes());
         }
     }
 }

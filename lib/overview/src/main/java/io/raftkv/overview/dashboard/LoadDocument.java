@@ -59,6 +59,8 @@ final class LoadDocument {
         fields.put("clients", server.metrics().get("raftkv_clients_connected"));
         fields.put("memory", server.metrics().get("raftkv_memory_used_bytes"));
         fields.put("memoryMax", server.metrics().get("raftkv_memory_max_bytes"));
+        fields.put("accounts", server.metrics().byLabel("raftkv_memory_account_bytes"));
+        fields.put("freeHeap", server.metrics().get("raftkv_memory_free_bytes"));
         if (server.metrics().get("raftkv_disk_shards") > 0) {
             double hits = growth.get("raftkv_disk_cache_hits_total");
             double misses = growth.get("raftkv_disk_cache_misses_total");

@@ -54,6 +54,36 @@ function Servers({ servers }) {
     </div>`;
 }
 
+/** Shows the accounts of the ledger that have a megabyte at some server, the largest first. */
+function Heap({ servers }) {
+  const name = names(servers);
+  const known = servers.filter(server => Object.keys(server.accounts).length > 0);
+  const most = account => Math.max(...known.map(server => server.accounts[account] ?? 0));
+  const accounts = [...new Set(known.flatMap(server => Object.keys(server.accounts)))]
+    .filter(account => most(account) >= 1 << 20).sort((a, b) => most(b) - most(a));
+  return known.length > 0 && html`
+    <h2>Heap by account</h2>
+    <div class="grid">
+      <table>
+        <thead>
+          <tr>
+            <th class="text" scope="col">Server</th>
+            <th class="number" scope="col" title="What the accounts can still borrow">free</th>
+            ${accounts.map(account => html`<th class="number" scope="col">${account}</th>`)}
+          </tr>
+        </thead>
+        <tbody>
+          ${known.map(server => html`
+            <tr key=${server.address}>
+              <th class="text" scope="row" title=${server.address}>${name(server.address)}</th>
+              <td class="number">${size(Math.max(0, server.freeHeap))}</td>
+              ${accounts.map(account => html`<td class="number">${size(server.accounts[account] ?? 0)}</td>`)}
+            </tr>`)}
+        </tbody>
+      </table>
+    </div>`;
+}
+
 /** Draws a column for each document. A brighter cell means more bytes from clients. */
 function HeatMap({ traffic, time }) {
   const canvas = useRef();
@@ -103,6 +133,7 @@ export function Load({ document, time, place }) {
   return html`
     <h1>${seconds === 0 ? 'Measuring …' : `${rate(sum('reads'))} reads and ${rate(sum('writes'))} writes per second`}</h1>
     <${Servers} servers=${servers} />
+    <${Heap} servers=${servers} />
     <${HeatMap} traffic=${traffic} time=${time} />
     <${Busiest} traffic=${traffic} seconds=${seconds} />
     ${row >= 0 && row < ROWS && html`<${Slots} row=${row} />`}`;

@@ -6,6 +6,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the memory of the log entries that the groups of one event loop cache for followers. Evicts the entries of the
@@ -18,12 +19,21 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Threads: the event loop.
  */
 final class EntryCacheEvictor {
+    /** @param heap with the objects of the entries */
+    private record Size(long bytes, long heap) {
+        static final Size NONE = new Size(0, 0);
+
+        static Size of(RaftCore core) {
+            return new Size(core.cachedBytes(), core.cachedHeapBytes());
+        }
+    }
+
     private final long maxBytes;
     private final AtomicLong total;
     private final MemoryLender lender;
     private long bytes;
     /** Cached bytes by group, without empty caches, least recently used first. */
-    private final Map<RaftCore, Long> held = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<RaftCore, Size> held = new LinkedHashMap<>(16, 0.75f, true);
 
     /** @param total bytes of all event loops of the node */
     EntryCacheEvictor(long maxBytes, AtomicLong total, MemoryLender lender) {
@@ -37,30 +47,28 @@ final class EntryCacheEvictor {
         if (core.isHibernating()) {
             core.evict(Long.MAX_VALUE);
         }
-        long now = core.cachedHeapBytes();
-        Long before = now > 0 ? held.put(core, now) : held.remove(core);
-        changed(now - (before == null ? 0 : before));
+        Size now = Size.of(core);
+        changed(now.bytes > 0 ? held.put(core, now) : held.remove(core), now);
     }
 
     /** The group was closed. */
     void closed(RaftCore core) {
-        Long before = held.remove(core);
-        changed(before == null ? 0 : -before);
+        changed(held.remove(core), Size.NONE);
     }
 
     /** Evicts entries above the limit. Called at the end of each iteration. */
     void shrink() {
-        // Each loop gives up its share of what the lender wants back.
-        long all = total.get();
-        long lent = all == 0 ? 0 : lender.allowedEntryBytes();
-        long most = Math.min(maxBytes, all <= lent ? bytes : (long) ((double) bytes * lent / all));
-        for (Iterator<Map.Entry<RaftCore, Long>> each = held.entrySet().iterator(); bytes > most && each.hasNext(); ) {
-            Map.Entry<RaftCore, Long> eldest = each.next();
+        for (Iterator<Map.Entry<RaftCore, Size>> each = held.entrySet().iterator(); each.hasNext(); ) {
+            long excess = Math.max(bytes - maxBytes, lender.excessEntryBytes());
+            if (excess <= 0) {
+                return;
+            }
+            Map.Entry<RaftCore, Size> eldest = each.next();
             RaftCore core = eldest.getKey();
-            core.evict(bytes - most);
-            long left = core.cachedHeapBytes();
-            changed(left - eldest.getValue());
-            if (left == 0) {
+            core.evict(excess);
+            Size left = Size.of(core);
+            changed(eldest.getValue(), left);
+            if (left.bytes == 0) {
                 each.remove();
             } else {
                 eldest.setValue(left);
@@ -68,11 +76,12 @@ final class EntryCacheEvictor {
         }
     }
 
-    private void changed(long difference) {
-        if (difference != 0) {
-            bytes += difference;
-            total.addAndGet(difference);
-            lender.countEntries(difference);
+    private void changed(@Nullable Size known, Size now) {
+        Size before = known == null ? Size.NONE : known;
+        if (!before.equals(now)) {
+            bytes += now.bytes - before.bytes;
+            total.addAndGet(now.bytes - before.bytes);
+            lender.countEntries(now.heap - before.heap);
         }
     }
 }

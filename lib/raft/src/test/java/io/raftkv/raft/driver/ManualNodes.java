@@ -65,6 +65,9 @@ final class ManualNodes {
     /** By server; {@code FREE} by default. */
     final Map<Long, MemoryState> memory = new TreeMap<>();
 
+    /** By server, before its start; unlimited by default. */
+    final Map<Long, MemoryLender> lenders = new TreeMap<>();
+
     /** Duration of background tasks, such as writing a snapshot. */
     long backgroundMs;
 
@@ -207,7 +210,7 @@ final class ManualNodes {
                     observer,
                     RaftMetrics.NONE,
                     () -> memory.getOrDefault(id, MemoryState.FREE),
-                    MemoryLender.UNLIMITED,
+                    lenders.getOrDefault(id, MemoryLender.UNLIMITED),
                     (groupId, replica) -> {},
                     failure -> {
                         if (!dead) {
