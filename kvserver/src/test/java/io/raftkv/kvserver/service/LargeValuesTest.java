@@ -66,8 +66,8 @@ class LargeValuesTest {
         ROCKSDB
     }
 
-    private final List<List<LargeCommand>> blocks =
-            LargeCommand.parseAll(RedisDifferenceTest.resource("/large-commands.txt"), Integer.getInteger("large.size", 150_000));
+    private final List<List<LargeCommand>> blocks = LargeCommand.parseAll(
+            RedisDifferenceTest.resource("/large-commands.txt"), Integer.getInteger("large.size", 150_000));
     private final List<LargeCommand> values = blocks.get(0);
     private final List<List<LargeCommand>> cases = blocks.subList(1, blocks.size());
 
@@ -169,8 +169,7 @@ class LargeValuesTest {
         List<Call> calls = new ArrayList<>();
         for (LargeCommand line : lines) {
             int perCommand = wrapping == Wrapping.SCRIPT ? LargeClient.REPETITIONS_IN_SCRIPTS : line.repetitions();
-            line.expand(line.repetitions(), perCommand, raftkv::dump)
-                    .forEach(args -> calls.add(new Call(line, args)));
+            line.expand(line.repetitions(), perCommand, raftkv::dump).forEach(args -> calls.add(new Call(line, args)));
         }
         Future<Outcome> ofRedis = background.submit(() -> redis.run(calls, wrapping));
         Outcome actual = raftkv.run(calls, wrapping);

@@ -66,8 +66,15 @@ final class Audit {
                 stableSince = time;
             }
             if (time - stableSince > STABLE.toNanos() || time - start > PATIENCE.toNanos()) {
-                return Optional.of("the ledger of port %d has %,d bytes (%,d without clients), but the live heap has %,d%n%s%n%s"
-                        .formatted(server, now.counted(), now.surelyInHeap(), now.live, now.accounts, now.histogram));
+                return Optional.of(
+                        "the ledger of port %d has %,d bytes (%,d without clients), but the live heap has %,d%n%s%n%s"
+                                .formatted(
+                                        server,
+                                        now.counted(),
+                                        now.surelyInHeap(),
+                                        now.live,
+                                        now.accounts,
+                                        now.histogram));
             }
             Thread.sleep(300); // Leaves the server time for its work between two full collections.
         }

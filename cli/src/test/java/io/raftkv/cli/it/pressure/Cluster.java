@@ -31,8 +31,8 @@ import java.util.stream.Stream;
  */
 final class Cluster implements AutoCloseable {
     /** {@code -Dpressure.home=FOLDER} runs the {@code bin/raftkv} of another build. */
-    private static final Build BUILD =
-            new Build(Path.of(System.getProperty("pressure.home", Build.PRESENT.home().toString())));
+    private static final Build BUILD = new Build(
+            Path.of(System.getProperty("pressure.home", Build.PRESENT.home().toString())));
 
     private static final Path LOGS = Path.of("target", "pressure").toAbsolutePath();
     private static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -41,7 +41,8 @@ final class Cluster implements AutoCloseable {
     private final Setup setup;
     private final Path folder;
     private final int coordinator = FreePorts.next();
-    private final List<Integer> group = Stream.generate(FreePorts::next).limit(3).toList();
+    private final List<Integer> group =
+            Stream.generate(FreePorts::next).limit(3).toList();
     private final int guest = FreePorts.next();
     private final Map<Integer, Process> running = new ConcurrentHashMap<>();
     /** A long run is often ended by hand. */
@@ -88,7 +89,10 @@ final class Cluster implements AutoCloseable {
     private void launch(int port, String javaOptions, String words) {
         List<String> arguments = new ArrayList<>(List.of(words.split(" ", -1)));
         arguments.addAll(List.of(
-                "--listen", address(port), "--data", folder.resolve("data-" + port).toString()));
+                "--listen",
+                address(port),
+                "--data",
+                folder.resolve("data-" + port).toString()));
         running.put(
                 port,
                 BUILD.start(log(port), Processes.QUICK_COMPILER + " " + javaOptions, arguments.toArray(String[]::new)));
@@ -110,7 +114,10 @@ final class Cluster implements AutoCloseable {
 
     /** Returns the servers that should run now. */
     List<Integer> servers() {
-        return running.keySet().stream().filter(port -> port != coordinator).sorted().toList();
+        return running.keySet().stream()
+                .filter(port -> port != coordinator)
+                .sorted()
+                .toList();
     }
 
     static int plainPort(int server) {
@@ -182,7 +189,9 @@ final class Cluster implements AutoCloseable {
     }
 
     void signal(int port, String name) throws IOException, InterruptedException {
-        Build.output(folder, List.of("sh", "-c", "kill -" + name + " " + running.get(port).pid()));
+        Build.output(
+                folder,
+                List.of("sh", "-c", "kill -" + name + " " + running.get(port).pid()));
     }
 
     /** Runs a command of {@code jcmd} in a server, and returns its output. */
@@ -196,7 +205,10 @@ final class Cluster implements AutoCloseable {
     static Map<String, String> info(int server, String section) throws IOException {
         try (Connection connection = new Connection(server)) {
             Map<String, String> fields = new LinkedHashMap<>();
-            connection.require("INFO", section).asText().lines()
+            connection
+                    .require("INFO", section)
+                    .asText()
+                    .lines()
                     .map(line -> line.split(":", 2))
                     .filter(halves -> halves.length == 2)
                     .forEach(halves -> fields.put(halves[0], halves[1]));
@@ -242,7 +254,9 @@ final class Cluster implements AutoCloseable {
     void assertNeverOutOfMemory() {
         assertAlive();
         for (int port : running.keySet()) {
-            assertThat(logLines(port).stream().filter(line -> line.matches(".*OutOf(Direct)?MemoryError.*")).limit(3))
+            assertThat(logLines(port).stream()
+                            .filter(line -> line.matches(".*OutOf(Direct)?MemoryError.*"))
+                            .limit(3))
                     .as("the log of port %d", port)
                     .isEmpty();
         }

@@ -71,7 +71,8 @@ final class Connection implements AutoCloseable {
         }
         write("*" + words.size() + "\r\n");
         for (Object word : words) {
-            byte[] bytes = word instanceof byte[] given ? given : word.toString().getBytes(ISO_8859_1);
+            byte[] bytes =
+                    word instanceof byte[] given ? given : word.toString().getBytes(ISO_8859_1);
             write("$" + bytes.length + "\r\n");
             out.write(bytes);
             out.write(LINE_END);

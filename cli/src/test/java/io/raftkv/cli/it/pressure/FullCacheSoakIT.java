@@ -88,6 +88,7 @@ class FullCacheSoakIT {
     }
 
     private void report(String event) {
-        System.out.printf("%5d s: %s%n", Duration.ofNanos(System.nanoTime() - start).toSeconds(), event);
+        System.out.printf(
+                "%5d s: %s%n", Duration.ofNanos(System.nanoTime() - start).toSeconds(), event);
     }
 }

@@ -31,7 +31,9 @@ final class Holders {
             connection.require(first);
             String command = commands.get(random.nextInt(commands.size()));
             while (load.isOn()) {
-                connection.send(command, names(place, random, 500, nameLength(random))).drain();
+                connection
+                        .send(command, names(place, random, 500, nameLength(random)))
+                        .drain();
             }
         });
     }
@@ -46,7 +48,9 @@ final class Holders {
 
     static void watches(Load load) {
         Place place = load.place();
-        load.repeat(2, random -> load.hold(place).tolerate("ERR .*watch").call("WATCH", names(place, random, 2_000, nameLength(random))));
+        load.repeat(2, random -> load.hold(place)
+                .tolerate("ERR .*watch")
+                .call("WATCH", names(place, random, 2_000, nameLength(random))));
     }
 
     static void openTransactions(Load load) {
@@ -67,7 +71,9 @@ final class Holders {
 
     static void stuckSubscribers(Load load) {
         Place place = load.place();
-        load.times(40, random -> load.hold(place).send("SUBSCRIBE", "news" + random.nextInt(20)).flush());
+        load.times(40, random -> load.hold(place)
+                .send("SUBSCRIBE", "news" + random.nextInt(20))
+                .flush());
         byte[] message = new byte[50_000];
         load.repeat(1, random -> {
             try (Connection connection = load.open(place)) {

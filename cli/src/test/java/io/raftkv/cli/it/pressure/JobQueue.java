@@ -86,7 +86,9 @@ final class JobQueue {
     private void consume(Connection connection) throws IOException {
         List<RespValue> entries;
         do {
-            entries = connection.require("XRANGE", KEY, "(" + position, "+", "COUNT", 1000).asList();
+            entries = connection
+                    .require("XRANGE", KEY, "(" + position, "+", "COUNT", 1000)
+                    .asList();
             for (RespValue entry : entries) {
                 position = entry.asList().get(0).asText();
                 arrive(entry.asList().get(1).asList().get(0).asInt());
@@ -96,7 +98,9 @@ final class JobQueue {
     }
 
     private synchronized void arrive(int job) {
-        assertThat(arrived.get(job)).withFailMessage("job %d has arrived twice", job).isFalse();
+        assertThat(arrived.get(job))
+                .withFailMessage("job %d has arrived twice", job)
+                .isFalse();
         arrived.set(job);
     }
 

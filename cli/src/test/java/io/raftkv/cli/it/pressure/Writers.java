@@ -66,7 +66,8 @@ final class Writers {
         for (String key : List.of("@a", "@aa", "@aaa")) {
             List<List<LargeCommand>> cases = cases(key).stream()
                     .skip(1)
-                    .filter(block -> block.stream().noneMatch(line -> line.name().startsWith("flush")))
+                    .filter(block ->
+                            block.stream().noneMatch(line -> line.name().startsWith("flush")))
                     .filter(block -> place.database() != Place.CLUSTER
                             || block.stream().noneMatch(line -> line.marks().contains("plain")))
                     .toList();
@@ -88,7 +89,8 @@ final class Writers {
     }
 
     private static void run(Load load, Place place, List<LargeCommand> block) throws IOException {
-        // An earlier command may have been refused, and a key may have been evicted. So the errors of Redis are right too.
+        // An earlier command may have been refused, and a key may have been evicted. So the errors of Redis are right
+        // too.
         try (Connection connection = load.open(place).tolerate("ERR (?!internal)|WRONGTYPE|NOGROUP|NOSCRIPT|BUSY")) {
             for (LargeCommand line : block) {
                 String dump = line.text().contains("dump:") ? dump(connection, place.key("part")) : "";
@@ -109,15 +111,21 @@ final class Writers {
     static void rowsAboveTheLimit(Load load) {
         Place place = load.place();
         int hashes = 100;
-        List<String> fields = IntStream.range(0, 1_000).mapToObj("%036d"::formatted).toList();
-        List<String> pairs = fields.stream().flatMap(field -> Stream.of(field, "v")).toList();
+        List<String> fields =
+                IntStream.range(0, 1_000).mapToObj("%036d"::formatted).toList();
+        List<String> pairs =
+                fields.stream().flatMap(field -> Stream.of(field, "v")).toList();
         String stream = place.key("stream");
         load.prepare(random -> {
             try (Connection connection = load.open(place).tolerate("BUSYGROUP")) {
                 for (int hash = 0; hash < hashes; hash++) {
                     connection.send("HSET", place.key(hash), pairs);
                 }
-                connection.send("MSET", fields.stream().flatMap(field -> Stream.of(place.key(field), "v")).toList());
+                connection.send(
+                        "MSET",
+                        fields.stream()
+                                .flatMap(field -> Stream.of(place.key(field), "v"))
+                                .toList());
                 connection.send("EVAL", "for i = 1, 5000 do redis.call('xadd', KEYS[1], '*', 'f', i) end", 1, stream);
                 for (int group = 0; group < hashes; group++) {
                     connection.send("XGROUP", "CREATE", stream, group, 0, "MKSTREAM");
@@ -129,7 +137,8 @@ final class Writers {
             try (Connection connection = load.open(place).tolerate("NOGROUP")) {
                 int number = random.nextInt(hashes);
                 connection.send("HEXPIRE", place.key(number), 3600, "FIELDS", fields.size(), fields);
-                connection.send("XREADGROUP", "GROUP", number, "c".repeat(1_000) + random.nextInt(), "STREAMS", stream, ">");
+                connection.send(
+                        "XREADGROUP", "GROUP", number, "c".repeat(1_000) + random.nextInt(), "STREAMS", stream, ">");
                 for (String field : fields.subList(10 * number, 10 * number + 10)) {
                     connection.send("EXPIRE", place.key(field), 3600);
                 }
@@ -141,8 +150,10 @@ final class Writers {
     static void greedyScripts(Load load) {
         load.repeat(2, random -> {
             Place place = load.place(random);
-            try (Connection connection = load.open(place).tolerate("ERR .*(OOM|memory|maxWrite|too large|maximum allowed size)")) {
-                connection.call("EVAL", GREEDY_SCRIPTS.get(random.nextInt(GREEDY_SCRIPTS.size())), 1, place.key("greedy"));
+            try (Connection connection =
+                    load.open(place).tolerate("ERR .*(OOM|memory|maxWrite|too large|maximum allowed size)")) {
+                connection.call(
+                        "EVAL", GREEDY_SCRIPTS.get(random.nextInt(GREEDY_SCRIPTS.size())), 1, place.key("greedy"));
             }
         });
     }
