@@ -55,8 +55,8 @@ import org.slf4j.LoggerFactory;
 final class BackupCommand implements CommandHandler {
     private static final int MAX_STREAMS = 4;
     private static final int MAX_PART_BYTES = 1 << 20;
-    /** So the parts of all streams take 2 % of a small heap. */
-    private static final int PARTS_PER_HEAP = 1_024;
+    /** So the parts of all streams take 4 % of a small heap. Smaller parts cost round trips to a busy server. */
+    private static final int PARTS_PER_HEAP = 512;
     /** Twice the reserve of the log, so that the file of a backup never makes the server refuse writes. */
     private static final long DISK_RESERVE_BYTES = 2 * new RaftOptions().reserveBytes;
 
