@@ -31,6 +31,7 @@ import org.slf4j.LoggerFactory;
 public final class MoveGate {
     private static final Logger LOG = LoggerFactory.getLogger(MoveGate.class);
 
+    private static final String FOR_ROOM = "waiting for room: ";
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     /** The rounds of a move that is under way ask no more often than this. */
@@ -146,8 +147,8 @@ public final class MoveGate {
         group.evictDownTo(max == Long.MAX_VALUE ? max : max - max / SLACK_PART);
         ShardSize size = group.size();
         return verdict.waitsFor().isEmpty() && size.bytes() > max
-                ? "the shard evicts keys first; it has " + Ledger.text(size.bytes()) + ", and its target takes "
-                        + Ledger.text(max)
+                ? FOR_ROOM + "the shard evicts keys first; it has " + Ledger.text(size.bytes())
+                        + ", and its target takes " + Ledger.text(max)
                 : verdict.waitsFor();
     }
 
@@ -160,17 +161,26 @@ public final class MoveGate {
         ReplicaId target = targets.get(first);
         RoomRequest request = new RoomRequest(shard, target.incarnation(), table.serverId(), index, size, hasBegun);
         return send(target, request.toCommand())
-                .thenApply(reply -> reply.isError()
-                        ? Verdict.refused(table.nameOf(target) + " replies " + reply.errorMessage())
-                        : Verdict.of(reply))
-                .exceptionally(failure -> Verdict.refused(
-                        table.nameOf(target) + " does not reply (" + textOf(RespClient.causeOf(failure)) + ")"))
+                .thenApply(reply -> reply.isError() ? unasked(target, reply.errorMessage()) : verdictOf(reply))
+                .exceptionally(failure -> unasked(target, textOf(RespClient.causeOf(failure))))
                 .thenCompose(own -> {
                     if (!own.isReserved() && !hasBegun) {
                         return release(shard, targets.subList(0, first)).thenApply(released -> own);
                     }
                     return ask(shard, targets, first + 1, index, size, hasBegun).thenApply(rest -> stricter(own, rest));
                 });
+    }
+
+    private static Verdict verdictOf(RespValue reply) {
+        Verdict its = Verdict.of(reply);
+        return its.waitsFor().isEmpty()
+                ? its
+                : new Verdict(its.isReserved(), its.maxBytes(), FOR_ROOM + its.waitsFor());
+    }
+
+    private Verdict unasked(ReplicaId target, String why) {
+        return Verdict.refused(
+                "moving: " + table.nameOf(target) + " has nothing yet, and cannot be asked for room (" + why + ")");
     }
 
     private static String textOf(Throwable failure) {

@@ -240,7 +240,7 @@ public final class Reconciler {
             return "";
         }
         String note = group.moveNote();
-        return note.isEmpty() ? "moving: starts soon" : "waiting for room: " + note;
+        return note.isEmpty() ? "moving: starts soon" : note;
     }
 
     private static String followedBy(SortedSet<ReplicaId> wanted, Configuration current) {
