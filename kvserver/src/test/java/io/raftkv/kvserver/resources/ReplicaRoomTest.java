@@ -1,0 +1,84 @@
+package io.raftkv.kvserver.resources;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftkv.kvserver.engine.Engine;
+import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.engine.NoRoomException;
+import io.raftkv.kvserver.engine.PageEngine;
+import io.raftkv.raft.MemoryState;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** An engine in a heap of 16 MiB. */
+class ReplicaRoomTest {
+    private static final int KEYS = 15_000;
+
+    private final ServerMemory memory = new ServerMemory(11 << 20, 16 << 20);
+    private final ReplicaRoom room = new ReplicaRoom(memory, () -> true);
+    private final PageEngine engine = new PageEngine(room);
+    private long index;
+
+    private void write(int keys) {
+        for (int i = 0; i < keys; i++) {
+            engine.begin(0, ++index, 0).set(Key.of("k" + i), new byte[400]);
+        }
+    }
+
+    private void tidy() {
+        while (engine.tidy(1_000)) {}
+    }
+
+    @Test
+    void anEngineStopsBeforeTheHeapEndsAndReturnsAllItsMemory() {
+        long free = memory.ledger().freeBytes();
+
+        assertThatThrownBy(() -> write(100_000)).isInstanceOf(NoRoomException.class);
+        assertThat(memory.ledger().usedBytes()).isLessThan(memory.heapBytes());
+        assertThat(memory.state()).isEqualTo(MemoryState.EXHAUSTED);
+
+        room.close();
+        assertThat(memory.ledger().freeBytes()).isEqualTo(free);
+    }
+
+    @Test
+    void commandsWaitForTheReaderOfAFrozenStateInsteadOfCopyingAllPages() {
+        write(KEYS);
+        tidy();
+        long excess = memory.excessBytes();
+        Engine.Frozen frozen = engine.freeze();
+
+        CompletableFuture<Void> rewritten = CompletableFuture.runAsync(() -> write(KEYS));
+        await().until(() -> memory.ledger().freeBytes() < 0);
+        assertThat(memory.pausesWrites()).isTrue();
+        assertThat(memory.state()).isEqualTo(MemoryState.FREE);
+        assertThat(memory.excessBytes()).as("old pages cause no eviction").isLessThan(excess + (256 << 10));
+        assertThat(frozen.read(0).size()).isEqualTo(KEYS);
+        assertThat(rewritten).isNotDone();
+
+        frozen.endReading();
+        await().until(rewritten::isDone);
+        assertThat(rewritten).isCompleted();
+        frozen.close();
+        tidy();
+        assertThat(engine.oldBytes()).isZero();
+        assertThat(memory.pausesWrites()).isFalse();
+    }
+
+    @Test
+    void theSlotsOfAFewRandomKeysReturnToAShortPool() {
+        write(KEYS);
+        long free = memory.ledger().freeBytes();
+        for (int i = 0; i < KEYS; i += 6) {
+            engine.begin(0, ++index, 0).remove(Key.of("k" + i));
+        }
+        memory.heldRequests.add(free);
+        tidy();
+        memory.heldRequests.release(free);
+
+        assertThat(engine.freeBytes()).isLessThan(engine.heapBytes() / 16);
+        assertThat(memory.ledger().freeBytes() - free).isGreaterThan(KEYS / 6 * 400L / 2);
+    }
+}
