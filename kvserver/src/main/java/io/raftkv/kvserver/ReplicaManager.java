@@ -334,7 +334,7 @@ final class ReplicaManager implements ShardOpener {
         table.remove(shard);
         shard.close();
         CompletionStage<@Nullable Void> dropped =
-                node().dropGroup(groupId).thenCompose(nothing -> states.delete(groupId));
+                node().dropGroup(groupId).thenRun(shard::dropData).thenCompose(nothing -> states.delete(groupId));
         dropped.whenComplete((nothing, failure) -> {
             changing.remove(groupId);
             if (failure instanceof RaftException.Stopped

@@ -25,7 +25,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class ServerMemory {
     /** The heap of a server without data and clients: tables, the buffers of the log, Netty and JMX. */
-    private static final long BASE_BYTES = 12 << 20;
+    private static final long BASE_BYTES = 11_000_000;
     /** Data leave this much for requests and replies, so that the largest value can be read; or a 32nd of the heap. */
     private static final long WORK_BYTES = 10 << 20;
 
@@ -42,7 +42,8 @@ public final class ServerMemory {
     /** The leaders of this server get so long to make room, before the other servers are asked. */
     private static final long OWN_EVICTION_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /** Keys, sessions and scripts. */
+    final Account base;
+/** Keys, sessions and scripts. */
     final Account data;
 
     final Account freeSlots;
@@ -88,7 +89,8 @@ public final class ServerMemory {
         this.ledger = ledger;
         long heapBytes = ledger.heapBytes();
         workBytes = Math.max(Math.min(WORK_BYTES, heapBytes / 8), heapBytes / WORK_PART);
-        ledger.open("base", Kind.LASTING, 0).add(Math.min(BASE_BYTES, heapBytes / 4));
+        base = ledger.open("base", Kind.LASTING, 0);
+ base.add(Math.min(BASE_BYTES, heapBytes / 4));
         data = ledger.open("data", Kind.LASTING, 0);
         freeSlots = ledger.open("free-slots", Kind.LASTING, 0);
         oldPages = ledger.open("old-pages", Kind.PASSING, 0);

@@ -424,7 +424,12 @@ public final class ShardGroup {
         });
     }
 
-    private void endTimers() {
+    /** Frees the heap of a replica whose Raft group was closed, although requests and timers may still refer to it. Threads: any. */
+ public void dropData() {
+ execute(state::dropData);
+ }
+
+private void endTimers() {
         if (sessionExpiry != null) {
             sessionExpiry.close();
         }

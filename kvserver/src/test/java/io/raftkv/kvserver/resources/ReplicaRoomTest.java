@@ -33,14 +33,12 @@ class ReplicaRoomTest {
 
     @Test
     void anEngineStopsBeforeTheHeapEndsAndReturnsAllItsMemory() {
-        long free = memory.ledger().freeBytes();
-
         assertThatThrownBy(() -> write(100_000)).isInstanceOf(NoRoomException.class);
         assertThat(memory.ledger().usedBytes()).isLessThan(memory.heapBytes());
         assertThat(memory.state()).isEqualTo(MemoryState.EXHAUSTED);
 
         room.close();
-        assertThat(memory.ledger().freeBytes()).isEqualTo(free);
+        assertThat(memory.ledger().freeBytes()).isEqualTo(new ServerMemory(11 << 20, 16 << 20).ledger().freeBytes());
     }
 
     @Test
