@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.service;
 
+import io.raftkv.resp.RequestHeap;
 import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.pubsub.PubSub;
@@ -25,10 +26,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loops of the connections.
  */
 final class MemoryGate implements CommandHandler {
-    /** The encoded transaction, its entry, the arguments of the replica, and the new values. */
-    private static final int COPIES_OF_TRANSACTION = 4;
-    /** Shorter commands and transactions are as cheap as the request itself. */
-    private static final int FREE_BYTES = 4 << 10;
+    
+    /** A shorter transaction is as cheap as the request itself. */
+    private static final int FREE_BYTES = 16 << 10;
 
     private final ServerMemory memory;
     private final IntSupplier replicas;
@@ -63,9 +63,9 @@ final class MemoryGate implements CommandHandler {
         }
         String name = CommandSpec.lowerCase(args[0]);
         if (transaction != null && name.equals("exec")) {
-            long bytes = transaction.total.bytes() * COPIES_OF_TRANSACTION
-                    + transaction.heapBytes
-                    - transaction.total.bytes();
+            // The queued commands are the first copy.
+ RequestSize total = transaction.total;
+ long bytes = RequestHeap.of(total.bytes(), total.arguments()) - total.heapBytes();
             return bytes <= FREE_BYTES || transaction.isBroken ? null : new Need(memory.heldRequests, bytes, true);
         }
         RequestSize size = RequestSize.of(args);

@@ -81,9 +81,9 @@ class FullHeapTest {
 
     @Test
     void subscriptionsAreRefusedWithTheNameOfTheirAccount() throws Exception {
-        takeAllBut(Account.Kind.LASTING, 2 * MB);
+        takeAllBut(Account.Kind.LASTING, 300_000);
 
-        assertThat(server.call(command("SUBSCRIBE", 0, 5_000)).errorMessage()).startsWith("OOM").contains("'subscriptions'", "-Xmx");
+ assertThat(server.call(command("SUBSCRIBE", 0, 1_800)).errorMessage()).startsWith("OOM").contains("'subscriptions'", "-Xmx");
 
         assertThat(server.call("PING")).isEqualTo(RespValue.simple("PONG"));
     }
@@ -100,7 +100,7 @@ class FullHeapTest {
         CompletableFuture<RespValue> read = server.client().send("GET", "read");
         CompletableFuture<RespValue> exec = queued.send("EXEC");
         CompletableFuture<RespValue> written = server.client().send("SET", "written", value);
-        await().until(() -> ledger.wantedBytes() > 4 * MB);
+        await().until(() -> ledger.wantedBytes() > 6 * MB);
         assertThat(server.call("SET", "small", "v")).isEqualTo(RespValue.ok());
         assertThat(CompletableFuture.anyOf(read, exec, written)).isNotDone();
 

@@ -132,7 +132,7 @@ class LargeRequestsTest {
         leader.groups.get(0).keepBack();
         CompletableFuture<RespValue> large = connect(Way.CLUSTER).send("SET", "k", VALUE);
         await().until(() -> leader.groups.get(0).proposals() > 0);
-        leaveFree(leader.memory.heapBytes() / 32 + VALUE.length() / 8);
+        leaveFree(leader.memory.heapBytes() / 32 + 2L * VALUE.length());
         await().until(() -> leader.memory.state() == MemoryState.FULL);
         leader.groups.get(0).release();
         assertThat(get(large)).isEqualTo(RespValue.ok());

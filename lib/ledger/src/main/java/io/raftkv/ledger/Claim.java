@@ -31,14 +31,16 @@ public final class Claim {
     private final long poolBytes;
 
     private final long sinceNanos;
+private final long heldBytes;
 
-    Claim(Account account, long bytes, long nowNanos) {
+    Claim(Account account, long bytes, long heldBytes, long nowNanos) {
+ this.heldBytes = heldBytes;
         this.account = account;
         this.ledger = account.ledger();
         this.bytes = bytes;
         this.poolBytes = account.kind() == Account.Kind.LASTING
                 ? account.poolFor(bytes)
-                : Math.max(0, bytes - account.guaranteedBytes());
+                : Math.max(0, bytes - Math.max(0, account.guaranteedBytes() - heldBytes));
         this.sinceNanos = nowNanos;
     }
 
@@ -52,10 +54,10 @@ public final class Claim {
 
     /** Takes the memory if the pool has it. */
     public Outcome poll(long nowNanos) {
-        if (account.tryTake(bytes, ledger.freeBytes())) {
+        if (account.tryTake(bytes, ledger.freeBytes() + Math.min(heldBytes, account.borrowedBytes()))) {
             cancel();
             return Outcome.GRANTED;
-        } else if (nowNanos - sinceNanos > PATIENCE_NANOS || poolBytes > Math.max(0, ledger.obtainableBytes())) {
+        } else if (nowNanos - sinceNanos > PATIENCE_NANOS || poolBytes + Math.max(0, heldBytes - account.guaranteedBytes()) > Math.max(0, ledger.obtainableBytes())) {
             cancel();
             return Outcome.REFUSED;
         }

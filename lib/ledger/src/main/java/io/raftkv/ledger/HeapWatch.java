@@ -1,5 +1,8 @@
 package io.raftkv.ledger;
 
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Executors;
 import com.sun.management.GarbageCollectionNotificationInfo;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
@@ -18,10 +21,15 @@ import org.slf4j.LoggerFactory;
 /**
  * Reports the collections of this process to the {@link Backstop} of its ledger.
  *
+ * <p>Work that waits because of the estimate allocates nothing, so no collection would correct the estimate. Then this class forces one, with
+ * growing pauses.
+ *
  * <p>Threads: any. The virtual machine reports collections on one thread.
  */
 public final class HeapWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HeapWatch.class);
+private static final long FIRST_PAUSE_MS = 1_000;
+ private static final long LONGEST_PAUSE_MS = 32_000;
 
     private final Backstop backstop;
     private final Set<String> heapPools = ManagementFactory.getMemoryPoolMXBeans().stream()
@@ -34,7 +42,13 @@ public final class HeapWatch implements AutoCloseable {
             .toList();
     private final NotificationListener listener = (notification, nothing) -> collected(notification);
 
-    private HeapWatch(Ledger ledger) {
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
+ Thread thread = new Thread(task, "raftkv-heap-watch");
+ thread.setDaemon(true);
+ return thread;
+ });
+
+private HeapWatch(Ledger ledger) {
         this.backstop = new Backstop(ledger);
     }
 
@@ -49,7 +63,22 @@ public final class HeapWatch implements AutoCloseable {
         }
         HeapWatch watch = new HeapWatch(ledger);
         watch.collectors.forEach(collector -> collector.addNotificationListener(watch.listener, null, null));
+        watch.checkAfter(FIRST_PAUSE_MS);
         return watch;
+    }
+
+    private void checkAfter(long pauseMs) {
+        long before = backstop.collections();
+        timer.schedule(
+                () -> {
+                    boolean isStuck = backstop.isPressing() && backstop.collections() == before;
+                    if (isStuck) {
+                        System.gc();
+                    }
+                    checkAfter(isStuck ? Math.min(2 * pauseMs, LONGEST_PAUSE_MS) : backstop.isPressing() ? pauseMs : FIRST_PAUSE_MS);
+                },
+                pauseMs,
+                TimeUnit.MILLISECONDS);
     }
 
     private void collected(Notification notification) {
@@ -68,6 +97,7 @@ public final class HeapWatch implements AutoCloseable {
 
     @Override
     public void close() {
+timer.shutdownNow();
         for (NotificationEmitter collector : collectors) {
             try {
                 collector.removeNotificationListener(listener);

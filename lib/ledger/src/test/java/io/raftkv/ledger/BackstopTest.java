@@ -25,26 +25,28 @@ class BackstopTest {
     @Test
     void aHeapThatStaysFullUsesUpThePoolUntilACollectionFindsLess() {
         data.add(600);
-        assertThat(unknownAfter(2, 930)).isZero();
-        assertThat(unknownAfter(1, 940)).isEqualTo(330);
+        assertThat(unknownAfter(23, 970)).isZero();
+        assertThat(unknownAfter(1, 980)).isEqualTo(330);
         assertThat(ledger.freeBytes()).isNegative();
+ assertThat(backstop.isPressing()).isTrue();
         assertThat(ledger.lastingFreeBytes()).as("what decides about eviction").isEqualTo(300);
 
-        assertThat(unknownAfter(1, 650)).isEqualTo(50);
+        assertThat(unknownAfter(1, 650)).isEqualTo(10);
+ assertThat(backstop.isPressing()).isFalse();
     }
 
     @Test
     void memoryThatWasJustReleasedIsNotUnknown() {
         data.add(900);
-        unknownAfter(3, 910);
+        unknownAfter(30, 950);
         data.release(800);
-        assertThat(unknownAfter(5, 910)).isEqualTo(10);
+        assertThat(unknownAfter(30, 950)).isEqualTo(10);
     }
 
     @Test
     void aFullCollectionCountsAtOnce() {
         data.add(300);
         backstop.collected(500, true);
-        assertThat(ledger.unknown().usedBytes()).isEqualTo(200);
+        assertThat(ledger.unknown().usedBytes()).isEqualTo(160);
     }
 }

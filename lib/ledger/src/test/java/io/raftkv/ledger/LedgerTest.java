@@ -71,6 +71,15 @@ class LedgerTest {
     }
 
     @Test
+    void workThatGrowsCanTakeTheWholePool() {
+        Account requests = ledger.open("requests", Kind.RESERVED, 0);
+        requests.add(600);
+
+        assertThat(requests.claim(301, 600, 0).poll(0)).isEqualTo(Outcome.REFUSED);
+        assertThat(requests.claim(300, 600, 0).poll(0)).isEqualTo(Outcome.GRANTED);
+    }
+
+@Test
     void noSequenceOfReservationsExceedsTheCapacity() {
         for (int seed = 0; seed < 100; seed++) {
             SplittableRandom random = new SplittableRandom(seed);

@@ -18,8 +18,8 @@ final class HeapClaim {
         this.account = account;
     }
 
-    /** Takes the bytes, or continues to wait for them. */
-    Claim.Outcome take(long bytes) {
+    /** Takes the bytes beside those that the same work holds, or continues to wait for them. */
+ Claim.Outcome take(long bytes, long heldBytes) {
         if (claim != null && claim.bytes() != bytes) {
             cancel();
         }
@@ -27,7 +27,7 @@ final class HeapClaim {
             return Claim.Outcome.GRANTED;
         }
         long now = System.nanoTime();
-        Claim waiting = claim == null ? account.claim(bytes, now) : claim;
+        Claim waiting = claim == null ? account.claim(bytes, heldBytes, now) : claim;
         Claim.Outcome outcome = waiting.poll(now);
         claim = outcome == Claim.Outcome.WAITING ? waiting : null;
         return outcome;

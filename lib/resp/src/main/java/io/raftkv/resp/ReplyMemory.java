@@ -214,7 +214,7 @@ final class ReplyMemory {
 
     private boolean resumeNext(PendingReply reply) {
         long bytes = reply.wanted();
-        Claim.Outcome outcome = forReply.take(bytes);
+        Claim.Outcome outcome = forReply.take(bytes, reply.heap);
         if (outcome == Claim.Outcome.REFUSED) {
             reply.refuse("OOM there is no memory for the reply: " + account.refusal(bytes));
             return true;
@@ -266,7 +266,7 @@ final class ReplyMemory {
 
     /** Takes heap for the request that is being received, before its bytes are read. It then has {@code bytes} in all. */
     Claim.Outcome admitToHeap(long bytes) {
-        Claim.Outcome outcome = forRequest.take(bytes - requestHeap);
+        Claim.Outcome outcome = forRequest.take(bytes - requestHeap, requestHeap);
         if (outcome == Claim.Outcome.GRANTED) {
             requestHeap = bytes;
             inputBegins();

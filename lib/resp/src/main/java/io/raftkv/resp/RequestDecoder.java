@@ -42,10 +42,7 @@ final class RequestDecoder {
     private static final int SMALL_BYTES = 64 * 1024;
     /** A request with less heap takes it without asking. So commands such as PING and DEL never wait for memory. */
     private static final int UNASKED_HEAP_BYTES = 16 * 1024;
-    /** The arguments, the encoded write, its entry or parts, the arguments of the replica, and the new value. */
-    private static final int COPIES = 5;
-    /** Of these, so many have an array for each argument. */
-    private static final int COPIES_OF_ARGUMENTS = 2;
+    
     /** What is kept of a request without memory. */
     private static final int HEAD_ARGUMENTS = 8;
 
@@ -270,8 +267,7 @@ final class RequestDecoder {
 
     /** Returns the heap of all copies of the request, up to the present argument. */
     private long heapBytes() {
-        long ofArguments = (long) RespLimits.ARGUMENT_BYTES * (complete + 1);
-        return COPIES * (bytes - RespLimits.sizeOf(0, announced)) + COPIES_OF_ARGUMENTS * ofArguments;
+        return RequestHeap.of(bytes - RespLimits.sizeOf(0, announced), complete + 1L);
     }
 
     private void askForMemory() {

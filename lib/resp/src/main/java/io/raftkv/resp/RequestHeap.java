@@ -1,0 +1,29 @@
+package io.raftkv.resp;
+
+/**
+ * Estimates the heap that a request takes until it is executed.
+ *
+ * <p>Threads: any; no state.
+ */
+public final class RequestHeap {
+    /** The arguments, the encoded write, its entry or parts, the arguments of the replica, and the new value. */
+    private static final int COPIES = 5;
+    /** Of these, so many have an array for each argument. */
+    private static final int COPIES_OF_ARGUMENTS = 2;
+    /**
+     * The other leaders of a group may admit a request of the same size at the same moment, and this server cannot refuse their entries for long.
+     * So a large request also reserves room for these.
+     */
+    private static final int COPIES_FOR_OTHER_LEADERS = 3;
+
+    private static final int LARGE_BYTES = 256 << 10;
+
+    private RequestHeap() {}
+
+    /** Returns the heap of all copies of a request, whose arguments have {@code bytes} in all. */
+    public static long of(long bytes, long arguments) {
+        return COPIES * bytes
+                + COPIES_FOR_OTHER_LEADERS * Math.max(0, bytes - LARGE_BYTES)
+                + COPIES_OF_ARGUMENTS * RespLimits.ARGUMENT_BYTES * arguments;
+    }
+}
