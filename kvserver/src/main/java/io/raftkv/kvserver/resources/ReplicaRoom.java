@@ -14,8 +14,8 @@ import java.util.function.BooleanSupplier;
  */
 public final class ReplicaRoom implements HeapRoom, AutoCloseable {
     /** The objects of an empty replica. */
- private static final long REPLICA_BYTES = 64 << 10;
-/** The pages that the short commands of one entry can copy. */
+    private static final long REPLICA_BYTES = 64 << 10;
+    /** The pages that the short commands of one entry can copy. */
     private static final long ENTRY_COPY_BYTES = 16 << 20;
     /** A reader may never begin, because its snapshot has failed. The replica then continues, and is closed if it does not fit. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -27,7 +27,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
     private final Tab oldPages;
     private final Tab rest;
     private final Tab longWrite;
-private final Tab base;
+    private final Tab base;
     /** How long commands have waited for the present readers. */
     private long waitedNanos;
 
@@ -42,8 +42,8 @@ private final Tab base;
         this.oldPages = memory.oldPages.tab();
         this.rest = memory.data.tab();
         this.longWrite = memory.longWrites.tab();
-this.base = memory.base.tab();
- base.set(REPLICA_BYTES);
+        this.base = memory.base.tab();
+        base.set(REPLICA_BYTES);
     }
 
     @Override
@@ -118,7 +118,7 @@ this.base = memory.base.tab();
     @Override
     public synchronized void close() {
         count(0, 0, 0);
-base.set(0);
+        base.set(0);
         rest.set(0);
         longWrite.set(0);
         isClosed = true;

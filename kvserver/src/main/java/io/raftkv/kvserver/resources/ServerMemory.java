@@ -43,7 +43,7 @@ public final class ServerMemory {
     private static final long OWN_EVICTION_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     final Account base;
-/** Keys, sessions and scripts. */
+    /** Keys, sessions and scripts. */
     final Account data;
 
     final Account freeSlots;
@@ -90,7 +90,7 @@ public final class ServerMemory {
         long heapBytes = ledger.heapBytes();
         workBytes = Math.max(Math.min(WORK_BYTES, heapBytes / 8), heapBytes / WORK_PART);
         base = ledger.open("base", Kind.LASTING, 0);
- base.add(Math.min(BASE_BYTES, heapBytes / 4));
+        base.add(Math.min(BASE_BYTES, heapBytes / 4));
         data = ledger.open("data", Kind.LASTING, 0);
         freeSlots = ledger.open("free-slots", Kind.LASTING, 0);
         oldPages = ledger.open("old-pages", Kind.PASSING, 0);

@@ -1,6 +1,5 @@
 package io.raftkv.kvserver.service;
 
-import io.raftkv.resp.RequestHeap;
 import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.pubsub.PubSub;
@@ -13,6 +12,7 @@ import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.ForwardedReply;
 import io.raftkv.resp.Reply;
+import io.raftkv.resp.RequestHeap;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.util.concurrent.TimeUnit;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loops of the connections.
  */
 final class MemoryGate implements CommandHandler {
-    
+
     /** A shorter transaction is as cheap as the request itself. */
     private static final int FREE_BYTES = 16 << 10;
 
@@ -64,8 +64,8 @@ final class MemoryGate implements CommandHandler {
         String name = CommandSpec.lowerCase(args[0]);
         if (transaction != null && name.equals("exec")) {
             // The queued commands are the first copy.
- RequestSize total = transaction.total;
- long bytes = RequestHeap.of(total.bytes(), total.arguments()) - total.heapBytes();
+            RequestSize total = transaction.total;
+            long bytes = RequestHeap.of(total.bytes(), total.arguments()) - total.heapBytes();
             return bytes <= FREE_BYTES || transaction.isBroken ? null : new Need(memory.heldRequests, bytes, true);
         }
         RequestSize size = RequestSize.of(args);

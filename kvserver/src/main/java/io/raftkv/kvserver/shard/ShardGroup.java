@@ -425,11 +425,11 @@ public final class ShardGroup {
     }
 
     /** Frees the heap of a replica whose Raft group was closed, although requests and timers may still refer to it. Threads: any. */
- public void dropData() {
- execute(state::dropData);
- }
+    public void dropData() {
+        execute(state::dropData);
+    }
 
-private void endTimers() {
+    private void endTimers() {
         if (sessionExpiry != null) {
             sessionExpiry.close();
         }

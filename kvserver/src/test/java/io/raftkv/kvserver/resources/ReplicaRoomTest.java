@@ -38,7 +38,8 @@ class ReplicaRoomTest {
         assertThat(memory.state()).isEqualTo(MemoryState.EXHAUSTED);
 
         room.close();
-        assertThat(memory.ledger().freeBytes()).isEqualTo(new ServerMemory(11 << 20, 16 << 20).ledger().freeBytes());
+        assertThat(memory.ledger().freeBytes())
+                .isEqualTo(new ServerMemory(11 << 20, 16 << 20).ledger().freeBytes());
     }
 
     @Test

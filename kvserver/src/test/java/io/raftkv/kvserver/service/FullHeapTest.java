@@ -54,8 +54,11 @@ class FullHeapTest {
         takeAllBut(Account.Kind.LASTING, MB);
         assertThat(server.memory.state()).isEqualTo(MemoryState.EXHAUSTED);
 
-        assertThat(server.call("HEXPIRE", "h", "3600", "FIELDS", "1", "f").errorMessage()).startsWith("OOM");
-        assertThat(server.call("XREADGROUP", "GROUP", "g", "c", "STREAMS", "s", ">").errorMessage()).startsWith("OOM");
+        assertThat(server.call("HEXPIRE", "h", "3600", "FIELDS", "1", "f").errorMessage())
+                .startsWith("OOM");
+        assertThat(server.call("XREADGROUP", "GROUP", "g", "c", "STREAMS", "s", ">")
+                        .errorMessage())
+                .startsWith("OOM");
 
         assertThat(server.call("HTTL", "h", "FIELDS", "1", "f")).isEqualTo(RespValue.array(RespValue.integer(-1)));
         assertThat(server.call("XPENDING", "s", "g").asList().get(0)).isEqualTo(RespValue.integer(0));
@@ -67,12 +70,14 @@ class FullHeapTest {
     void trackedKeysAreInvalidatedWhenOthersNeedTheirMemory() throws Exception {
         AtomicInteger invalidated = new AtomicInteger();
         RespClient client = server.client(
-                server.port(), RespClient.Options.DEFAULT.withProtocol(3).withOnPush(push -> invalidated.incrementAndGet()));
+                server.port(),
+                RespClient.Options.DEFAULT.withProtocol(3).withOnPush(push -> invalidated.incrementAndGet()));
         assertThat(get(client.send("CLIENT", "TRACKING", "ON"))).isEqualTo(RespValue.ok());
         takeAllBut(Account.Kind.LASTING, 2 * MB);
 
         for (int from = 0; from < 20_000; from += 100) {
-            assertThat(get(client.send(command("MGET", from, from + 100))).asList()).hasSize(100);
+            assertThat(get(client.send(command("MGET", from, from + 100))).asList())
+                    .hasSize(100);
         }
 
         assertThat(server.memory.tracking.usedBytes()).isBetween(MB / 2L, (long) MB);
@@ -83,7 +88,9 @@ class FullHeapTest {
     void subscriptionsAreRefusedWithTheNameOfTheirAccount() throws Exception {
         takeAllBut(Account.Kind.LASTING, 300_000);
 
- assertThat(server.call(command("SUBSCRIBE", 0, 1_800)).errorMessage()).startsWith("OOM").contains("'subscriptions'", "-Xmx");
+        assertThat(server.call(command("SUBSCRIBE", 0, 1_800)).errorMessage())
+                .startsWith("OOM")
+                .contains("'subscriptions'", "-Xmx");
 
         assertThat(server.call("PING")).isEqualTo(RespValue.simple("PONG"));
     }
@@ -116,9 +123,9 @@ class FullHeapTest {
         server.call("SET", "large", "v".repeat(4 * MB));
         takeAllBut(Account.Kind.LASTING, MB);
         RespClient client = server.client();
-            CompletableFuture<RespValue> refused = client.send("GET", "large");
+        CompletableFuture<RespValue> refused = client.send("GET", "large");
 
-            assertThat(get(client.send("STRLEN", "large"))).isEqualTo(RespValue.integer(4 * MB));
-            assertThat(get(refused).errorMessage()).startsWith("OOM").contains("'clients'");
- }
+        assertThat(get(client.send("STRLEN", "large"))).isEqualTo(RespValue.integer(4 * MB));
+        assertThat(get(refused).errorMessage()).startsWith("OOM").contains("'clients'");
+    }
 }

@@ -120,12 +120,12 @@ public final class Account {
     /** Begins to wait for memory that {@link #tryTake} has refused. */
     public Claim claim(long bytes, long nowNanos) {
         return claim(bytes, 0, nowNanos);
- }
+    }
 
- /** The same, for work that has {@code heldBytes} already. These do not stand in its way. */
- public Claim claim(long bytes, long heldBytes, long nowNanos) {
- return new Claim(this, bytes, heldBytes, nowNanos);
- }
+    /** The same, for work that has {@code heldBytes} already. These do not stand in its way. */
+    public Claim claim(long bytes, long heldBytes, long nowNanos) {
+        return new Claim(this, bytes, heldBytes, nowNanos);
+    }
 
     /** Returns how much a cache may keep now. */
     public long allowedBytes() {

@@ -45,8 +45,8 @@ final class Backstop {
      * @param isFull whether the heap has no garbage now
      */
     synchronized void collected(long usedBytes, boolean isFull) {
- long heapBytes = usedBytes - ledger.heapBytes() / IGNORED_PART;
- long peak = ledger.takePeak();
+        long heapBytes = usedBytes - ledger.heapBytes() / IGNORED_PART;
+        long peak = ledger.takePeak();
         if (isFull) {
             Arrays.fill(heaps, heapBytes);
             Arrays.fill(peaks, peak);
@@ -72,9 +72,11 @@ final class Backstop {
         return unknown.bytes() > 0 && ledger.spareBytes() < ledger.heapBytes() / PRESSING_PART;
     }
 
-private void warn() {
+    private void warn() {
         if (!hasWarned && unknown.bytes() > ledger.heapBytes() / WARNED_PART) {
-            LOG.warn("the heap has more than the accounts count, so less memory is left for clients; please report this line: {}", ledger.accounts());
+            LOG.warn(
+                    "the heap has more than the accounts count, so less memory is left for clients; please report this line: {}",
+                    ledger.accounts());
             hasWarned = true;
         } else if (unknown.bytes() == 0) {
             hasWarned = false;

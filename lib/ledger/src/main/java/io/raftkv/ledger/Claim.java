@@ -31,10 +31,10 @@ public final class Claim {
     private final long poolBytes;
 
     private final long sinceNanos;
-private final long heldBytes;
+    private final long heldBytes;
 
     Claim(Account account, long bytes, long heldBytes, long nowNanos) {
- this.heldBytes = heldBytes;
+        this.heldBytes = heldBytes;
         this.account = account;
         this.ledger = account.ledger();
         this.bytes = bytes;
@@ -57,7 +57,9 @@ private final long heldBytes;
         if (account.tryTake(bytes, ledger.freeBytes() + Math.min(heldBytes, account.borrowedBytes()))) {
             cancel();
             return Outcome.GRANTED;
-        } else if (nowNanos - sinceNanos > PATIENCE_NANOS || poolBytes + Math.max(0, heldBytes - account.guaranteedBytes()) > Math.max(0, ledger.obtainableBytes())) {
+        } else if (nowNanos - sinceNanos > PATIENCE_NANOS
+                || poolBytes + Math.max(0, heldBytes - account.guaranteedBytes())
+                        > Math.max(0, ledger.obtainableBytes())) {
             cancel();
             return Outcome.REFUSED;
         }

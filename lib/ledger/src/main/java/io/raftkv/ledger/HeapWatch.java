@@ -1,14 +1,14 @@
 package io.raftkv.ledger;
 
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.Executors;
 import com.sun.management.GarbageCollectionNotificationInfo;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryType;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import javax.management.ListenerNotFoundException;
 import javax.management.Notification;
@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class HeapWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HeapWatch.class);
-private static final long FIRST_PAUSE_MS = 1_000;
- private static final long LONGEST_PAUSE_MS = 32_000;
+    private static final long FIRST_PAUSE_MS = 1_000;
+    private static final long LONGEST_PAUSE_MS = 32_000;
 
     private final Backstop backstop;
     private final Set<String> heapPools = ManagementFactory.getMemoryPoolMXBeans().stream()
@@ -43,12 +43,12 @@ private static final long FIRST_PAUSE_MS = 1_000;
     private final NotificationListener listener = (notification, nothing) -> collected(notification);
 
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
- Thread thread = new Thread(task, "raftkv-heap-watch");
- thread.setDaemon(true);
- return thread;
- });
+        Thread thread = new Thread(task, "raftkv-heap-watch");
+        thread.setDaemon(true);
+        return thread;
+    });
 
-private HeapWatch(Ledger ledger) {
+    private HeapWatch(Ledger ledger) {
         this.backstop = new Backstop(ledger);
     }
 
@@ -75,7 +75,10 @@ private HeapWatch(Ledger ledger) {
                     if (isStuck) {
                         System.gc();
                     }
-                    checkAfter(isStuck ? Math.min(2 * pauseMs, LONGEST_PAUSE_MS) : backstop.isPressing() ? pauseMs : FIRST_PAUSE_MS);
+                    checkAfter(
+                            isStuck
+                                    ? Math.min(2 * pauseMs, LONGEST_PAUSE_MS)
+                                    : backstop.isPressing() ? pauseMs : FIRST_PAUSE_MS);
                 },
                 pauseMs,
                 TimeUnit.MILLISECONDS);
@@ -97,7 +100,7 @@ private HeapWatch(Ledger ledger) {
 
     @Override
     public void close() {
-timer.shutdownNow();
+        timer.shutdownNow();
         for (NotificationEmitter collector : collectors) {
             try {
                 collector.removeNotificationListener(listener);

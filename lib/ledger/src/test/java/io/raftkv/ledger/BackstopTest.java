@@ -28,11 +28,11 @@ class BackstopTest {
         assertThat(unknownAfter(23, 970)).isZero();
         assertThat(unknownAfter(1, 980)).isEqualTo(330);
         assertThat(ledger.freeBytes()).isNegative();
- assertThat(backstop.isPressing()).isTrue();
+        assertThat(backstop.isPressing()).isTrue();
         assertThat(ledger.lastingFreeBytes()).as("what decides about eviction").isEqualTo(300);
 
         assertThat(unknownAfter(1, 650)).isEqualTo(10);
- assertThat(backstop.isPressing()).isFalse();
+        assertThat(backstop.isPressing()).isFalse();
     }
 
     @Test

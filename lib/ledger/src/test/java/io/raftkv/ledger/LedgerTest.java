@@ -79,7 +79,7 @@ class LedgerTest {
         assertThat(requests.claim(300, 600, 0).poll(0)).isEqualTo(Outcome.GRANTED);
     }
 
-@Test
+    @Test
     void noSequenceOfReservationsExceedsTheCapacity() {
         for (int seed = 0; seed < 100; seed++) {
             SplittableRandom random = new SplittableRandom(seed);

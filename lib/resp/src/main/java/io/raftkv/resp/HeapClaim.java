@@ -19,7 +19,7 @@ final class HeapClaim {
     }
 
     /** Takes the bytes beside those that the same work holds, or continues to wait for them. */
- Claim.Outcome take(long bytes, long heldBytes) {
+    Claim.Outcome take(long bytes, long heldBytes) {
         if (claim != null && claim.bytes() != bytes) {
             cancel();
         }

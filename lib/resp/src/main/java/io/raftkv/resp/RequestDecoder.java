@@ -42,7 +42,7 @@ final class RequestDecoder {
     private static final int SMALL_BYTES = 64 * 1024;
     /** A request with less heap takes it without asking. So commands such as PING and DEL never wait for memory. */
     private static final int UNASKED_HEAP_BYTES = 16 * 1024;
-    
+
     /** What is kept of a request without memory. */
     private static final int HEAD_ARGUMENTS = 8;
 
