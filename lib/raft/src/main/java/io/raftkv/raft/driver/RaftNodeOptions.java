@@ -88,4 +88,46 @@ public record RaftNodeOptions(
             throw new IllegalArgumentException("a node needs a server id that is not 0 and at least one loop");
         }
     }
+
+    /** Creates the options of a node that borrows no memory from its host. */
+    public RaftNodeOptions(
+            long serverId,
+            String clusterId,
+            Disk disk,
+            List<EventLoop> loops,
+            Executor logExecutor,
+            Executor backgroundExecutor,
+            Executor readExecutor,
+            Executor fileExecutor,
+            Transport transport,
+            RaftOptions raft,
+            OnDamage onDamage,
+            boolean replacesLostFolder,
+            long seed,
+            RaftObserver observer,
+            RaftMetrics metrics,
+            Supplier<MemoryState> memory,
+            OnInvited onInvited,
+            Consumer<Throwable> onFailure) {
+        this(
+                serverId,
+                clusterId,
+                disk,
+                loops,
+                logExecutor,
+                backgroundExecutor,
+                readExecutor,
+                fileExecutor,
+                transport,
+                raft,
+                onDamage,
+                replacesLostFolder,
+                seed,
+                observer,
+                metrics,
+                memory,
+                MemoryLender.UNLIMITED,
+                onInvited,
+                onFailure);
+    }
 }
