@@ -22,7 +22,7 @@ record BackupSeries(BackupStore folder) {
     /** An older interrupted backup is not continued: its first files would be too old for a backup of today. */
     private static final Duration RECENT = Duration.ofHours(6);
 
-    private record Member(BackupStore folder, Manifest manifest) {}
+    private record Member(String name, BackupStore folder, Manifest manifest) {}
 
     /** Returns the backups, the newest first. Folders with other names do not belong to the series. */
     private List<Member> members() throws IOException {
@@ -32,7 +32,7 @@ record BackupSeries(BackupStore folder) {
                     ? Manifest.read(folder.child(name))
                     : null;
             if (manifest != null) {
-                members.add(0, new Member(folder.child(name), manifest));
+                members.add(0, new Member(name, folder.child(name), manifest));
             }
         }
         return members;
@@ -52,7 +52,9 @@ record BackupSeries(BackupStore folder) {
             return own.get(0).folder;
         }
         Set<String> used = folder.children();
-        return folder.child(Stream.iterate(now, time -> time.plusSeconds(1))
+        // The name of a deleted backup is free again, but would make the new one look older than others.
+        Instant newest = own.isEmpty() ? now : NAME.parse(own.get(0).name, Instant::from);
+        return folder.child(Stream.iterate(newest.isAfter(now) ? newest : now, time -> time.plusSeconds(1))
                 .map(NAME::format)
                 .filter(name -> !used.contains(name))
                 .findFirst()
