@@ -95,10 +95,15 @@ public final class LeaderLink {
         return cache != null;
     }
 
+    /** Returns whether this server leads the shard. */
+    boolean leads() {
+        ShardGroup group = table.group(shard);
+        return group != null && group.leads();
+    }
+
     /** Connects to the leader if this is another server. */
     void connect() {
-        ShardGroup group = table.group(shard);
-        HostPort leader = group != null && group.leads() ? null : leader();
+        HostPort leader = leads() ? null : leader();
         if (leader != null) {
             connectionTo(leader);
         }
@@ -133,8 +138,7 @@ public final class LeaderLink {
     }
 
     private void sendToLeader(ShardWork work, Reply reply, Completion completion) {
-        ShardGroup group = table.group(shard);
-        boolean leads = group != null && group.leads();
+        boolean leads = leads();
         HostPort leader = leads ? null : leader();
         if (leads && work instanceof ShardWork.Wait wait) {
             waitHere(wait, reply, completion);

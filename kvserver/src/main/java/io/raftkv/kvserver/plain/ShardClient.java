@@ -82,6 +82,9 @@ public final class ShardClient {
                 result.accept(value);
                 return;
             }
+            if (!link.leads()) {
+                reply.willBeCopied();
+            }
             long most = reply.connection().maxReplyBytes();
             Runnable again = () -> read(new ShardWork.Read(bytes, work.commands()), reply, result);
             if (bytes > most) {

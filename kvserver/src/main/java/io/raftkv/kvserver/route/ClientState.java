@@ -217,16 +217,10 @@ public final class ClientState implements MeasuredClient {
         }
     }
 
-    /** Counts the memory of a transaction until the returned reply is sent. */
-    public Reply countUntil(Reply reply, long bytes) {
+    /** Counts the memory of a transaction until its request has ended. */
+    public void countUntil(Reply reply, long bytes) {
         allBytes.add(bytes);
-        return new ForwardedReply(reply) {
-            @Override
-            public void send(RespValue value) {
-                allBytes.add(-bytes);
-                reply.send(value);
-            }
-        };
+        reply.atEnd(() -> allBytes.add(-bytes));
     }
 
     /** Counts the memory of keys that are about to be watched. */

@@ -61,6 +61,7 @@ final class ForwardCommand implements CommandHandler {
                 reply.ok();
             } else {
                 PlainCache cache = ClientState.of(connection).forwardedCache;
+                reply.willBeCopied();
                 leader.execute(Integer.parseInt(shard), work, cache, new ForwardedReply(reply) {
                     @Override
                     public void send(RespValue value) {

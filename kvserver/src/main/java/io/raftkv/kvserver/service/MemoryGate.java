@@ -10,11 +10,9 @@ import io.raftkv.ledger.Account;
 import io.raftkv.ledger.Claim;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandSpec;
-import io.raftkv.resp.ForwardedReply;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RequestHeap;
 import io.raftkv.resp.RespConnection;
-import io.raftkv.resp.RespValue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
@@ -124,17 +122,11 @@ final class MemoryGate implements CommandHandler {
     }
 
     private void execute(Need need, byte[][] args, Reply reply) {
-        if (!need.isKept) {
+        if (need.isKept) {
+            reply.atEnd(() -> need.account.release(need.bytes));
+        } else {
             need.account.release(need.bytes);
-            next.command(reply.connection(), args, reply);
-            return;
         }
-        next.command(reply.connection(), args, new ForwardedReply(reply) {
-            @Override
-            public void send(RespValue value) {
-                need.account.release(need.bytes);
-                reply.send(value);
-            }
-        });
+        next.command(reply.connection(), args, reply);
     }
 }

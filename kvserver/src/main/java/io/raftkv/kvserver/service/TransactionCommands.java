@@ -230,7 +230,7 @@ final class TransactionCommands {
         }
         List<Watched> watched = List.copyOf(client.watched);
         client.reset();
-        Reply counted = client.countUntil(reply, transaction.heapBytes);
+        client.countUntil(reply, transaction.heapBytes);
         Consumer<Reply> entry = result -> {
             try {
                 route.exec(client, transaction, watched, countingCommands(transaction, result));
@@ -239,9 +239,9 @@ final class TransactionCommands {
             }
         };
         if (transaction.locals.isEmpty() || transaction.isBroken) {
-            entry.accept(counted);
+            entry.accept(reply);
         } else {
-            new LocalCommands(rows, transaction.locals, counted).around(entry);
+            new LocalCommands(rows, transaction.locals, reply).around(entry);
         }
     }
 

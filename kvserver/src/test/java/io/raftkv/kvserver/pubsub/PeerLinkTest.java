@@ -48,7 +48,9 @@ class PeerLinkTest {
             for (int i = 0; i < 40; i++) {
                 link.send(MEGABYTE);
             }
-            assertThat(link.dropped()).isBetween(8L, 10L);
+            assertThat(link.dropped())
+                    .as("the account takes half of the pool of 57 MiB")
+                    .isEqualTo(11);
         }
     }
 

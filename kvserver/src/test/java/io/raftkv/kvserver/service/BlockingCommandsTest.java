@@ -102,6 +102,7 @@ class BlockingCommandsTest {
         awaitBlocked(1_000);
         assertThat(group.proposals()).isZero();
         assertThat(call("INFO clients").asText()).contains("blocked_clients:1000\r\n");
+        assertThat(server.memory.ledger().usedByName().get("clients")).isLessThan(4L << 20);
 
         for (int i = 0; i < 10; i++) {
             call("LPUSH l " + i);

@@ -69,8 +69,18 @@ public abstract class ForwardedReply implements Reply {
     }
 
     @Override
+    public void willBeCopied() {
+        reply.willBeCopied();
+    }
+
+    @Override
     public void expect(long bytes) {
         reply.expect(bytes);
+    }
+
+    @Override
+    public void atEnd(Runnable task) {
+        reply.atEnd(task);
     }
 
     @Override

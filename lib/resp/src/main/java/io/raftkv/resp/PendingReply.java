@@ -23,6 +23,8 @@ final class PendingReply implements Reply {
 
     /** Bytes of the request and of {@link #kept}. */
     long bytes;
+    /** The part of them that is only {@linkplain #expect expected}. */
+    long expected;
 
     /** Bytes reserved in the {@link OutputBudget}, until the reply is written or dropped. */
     long reserved;
@@ -42,8 +44,12 @@ final class PendingReply implements Reply {
     private @Nullable Consumer<RespValue> refused;
 
     private long wanted;
+    /** How often the reply is in the heap. */
+    private int copies = 1;
     /** Runs when all earlier replies are written, or null. */
     private @Nullable Runnable onTurn;
+
+    private @Nullable Runnable atEnd;
 
     /** Whether the request has the permit of the {@link OutputBudget}. */
     private boolean hasPermit;
@@ -149,6 +155,8 @@ final class PendingReply implements Reply {
             connection.runOnLoop(() -> inOrder(task));
         } else if (connection.replies().isHead(this)) {
             task.run();
+        } else if (connection.replies().isDropped()) {
+            connection.replies().release(this);
         } else {
             onTurn = task;
         }
@@ -186,8 +194,8 @@ final class PendingReply implements Reply {
         if (more <= 0 || connection.memory().isSmall(size)) {
             return true;
         }
-        if (connection.memory().tryReserve(more, false)) {
-            heap += more;
+        if (connection.memory().tryReserve(more, copies, false)) {
+            heap += copies * more;
             reserved = size;
             return true;
         }
@@ -210,8 +218,8 @@ final class PendingReply implements Reply {
             return true;
         }
         // As for the next reply of a connection: the largest reply must fit beside small ones.
-        if (connection.memory().tryReserve(size - reserved, true)) {
-            heap += size - reserved;
+        if (connection.memory().tryReserve(size - reserved, copies, true)) {
+            heap += copies * (size - reserved);
             reserved = size;
             return true;
         }
@@ -220,8 +228,43 @@ final class PendingReply implements Reply {
     }
 
     @Override
+    public void willBeCopied() {
+        copies = 2;
+    }
+
+    int copies() {
+        return copies;
+    }
+
+    @Override
     public void expect(long size) {
+        expected += size;
         connection.replies().grow(this, size);
+    }
+
+    @Override
+    public void atEnd(Runnable task) {
+        Runnable earlier = atEnd;
+        atEnd = earlier == null
+                ? task
+                : () -> {
+                    earlier.run();
+                    task.run();
+                };
+    }
+
+    /** The reply was written, or will not be sent. */
+    void ended() {
+        Runnable task = atEnd;
+        atEnd = null;
+        if (task != null) {
+            task.run();
+        }
+    }
+
+    /** Returns whether the request waits for memory or for its turn. It then gets no reply if the connection is closed. */
+    boolean isWaiting() {
+        return parked != null || onTurn != null;
     }
 
     /** Takes over the memory that was reserved for the request. It is released together with the reply's. */
@@ -257,7 +300,7 @@ final class PendingReply implements Reply {
     void resume() {
         Runnable retry = Objects.requireNonNull(parked);
         reserved += wanted;
-        heap += wanted;
+        heap += copies * wanted;
         parked = null;
         connection.runOnLoop(retry);
     }

@@ -64,11 +64,20 @@ public interface Reply {
         return true;
     }
 
+    /** Notes that the reply will be in the heap twice, as values and encoded. Later reservations take that into account. Threads: the connection's loop. */
+    default void willBeCopied() {}
+
     /**
      * Counts {@code bytes} towards the memory of the connection until the reply is written. For commands whose reply
      * size is not known before they are executed. Threads: the connection's loop, within {@link RespHandler#command}.
      */
     default void expect(long bytes) {}
+
+    /**
+     * Runs {@code task} on the connection's loop when the request has ended: its reply was written, or dropped with the connection. A
+     * request that waits for memory may end without any reply. Threads: the connection's loop, before the reply.
+     */
+    default void atEnd(Runnable task) {}
 
     /**
      * Notes which command this is the reply to. A later call replaces the earlier one, as a subcommand does with its

@@ -127,15 +127,16 @@ final class ReplyMemory {
     /**
      * Reserves memory for a reply.
      *
+     * @param copies how often it is in the heap
      * @param isNext whether it is the connection's next reply
      */
-    boolean tryReserve(long bytes, boolean isNext) {
-        if (!account.tryTake(bytes)) {
+    boolean tryReserve(long bytes, int copies, boolean isNext) {
+        if (!account.tryTake(copies * bytes)) {
             return false;
         }
         boolean fits = tryBudget(bytes, isNext);
         if (!fits) {
-            account.release(bytes);
+            account.release(copies * bytes);
         }
         return fits;
     }
@@ -153,7 +154,10 @@ final class ReplyMemory {
 
     /** Counts the commands that are due. Small changes count only if {@code isExact}. */
     void countDue(ReplyQueue replies, boolean isExact) {
-        long bytes = COPIES_OF_DUE * replies.bytes() + (long) COMMAND_BYTES * replies.count();
+        // The first command may be blocked for hours, and has no reply meanwhile.
+        PendingReply first = replies.head();
+        long queued = replies.bytes() - (first == null ? 0 : first.expected);
+        long bytes = COPIES_OF_DUE * queued + (long) COMMAND_BYTES * replies.count();
         if (isExact) {
             due.set(bytes);
         } else {
@@ -205,7 +209,7 @@ final class ReplyMemory {
             return resumeNext(reply);
         }
         // Later replies need not wait at the server: they are tried again after the earlier ones were sent.
-        boolean fits = tryReserve(reply.wanted(), false);
+        boolean fits = tryReserve(reply.wanted(), reply.copies(), false);
         if (fits) {
             reply.resume();
         }
@@ -213,14 +217,14 @@ final class ReplyMemory {
     }
 
     private boolean resumeNext(PendingReply reply) {
-        long bytes = reply.wanted();
+        long bytes = reply.copies() * reply.wanted();
         Claim.Outcome outcome = forReply.take(bytes, reply.heap);
         if (outcome == Claim.Outcome.REFUSED) {
             reply.refuse("OOM there is no memory for the reply: " + account.refusal(bytes));
             return true;
         } else if (outcome == Claim.Outcome.WAITING) {
             awaitHeap();
-        } else if (tryBudget(bytes, true)) {
+        } else if (tryBudget(reply.wanted(), true)) {
             reply.resume();
             return true;
         } else {

@@ -155,7 +155,7 @@ final class ReplyQueue {
     void drop() {
         dropped = true;
         for (PendingReply reply = head; reply != null; reply = reply.next) {
-            if (reply.kept != null || reply.isParked()) {
+            if (reply.kept != null || reply.isWaiting()) {
                 release(reply); // The other replies are still to come and release their memory then.
             }
         }
@@ -193,5 +193,6 @@ final class ReplyQueue {
             onReleased.accept(reply.reserved);
             reply.released();
         }
+        reply.ended();
     }
 }
