@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftkv.config.EvictionPolicy;
+import io.raftkv.config.HostPort;
 import io.raftkv.config.StorageEngine;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -27,7 +28,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.Connection;
+import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Jedis;
+import redis.clients.jedis.JedisCluster;
 import redis.clients.jedis.Pipeline;
 import redis.clients.jedis.Protocol;
 import redis.clients.jedis.params.SetParams;
@@ -129,6 +132,45 @@ class EvictionTest {
         assertThat(cache.exists(names("precious", PRECIOUS)))
                 .matches(kept ->
                         policy == EvictionPolicy.ALLKEYS_RANDOM ? kept < PRECIOUS / 2 : kept > PRECIOUS * 9 / 10);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"ALLKEYS_LRU", "ALLKEYS_LFU", "VOLATILE_TTL"})
+    void hotKeysStayWhileAnotherDatabaseHasColdOnes(EvictionPolicy policy) {
+        configure(cache, policy.toString(), "none");
+        try (Jedis sessions = connect(one, 0, 0)) {
+            write(sessions, "precious", 0, PRECIOUS, 20_000);
+            fillBeside(cache, () -> sessions.touch(names("precious", PRECIOUS)));
+            assertThat(sessions.exists(names("precious", PRECIOUS))).isEqualTo(PRECIOUS);
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void hotKeysStayWhileAShardOfAnotherLeaderHasColdOnes(@TempDir Path root) throws Exception {
+        try (TestCluster three = new TestCluster(root, 3, 4).startAll();
+                RoutingClient routing = new RoutingClient();
+                Jedis pages = connect(three, 0, 1)) {
+            String[] names =
+                    IntStream.range(0, PRECIOUS).mapToObj(i -> "{a}" + i).toArray(String[]::new);
+            await().ignoreExceptions().until(() -> pages.flushAll().equals("OK"));
+            configure(pages, "allkeys-lru", "none");
+            HostPort leader = three.address(three.leader(routing, "a"));
+            try (JedisCluster sessions = new JedisCluster(new HostAndPort(leader.host(), leader.port()))) {
+                Stream.of(names).forEach(name -> sessions.set(name, VALUE));
+                fillBeside(pages, () -> sessions.touch(names));
+                assertThat(sessions.exists(names)).isEqualTo(PRECIOUS);
+            }
+        }
+    }
+
+    /** Writes several times as many keys as fit, and never reads them. */
+    private static void fillBeside(Jedis client, Runnable useOthers) {
+        for (int from = 0; from < 5 * FITTING; from += 100) {
+            useOthers.run();
+            write(client, "k", from, from + 100, 10_000);
+        }
+        await().untilAsserted(() -> assertThat(client.dbSize()).isLessThan(FITTING));
     }
 
     @Test

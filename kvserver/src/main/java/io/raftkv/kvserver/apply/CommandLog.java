@@ -119,6 +119,7 @@ public final class CommandLog {
     }
 
     private @Nullable ScriptListener scriptListener;
+    private Evictions.Listener evictionListener = (timeMs, removedBytes, score) -> {};
     private final Map<Bytes, User> users = new LinkedHashMap<>();
     private @Nullable Observer observer;
     private final LongWork longWork;
@@ -210,6 +211,10 @@ public final class CommandLog {
     /** Sets the receiver of messages and refusals of scripts. */
     public void listenToScripts(@Nullable ScriptListener listener) {
         scriptListener = listener;
+    }
+
+    public void listenToEvictions(Evictions.Listener listener) {
+        evictionListener = listener;
     }
 
     /** Returns the hash slots of the shard. Threads: any. */
@@ -305,7 +310,9 @@ public final class CommandLog {
             case LoggedCommand.EXPIRE -> expire(entry, engine, active);
             case LoggedCommand.EVICT -> {
                 int removed = Evictions.apply(
-                        engine.begin(database, entry.index(), entry.clusterTimeMs(), Long.MAX_VALUE), in.args());
+                        engine.begin(database, entry.index(), entry.clusterTimeMs(), Long.MAX_VALUE),
+                        in.args(),
+                        evictionListener);
                 if (active != null) {
                     changes.reportEvicted(active);
                 }

@@ -2,24 +2,32 @@ package io.raftkv.kvserver.resources;
 
 import io.raftkv.config.EvictionPolicy;
 import io.raftkv.config.EvictionSettings;
+import io.raftkv.kvserver.apply.Evictions.Scale;
+import io.raftkv.kvserver.apply.Evictions.Score;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeatureLevel;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntSupplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * How much the shards of one server must evict. All servers of a group hold the same shards, so each one finds the same excess, and removes
- * the share of the shards that it leads (docs/adr/0028).
+ * How much the shards of one server must evict, and which of them go first. All servers of a group hold the same shards, so each one finds the
+ * same excess. The leaders remove it from the shards with the worst keys (docs/adr/0028).
  *
  * <p>Threads: any.
  */
 public final class CacheBudget {
-
     private final List<Share> shares = new CopyOnWriteArrayList<>();
+    private final ShardScores scores = new ShardScores();
+    /** The logical bytes that leaders have asked for, and that were not evicted since. */
+    private final AtomicLong askedBytes = new AtomicLong();
+
+    private volatile long askedNanos;
     private volatile EvictionSettings settings = EvictionSettings.NONE;
     private volatile IntSupplier level = FeatureLevel::own;
     private volatile boolean isOnDisk;
@@ -39,6 +47,15 @@ public final class CacheBudget {
 
         /** Returns the memory that a logical byte takes. */
         double heapPerByte();
+
+        /** Returns whether it has keys that a policy with this scale may remove. */
+        boolean hasCandidates(Scale scale);
+
+        /** Returns whether its last entry removed nothing, because other shards have worse keys. */
+        boolean isSpared();
+
+        /** Its keys are the worst now. If this server leads it, it evicts soon. */
+        void giveWay();
     }
 
     /**
@@ -72,10 +89,12 @@ public final class CacheBudget {
 
     public void add(Share share) {
         shares.add(share);
+        scores.add(share);
     }
 
     public void remove(Share share) {
         shares.remove(share);
+        scores.remove(share);
     }
 
     private long sum(ToLongFunction<Share> part) {
@@ -101,18 +120,62 @@ public final class CacheBudget {
         return sum(Share::passingBytes);
     }
 
+    /** Returns whether the leaders of the cluster exchange scores. */
+    public boolean comparesShards() {
+        return Feature.EVICTION_SCORES.isIn(level.getAsInt());
+    }
+
     /**
-     * Returns the logical bytes that a shard should evict now.
+     * Returns the logical bytes that this server needs to be evicted, from any shards.
      *
      * @param excessBytes see {@link ServerMemory#excessBytes}
      */
-    public long quotaOf(Share share, long excessBytes) {
-        if (!hasCandidates() || isOnDisk && settings.maxdiskMb() == 0) {
+    public long neededBytes(Share share, long excessBytes) {
+        if (isOnDisk) {
+            return settings.maxdiskMb() == 0
+                    ? 0
+                    : Math.max(0, sum(Share::storedBytes) - ((long) settings.maxdiskMb() << 20));
+        }
+        return excessBytes <= 0 ? 0 : (long) Math.max(0, (excessBytes - passingBytes()) / share.heapPerByte());
+    }
+
+    /** Returns the part of the {@link #neededBytes}, or of those that another server has asked for, that a shard should evict now. */
+    public long quotaOf(Share share, long neededBytes, long nowNanos) {
+        long bytes = Math.max(neededBytes, nowNanos - askedNanos < ShardScores.PATIENCE_NANOS ? askedBytes.get() : 0);
+        if (bytes == 0 || !hasCandidates()) {
             return 0;
         }
-        double excess = isOnDisk
-                ? sum(Share::storedBytes) - ((long) settings.maxdiskMb() << 20)
-                : (excessBytes - passingBytes()) / share.heapPerByte();
-        return (long) Math.ceil(Math.max(0, excess) * share.evictableBytes() / Math.max(1, sum(Share::evictableBytes)));
+        long giving = sum(other -> other.isSpared() && !other.equals(share) ? 0 : other.evictableBytes());
+        return (long) Math.ceil((double) bytes * share.evictableBytes() / Math.max(1, giving));
+    }
+
+    /** Notes whether a leader has found that keys must be evicted. */
+    public void look(boolean isShort, long nowNanos) {
+        scores.look(isShort, nowNanos);
+    }
+
+    /** Returns the most that a key of a shard may be worth, to be evicted before those of the other shards. */
+    public long barFor(Share share, Scale scale) {
+        ShardScores.Lowest lowest = comparesShards() && scale != Scale.NONE ? scores.lowest(scale, share) : null;
+        return lowest == null ? Long.MAX_VALUE : lowest.worth();
+    }
+
+    /** Notes an entry of a shard that has evicted so many logical bytes, perhaps none. */
+    public void evicted(Share share, long bytes, @Nullable Score score, long nowNanos) {
+        askedBytes.updateAndGet(asked -> Math.max(0, asked - bytes));
+        if (score == null) {
+            return;
+        }
+        if (score.neededBytes() > 0) {
+            askedBytes.set(score.neededBytes());
+            askedNanos = nowNanos;
+        }
+        scores.put(share, score.scale(), score.worth(), nowNanos);
+        ShardScores.Lowest other = scores.lowest(score.scale(), share);
+        if (other != null && other.worth() <= score.worth()) {
+            other.share().giveWay();
+        } else if (score.worth() < Long.MAX_VALUE) {
+            share.giveWay();
+        }
     }
 }

@@ -194,9 +194,14 @@ public final class ServerMemory {
         if (room < -workBytes / 2 || dataBytes() > (maxBytes + heapBytes()) / 2) {
             return MemoryState.EXHAUSTED;
         }
-        // A cache is not emptied for a transaction, which ends soon.
-        long kept = dataBytes() + (cache.isOn() ? 0 : transactions.usedBytes() + blockedClients.usedBytes());
-        return unreservedBytes() < unknownBytes || kept > maxBytes ? MemoryState.FULL : MemoryState.FREE;
+        return unreservedBytes() < unknownBytes || isAboveMaxmemory() ? MemoryState.FULL : MemoryState.FREE;
+    }
+
+    /** A cache is not emptied for a transaction, and does not refuse writes for deleted values. Both end soon. */
+    private boolean isAboveMaxmemory() {
+        return cache.isOn()
+                ? dataBytes() > maxBytes && dataBytes() - cache.passingBytes() > maxBytes
+                : dataBytes() + transactions.usedBytes() + blockedClients.usedBytes() > maxBytes;
     }
 
     /** Returns the state for the leaders on other servers. They evict for a full member, so unknown memory does not make it full. */

@@ -146,6 +146,14 @@ public interface RaftGroup {
     }
 
     /**
+     * Returns whether any follower has reported {@link MemoryState#FULL}, even if a majority does not need it. A cache should then
+     * shrink, before that follower is exhausted and gets no more entries. As old and as cheap as {@link #lacksMemory}.
+     */
+    default boolean hasFullMember() {
+        return false;
+    }
+
+    /**
      * Returns whether this leader has had no majority with free disk space for three election time-outs. Proposals fail with
      * {@link RaftException.Busy} from the beginning of a shortage. After this time, an early retry is unlikely to succeed. Cheap.
      */

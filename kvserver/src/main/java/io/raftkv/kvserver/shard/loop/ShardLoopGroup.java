@@ -205,6 +205,11 @@ public final class ShardLoopGroup implements RaftGroup {
     }
 
     @Override
+    public boolean hasFullMember() {
+        return group.hasFullMember();
+    }
+
+    @Override
     public boolean lacksMemory() {
         return group.lacksMemory();
     }

@@ -1,10 +1,11 @@
 package io.raftkv.kvserver.shard.upkeep;
 
 import io.raftkv.kvserver.apply.Evictions;
+import io.raftkv.kvserver.apply.Evictions.Scale;
+import io.raftkv.kvserver.apply.Evictions.Score;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.KeyUsage;
-import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.resources.CacheBudget;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.loop.Unobserved;
@@ -15,7 +16,6 @@ import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.resp.RespValue;
-import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -35,12 +35,14 @@ public final class KeyEviction implements CacheBudget.Share, KeyUsage.Source {
     private static final int PART_FOR_FOLLOWERS = 100;
     /** The table of uses takes at most this part of the heap. */
     private static final int PART_FOR_USAGE = 32;
+    /** An older entry is being replayed. What it asks for was needed at that time. */
+    private static final long RECENT_MS = 2_000;
 
     private final RaftGroup group;
     private final ShardStateMachine state;
     private final ServerMemory memory;
     private final CacheBudget budget;
-    private final Victims victims = new Victims();
+    private final Victims victims;
     private final AtomicLong evicted = new AtomicLong();
 
     private EventLoop.@Nullable Scheduled next;
@@ -54,6 +56,10 @@ public final class KeyEviction implements CacheBudget.Share, KeyUsage.Source {
     /** See {@link #limitTo}. */
     private volatile long maxBytes = Long.MAX_VALUE;
 
+    private volatile boolean isSpared;
+    /** Whether other shards had worse keys at the last attempt. The next check tries again, or {@link #giveWay}. */
+    private boolean isWaiting;
+
     private boolean isUnderWay;
     private boolean isClosed;
     private Runnable onRoom = () -> {};
@@ -63,12 +69,14 @@ public final class KeyEviction implements CacheBudget.Share, KeyUsage.Source {
         this.state = state;
         this.memory = memory;
         this.budget = memory.cache();
+        this.victims = new Victims(budget);
     }
 
     /** @param listener called after keys were evicted */
     public void start(Runnable listener) {
         onRoom = listener;
         budget.add(this);
+        state.log().listenToEvictions(this::applied);
         planCheck();
     }
 
@@ -87,11 +95,15 @@ public final class KeyEviction implements CacheBudget.Share, KeyUsage.Source {
         }
         if (budget.isOn()) {
             measure();
-            boolean followersLack = group.isLeader() && group.lacksMemory() && budget.hasCandidates();
+            victims.note(state.log().lastIndex(), group.clusterTimeMs());
+            boolean followersLack = group.isLeader()
+                    && (group.lacksMemory() && budget.hasCandidates()
+                            || group.hasFullMember() && budget.canFreeMemory());
             forFollowers = followersLack ? evictableBytes() / PART_FOR_FOLLOWERS + 1 : 0;
             if (followersLack) {
                 group.read(Unobserved.INSTANCE); // Makes them report again.
             }
+            isWaiting = false;
             evict();
         }
     }
@@ -130,36 +142,60 @@ public final class KeyEviction implements CacheBudget.Share, KeyUsage.Source {
 
     /** Called before each write. Cheap unless there is something to do. */
     public void beforeWrite() {
-        if (budget.isOn() && !isUnderWay && memory.excessBytes() > 0) {
+        if (budget.isOn() && !isUnderWay && !isWaiting && memory.excessBytes() > 0) {
             evict();
         }
     }
 
+    @Override
+    public void giveWay() {
+        if (group.isLeader()) {
+            group.loop().execute(() -> {
+                isWaiting = false;
+                evict();
+            });
+        }
+    }
+
     private void evict() {
-        if (isUnderWay || isClosed || !group.isLeader() || state.hasFailed()) {
+        if (isUnderWay || isWaiting || isClosed || !group.isLeader() || state.hasFailed()) {
             return;
         }
         measure();
-        long bytes = Math.max(forFollowers, budget.quotaOf(this, memory.excessBytes()));
         Engine engine = state.engine();
-        bytes = Math.max(bytes, engine.bytes() - maxBytes);
-        int database = bytes == 0 ? -1 : victims.database(engine, budget);
-        if (database < 0) {
+        long needed = budget.neededBytes(this, memory.excessBytes());
+        long now = group.loop().nowNanos();
+        long shared = Math.max(forFollowers, budget.quotaOf(this, needed, now));
+        budget.look(shared > 0, now);
+        // Only this shard can shrink to its own limit.
+        long own = engine.bytes() - maxBytes;
+        Victims.Choice choice = shared == 0 && own <= 0
+                ? null
+                : victims.choose(
+                        engine,
+                        usage(),
+                        group.clusterTimeMs(),
+                        own > 0 ? own : shared,
+                        scale -> own > 0 ? Long.MAX_VALUE : budget.barFor(this, scale));
+        if (choice == null) {
             return;
         }
-        long expected = 1 + (long) ((double) bytes * engine.size() / Math.max(1, engine.bytes()));
-        KeyUsage table = usage();
-        View view = engine.readAll(database, group.clusterTimeMs());
-        List<Evictions.Victim> chosen = victims.choose(view, budget.policyOf(database), table, bytes, expected);
-        if (!chosen.isEmpty()) {
-            forFollowers = Math.max(
-                    0,
-                    forFollowers
-                            - chosen.stream()
-                                    .mapToLong(victim -> view.bytes(victim.key()))
-                                    .sum());
-            propose(Evictions.encode(database, chosen));
+        isWaiting = choice.victims().isEmpty();
+        long asked = isWaiting ? Math.max(needed, forFollowers) : 0;
+        if (budget.comparesShards()) {
+            Score score = new Score(choice.scale(), choice.worth(), asked);
+            propose(Evictions.encode(choice.database(), choice.victims(), score));
+        } else if (!isWaiting) {
+            propose(Evictions.encode(choice.database(), choice.victims()));
         }
+    }
+
+    private void applied(long timeMs, long removedBytes, @Nullable Score score) {
+        isSpared = removedBytes == 0;
+        forFollowers = Math.max(0, forFollowers - removedBytes);
+        boolean isStale = Math.abs(group.loop().wallClockMs() - timeMs) > RECENT_MS;
+        Score counted = score != null && isStale ? new Score(score.scale(), score.worth(), 0) : score;
+        budget.evicted(this, removedBytes, counted, group.loop().nowNanos());
     }
 
     private void propose(Bytes entry) {
@@ -200,9 +236,19 @@ public final class KeyEviction implements CacheBudget.Share, KeyUsage.Source {
         Engine engine = state.engine();
         long keys = 0;
         for (int database = 0; database <= PlainDatabases.COUNT; database++) {
-            keys += Victims.count(engine, database, budget.policyOf(database));
+            keys += victims.count(engine, database);
         }
         return (long) Math.ceil((double) engine.bytes() * keys / Math.max(1, engine.size()));
+    }
+
+    @Override
+    public boolean hasCandidates(Scale scale) {
+        return victims.databases(state.engine(), scale).findAny().isPresent();
+    }
+
+    @Override
+    public boolean isSpared() {
+        return isSpared;
     }
 
     @Override

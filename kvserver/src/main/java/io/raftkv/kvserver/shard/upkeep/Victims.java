@@ -2,24 +2,28 @@ package io.raftkv.kvserver.shard.upkeep;
 
 import io.raftkv.config.EvictionPolicy;
 import io.raftkv.kvserver.apply.Evictions;
+import io.raftkv.kvserver.apply.Evictions.Scale;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.KeyUsage;
-import io.raftkv.kvserver.engine.Position;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.resources.CacheBudget;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.SplittableRandom;
-import java.util.TreeSet;
-import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the keys to evict: it looks at some keys of a database, and takes the worst of them by the policy.
+ * Chooses the keys of a shard to evict. The <em>score</em> of a database is the worth below which the worst eighth of a sample lies. A key is
+ * evicted only if it is not above the score of any database, or of any other shard.
  *
  * <p>Threads: the loop of the shard.
  */
@@ -32,24 +36,87 @@ final class Victims {
     private static final int MAX_KEYS = 500;
 
     private static final int MAX_KEY_BYTES = 1 << 20;
+    /** After this time a database is sampled again, however good its keys were. It may have got worse ones. */
+    private static final long SCORE_MS = 500;
 
+    private static final int DATABASES = PlainDatabases.COUNT + 1;
+
+    private final CacheBudget budget;
     private final SplittableRandom random = new SplittableRandom(0);
-    /** For each database, where the next sample begins. Keys lie in the order of their hashes, so neighbours are a random sample. */
-    private final long[] positions = new long[PlainDatabases.COUNT + 1];
+    private final KeySamples samples = new KeySamples();
+    private final ChangeTimes changes = new ChangeTimes();
+    private final long[] scores = new long[DATABASES];
+    private final long[] scoredMs = new long[DATABASES];
 
     private record Candidate(Key key, long worth) {}
 
-    /** Returns the number of keys that a policy allows to evict. Threads: any. */
-    static long count(Engine engine, int database, EvictionPolicy policy) {
+    /**
+     * @param victims empty if other shards have worse keys
+     * @param worth the lowest score of the databases with this scale
+     */
+    record Choice(int database, List<Evictions.Victim> victims, Scale scale, long worth) {}
+
+    Victims(CacheBudget budget) {
+        this.budget = budget;
+    }
+
+    /** Returns the number of keys that the policy of a database allows to evict. Threads: any. */
+    long count(Engine engine, int database) {
+        EvictionPolicy policy = budget.policyOf(database);
         return policy == EvictionPolicy.NOEVICTION
                 ? 0
                 : policy.isVolatile() ? engine.expiringKeys(database) : engine.size(database);
     }
 
+    /** Returns the databases with keys that may be evicted. Threads: any. */
+    IntStream databases(Engine engine, Scale scale) {
+        return IntStream.range(0, DATABASES)
+                .filter(database -> Scale.of(budget.policyOf(database)) == scale && count(engine, database) > 0);
+    }
+
+    /** Notes how far the log is. */
+    void note(long index, long nowMs) {
+        changes.note(index, nowMs);
+    }
+
+    /**
+     * Returns keys with about so many logical bytes, or as many as one entry takes; null if no key may be evicted.
+     *
+     * @param bar returns the lowest score of the other shards
+     */
+    @Nullable
+    Choice choose(Engine engine, KeyUsage usage, long nowMs, long bytes, ToLongFunction<Scale> bar) {
+        int drawn = draw(engine);
+        if (drawn < 0) {
+            return null;
+        }
+        // Policies with different scales give way by their numbers of keys.
+        Scale scale = Scale.of(budget.policyOf(drawn));
+        int[] rivals = scale == Scale.NONE
+                ? new int[] {drawn}
+                : databases(engine, scale).toArray();
+        long expected = 1 + (long) ((double) bytes * engine.size() / Math.max(1, engine.bytes()));
+        int count = (int) Math.max(MIN_SAMPLES, SAMPLES * Math.min(expected, MAX_KEYS));
+
+        Map<Integer, List<Candidate>> sampled = new HashMap<>();
+        while (true) {
+            int database = lowest(rivals, drawn, nowMs);
+            View view = engine.readAll(database, nowMs);
+            List<Candidate> worst = sampled.get(database);
+            if (worst != null) {
+                return new Choice(database, take(view, worst, bytes, bar.applyAsLong(scale)), scale, scores[database]);
+            }
+            worst = worstOf(view, usage, count);
+            sampled.put(database, worst);
+            scores[database] = worst.isEmpty() ? Long.MAX_VALUE : worst.get(worst.size() - 1).worth;
+            scoredMs[database] = nowMs;
+        }
+    }
+
     /** Returns a random database, each by its number of candidates; -1 if there are none. */
-    int database(Engine engine, CacheBudget budget) {
-        long[] counts = new long[positions.length];
-        Arrays.setAll(counts, database -> count(engine, database, budget.policyOf(database)));
+    private int draw(Engine engine) {
+        long[] counts = new long[DATABASES];
+        Arrays.setAll(counts, database -> count(engine, database));
         long total = Arrays.stream(counts).sum();
         long rank = total == 0 ? 0 : random.nextLong(total);
         for (int database = 0; database < counts.length; database++) {
@@ -61,69 +128,55 @@ final class Victims {
         return -1;
     }
 
-    /**
-     * Returns keys with about so many logical bytes, or as many as one entry takes.
-     *
-     * @param expected about the number of these keys
-     */
-    List<Evictions.Victim> choose(View view, EvictionPolicy policy, KeyUsage usage, long bytes, long expected) {
-        int samples = (int) Math.max(MIN_SAMPLES, SAMPLES * Math.min(expected, MAX_KEYS));
-        List<Candidate> candidates = new ArrayList<>(samples);
-        Consumer<Key> sample = key -> candidates.add(new Candidate(key, worthOf(key, view, policy, usage)));
-        if (policy.isVolatile()) {
-            sampleExpiring(view, policy == EvictionPolicy.VOLATILE_TTL, samples, sample);
-        } else {
-            sampleAll(view, samples, sample);
+    /** Returns the database with the lowest score. Among equal scores {@code drawn} wins, so that size decides. */
+    private int lowest(int[] rivals, int drawn, long nowMs) {
+        int lowest = drawn;
+        for (int database : rivals) {
+            lowest = scoreOf(database, nowMs) < scoreOf(lowest, nowMs) ? database : lowest;
         }
-        candidates.sort(Comparator.comparingLong(Candidate::worth));
+        return lowest;
+    }
 
+    private long scoreOf(int database, long nowMs) {
+        return Math.abs(nowMs - scoredMs[database]) < SCORE_MS ? scores[database] : Long.MIN_VALUE;
+    }
+
+    /** Returns the worst eighth of a sample, from the worst key on. */
+    private List<Candidate> worstOf(View view, KeyUsage usage, int count) {
+        EvictionPolicy policy = budget.policyOf(view.database());
+        Collection<Key> keys = policy.isVolatile()
+                ? samples.ofExpiring(view, count, policy == EvictionPolicy.VOLATILE_TTL)
+                : samples.ofAll(view, count);
+        return keys.stream()
+                .map(key -> new Candidate(key, worthOf(key, view, policy, usage)))
+                .sorted(Comparator.comparingLong(Candidate::worth))
+                .limit(Math.max(1, keys.size() / SAMPLES))
+                .toList();
+    }
+
+    private static List<Evictions.Victim> take(View view, List<Candidate> worst, long bytes, long bar) {
         List<Evictions.Victim> victims = new ArrayList<>();
-        int most = Math.max(1, candidates.size() / SAMPLES);
         long left = bytes;
         long keyBytes = 0;
-        for (int i = 0; i < Math.min(most, candidates.size()) && left > 0 && keyBytes < MAX_KEY_BYTES; i++) {
-            Key key = candidates.get(i).key;
-            victims.add(new Evictions.Victim(key, view.version(key)));
-            left -= view.bytes(key);
-            keyBytes += key.bytes().length;
+        for (Candidate candidate : worst) {
+            if (candidate.worth > bar || left <= 0 || keyBytes >= MAX_KEY_BYTES) {
+                break;
+            }
+            victims.add(new Evictions.Victim(candidate.key, view.version(candidate.key)));
+            left -= view.bytes(candidate.key);
+            keyBytes += candidate.key.bytes().length;
         }
         return victims;
     }
 
-    private void sampleAll(View view, int samples, Consumer<Key> sample) {
-        int database = view.database();
-        long from = samples >= view.size() ? 0 : positions[database];
-        long before = view.count(from, Position.END);
-        long next = view.scan(from, Position.END, samples, sample);
-        if (next == Position.END) {
-            next = from == 0 ? 0 : view.scan(0, from, (int) Math.max(1, samples - before), sample);
-        }
-        positions[database] = next;
-    }
-
-    /** Neighbours in the order of the deadlines have a similar age, so only {@code VOLATILE_TTL} can use them. */
-    private void sampleExpiring(View view, boolean takesFirst, int samples, Consumer<Key> sample) {
-        long due = view.dueCount();
-        Set<Key> seen = new TreeSet<>();
-        // Hashes whose fields have deadlines stand among these keys. If they are many,
-        // random keys are the better guess.
-        for (long i = 0; i < Math.min(due, samples) || seen.isEmpty() && i < Math.min(due, MAX_KEYS) * SAMPLES; i++) {
-            Key key = view.dueKeyAt(
-                    i < Math.min(due, samples) && (takesFirst || due <= samples) ? i : random.nextLong(due));
-            if (view.deadlineMs(key) != View.NO_DEADLINE && seen.add(key)) {
-                sample.accept(key);
-            }
-        }
-    }
-
-    /** The key with the lowest result is evicted first. */
+    /** The key with the lowest result is evicted first. Results on one {@link Scale} are comparable between shards. */
     private long worthOf(Key key, View view, EvictionPolicy policy, KeyUsage usage) {
         return switch (policy) {
             case ALLKEYS_LRU, VOLATILE_LRU -> usage.lastUseMs(view.database(), key);
             case ALLKEYS_LFU, VOLATILE_LFU ->
                 (long) usage.frequency(view.database(), key, view.timeMs()) << 48
                         | usage.lastUseMs(view.database(), key);
-            case ALLKEYS_LRM, VOLATILE_LRM -> view.version(key);
+            case ALLKEYS_LRM, VOLATILE_LRM -> changes.timeMs(view.version(key));
             case VOLATILE_TTL -> view.deadlineMs(key);
             case ALLKEYS_RANDOM, VOLATILE_RANDOM, NOEVICTION -> random.nextLong();
         };

@@ -108,6 +108,11 @@ final class GroupHandle implements RaftGroup {
     }
 
     @Override
+    public boolean hasFullMember() {
+        return parts.memory.hasFullMember();
+    }
+
+    @Override
     public boolean lacksMemory() {
         return parts.memory.isLacking();
     }

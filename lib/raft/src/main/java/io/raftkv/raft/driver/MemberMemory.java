@@ -20,7 +20,7 @@ import java.util.function.Supplier;
  * <p>A member with exhausted memory receives no entries while the others are a majority. Later it receives a snapshot,
  * and so returns when the state has become smaller.
  *
- * <p>Threads: the group's event loop, except {@link #isLacking}.
+ * <p>Threads: the group's event loop, except {@link #isLacking} and {@link #hasFullMember}.
  */
 final class MemberMemory {
     private record Report(MemoryState memory, long nanos) {}
@@ -38,6 +38,7 @@ final class MemberMemory {
 
     private long lastReportNanos;
     private volatile boolean isLacking;
+    private volatile boolean hasFullMember;
 
     /** @param electionMaxMs a member without a report for this long does not count */
     MemberMemory(Replica replica, Supplier<MemoryState> ownMemory, int electionMaxMs) {
@@ -51,6 +52,11 @@ final class MemberMemory {
     /** Returns whether no majority can be formed without members that lack memory. Threads: any. */
     boolean isLacking() {
         return isLacking;
+    }
+
+    /** Threads: any. */
+    boolean hasFullMember() {
+        return hasFullMember;
     }
 
     /** Adds the memory state of this server to an acknowledgement. */
@@ -79,6 +85,8 @@ final class MemberMemory {
         lastReportNanos = now;
         reports.put(input.from(), new Report(response.memory(), now));
         isLacking = !hasMajority(configuration, MemoryState.FREE, now);
+        hasFullMember = reports.values().stream()
+                .anyMatch(report -> report.memory() == MemoryState.FULL && now - report.nanos() < timeoutNanos);
         boolean isNeeded = !hasMajority(configuration, MemoryState.FULL, now);
         if (reports.values().stream().allMatch(report -> report.memory() == MemoryState.FREE)) {
             reports.clear();
@@ -93,6 +101,7 @@ final class MemberMemory {
     void configurationChanged() {
         Configuration configuration = core.configuration();
         reports.keySet().retainAll(configuration.members());
+        hasFullMember = false;
         isLacking = isLacking
                 && !hasMajority(configuration, MemoryState.FREE, replica.loop().nowNanos());
     }

@@ -1,0 +1,83 @@
+package io.raftkv.kvserver.resources;
+
+import io.raftkv.kvserver.apply.Evictions.Scale;
+import io.raftkv.kvserver.resources.CacheBudget.Share;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the leaders of the shards on one server have last said about their worst keys. An old score still counts, because keys that are used
+ * only gain worth. A shard without a score may have the worst keys of all.
+ *
+ * <p>A shard that says nothing during a shortage has no leader, or cannot evict. After {@link #PATIENCE_NANOS} the others do not wait for it,
+ * until its next score.
+ *
+ * <p>Threads: any.
+ */
+final class ShardScores {
+    static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final Map<Share, Map<Scale, Said>> scores = new HashMap<>();
+    private boolean isShort;
+    private long shortSinceNanos;
+    private long lastLookNanos;
+
+    private record Said(long worth, long nanos) {}
+
+    /** The shard with the worst keys. */
+    record Lowest(Share share, long worth) {}
+
+    synchronized void add(Share share) {
+        scores.put(share, new EnumMap<>(Scale.class));
+    }
+
+    synchronized void remove(Share share) {
+        scores.remove(share);
+    }
+
+    synchronized void put(Share share, Scale scale, long worth, long nowNanos) {
+        Map<Scale, Said> ofShare = scores.get(share);
+        if (ofShare != null) {
+            ofShare.put(scale, new Said(worth, nowNanos));
+        }
+    }
+
+    /** Notes whether keys must be evicted now. */
+    synchronized void look(boolean isShortNow, long nowNanos) {
+        if (!isShort || nowNanos - lastLookNanos > PATIENCE_NANOS) {
+            shortSinceNanos = nowNanos;
+        }
+        isShort = isShortNow;
+        lastLookNanos = nowNanos;
+    }
+
+    /** Returns null if no shard but {@code except} competes on this scale. */
+    synchronized @Nullable Lowest lowest(Scale scale, Share except) {
+        Lowest lowest = null;
+        for (Map.Entry<Share, Map<Scale, Said>> entry : scores.entrySet()) {
+            Share share = entry.getKey();
+            long worth = worthOf(entry.getValue(), scale);
+            if (worth < (lowest == null ? Long.MAX_VALUE : lowest.worth)
+                    && !share.equals(except)
+                    && share.hasCandidates(scale)) {
+                lowest = new Lowest(share, worth);
+            }
+        }
+        return lowest;
+    }
+
+    private long worthOf(Map<Scale, Said> ofShare, Scale scale) {
+        Said said = ofShare.get(scale);
+        boolean isOverdue = isShort
+                && lastLookNanos - shortSinceNanos > PATIENCE_NANOS
+                && (said == null || lastLookNanos - said.nanos > PATIENCE_NANOS);
+        if (isOverdue) {
+            said = new Said(Long.MAX_VALUE, lastLookNanos);
+            ofShare.put(scale, said);
+        }
+        return said == null ? Long.MIN_VALUE : said.worth;
+    }
+}
