@@ -7,11 +7,13 @@ import static org.awaitility.Awaitility.await;
 import io.raftkv.config.EvictionPolicy;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.StorageEngine;
+import io.raftkv.resp.RespValue;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -28,9 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.Connection;
-import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Jedis;
-import redis.clients.jedis.JedisCluster;
 import redis.clients.jedis.Pipeline;
 import redis.clients.jedis.Protocol;
 import redis.clients.jedis.params.SetParams;
@@ -136,12 +136,11 @@ class EvictionTest {
 
     @ParameterizedTest
     @EnumSource(names = {"ALLKEYS_LRU", "ALLKEYS_LFU", "VOLATILE_TTL"})
-    void hotKeysStayWhileAnotherDatabaseHasColdOnes(EvictionPolicy policy) {
+    void hotKeysStayWhileAnotherDatabaseHasColdOnes(EvictionPolicy policy) throws Exception {
         configure(cache, policy.toString(), "none");
         try (Jedis sessions = connect(one, 0, 0)) {
             write(sessions, "precious", 0, PRECIOUS, 20_000);
             fillBeside(cache, () -> sessions.touch(names("precious", PRECIOUS)));
-            assertThat(sessions.exists(names("precious", PRECIOUS))).isEqualTo(PRECIOUS);
         }
     }
 
@@ -156,18 +155,18 @@ class EvictionTest {
             await().ignoreExceptions().until(() -> pages.flushAll().equals("OK"));
             configure(pages, "allkeys-lru", "none");
             HostPort leader = three.address(three.leader(routing, "a"));
-            try (JedisCluster sessions = new JedisCluster(new HostAndPort(leader.host(), leader.port()))) {
-                Stream.of(names).forEach(name -> sessions.set(name, VALUE));
-                fillBeside(pages, () -> sessions.touch(names));
-                assertThat(sessions.exists(names)).isEqualTo(PRECIOUS);
+            for (String name : names) {
+                assertThat(routing.call(leader, "SET", name, VALUE)).isEqualTo(RespValue.ok());
             }
+            String[] touch = Stream.concat(Stream.of("TOUCH"), Stream.of(names)).toArray(String[]::new);
+            fillBeside(pages, () -> routing.call(leader, touch).asLong());
         }
     }
 
-    /** Writes several times as many keys as fit, and never reads them. */
-    private static void fillBeside(Jedis client, Runnable useOthers) {
+    /** Writes several times as many keys as fit, and never reads them. All precious keys must stay. */
+    private static void fillBeside(Jedis client, Callable<Long> useOthers) throws Exception {
         for (int from = 0; from < 5 * FITTING; from += 100) {
-            useOthers.run();
+            assertThat(useOthers.call()).isEqualTo(PRECIOUS);
             write(client, "k", from, from + 100, 10_000);
         }
         await().untilAsserted(() -> assertThat(client.dbSize()).isLessThan(FITTING));
