@@ -31,6 +31,7 @@ final class OutputBudget {
 
     // The heap and the direct memory have the same limit by default, and a reply is in both for a moment.
     private static final int SHARE_OF_HEAP = 8;
+    private static final int PART_FOR_UNSENT = 16;
     /** Waking thousands of connections for each reply that was sent would use all CPU time. */
     private static final int WOKEN_AT_ONCE = 16;
     /** Enough for a full pipeline of one connection, such as that of another server. */
@@ -40,6 +41,8 @@ final class OutputBudget {
     private final Account account;
     private final AtomicBoolean isPollPlanned = new AtomicBoolean();
     private final AtomicLong held = new AtomicLong();
+    /** The part of {@link #held} that waits for sockets. */
+    private final AtomicLong unsent = new AtomicLong();
     /** Not part of {@link #held}, because the commands in this input may have to wait for memory. */
     private final AtomicLong keptInput = new AtomicLong();
 
@@ -87,7 +90,9 @@ final class OutputBudget {
      * @param isNext whether they are for the reply that is next on its connection
      */
     boolean tryTake(long bytes, boolean isNext) {
-        long limit = isNext ? maxBytes : maxItemBytes();
+        // A client with a little unread output is never closed for it. So that must not keep out the largest request
+        // for ever.
+        long limit = isNext ? maxBytes : maxItemBytes() + Math.min(unsent.get(), maxBytes / PART_FOR_UNSENT);
         long before;
         do {
             before = held.get();
@@ -140,6 +145,12 @@ final class OutputBudget {
         if (bytes < 0) {
             wakeSome();
         }
+    }
+
+    /** Like {@link #add}, for output that a socket has not accepted yet. */
+    void addUnsent(long bytes) {
+        unsent.addAndGet(bytes);
+        add(bytes);
     }
 
     /** Calls {@code retry} once, after other connections have released memory, or at the next {@link #wake()}. */

@@ -430,7 +430,7 @@ final class ReplyMemory {
     private void countUnsent() {
         long unsent = Math.max(0, unsent() - sharedBytes);
         if (!ended && unsent != counted) {
-            server.add(unsent - counted);
+            server.addUnsent(unsent - counted);
             counted = unsent;
         }
     }
@@ -469,7 +469,7 @@ final class ReplyMemory {
         dropRequest();
         releaseInput(keptInputBytes);
         parked.clear();
-        server.add(-counted);
+        server.addUnsent(-counted);
         counted = 0;
     }
 

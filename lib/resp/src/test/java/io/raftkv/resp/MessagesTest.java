@@ -67,6 +67,23 @@ class MessagesTest {
     }
 
     @Test
+    void eachRequestEndsOnceAlsoIfTheConnectionClosesBeforeItsReply() {
+        send("written\r\nrunning\r\nparked\r\nordered\r\n");
+        List<Reply> ended = new ArrayList<>();
+        replies.forEach(reply -> reply.atEnd(() -> ended.add(reply)));
+        replies.get(0).ok();
+        assertThat(replies.get(2).reserve(9_000_000, replies.get(2)::ok)).isFalse();
+        replies.get(3).inOrder(replies.get(3)::ok);
+        channel.runPendingTasks();
+        assertThat(ended).containsExactly(replies.get(0));
+
+        channel.close();
+        assertThat(ended).containsExactly(replies.get(0), replies.get(2), replies.get(3));
+        replies.get(1).ok();
+        assertThat(ended).containsExactlyInAnyOrderElementsOf(replies);
+    }
+
+    @Test
     void thousandsOfWaitingCommandsNeedNoStack() {
         send("a\r\n" + "turn\r\n".repeat(1_000));
         replies.get(0).ok();
