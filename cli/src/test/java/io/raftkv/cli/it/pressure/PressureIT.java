@@ -82,21 +82,22 @@ class PressureIT {
                 : Stream.of(USERS.split(",")).map(User::valueOf).collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Plants a fault: the account of the tracked keys counts nothing. */
+    /** Plants a fault: the account of the subscriptions counts nothing. */
     @Test
     void theBackstopSavesAServerWithAnUncountedAccountAndTheAuditFindsIt() throws IOException, InterruptedException {
-        try (Trial trial = new Trial(Setup.smallCache("-Draftkv.uncounted=tracking"), folder)) {
+        try (Trial trial = new Trial(Setup.smallCache("-Draftkv.uncounted=subscriptions"), folder)) {
             List<String> differences = List.of();
             try {
-                // The server may have dropped the tracked keys just before the audit.
+                // On a slow machine, the clients of one round may subscribe to too little.
                 for (int seed = 0; seed < 5 && differences.isEmpty(); seed++) {
-                    differences = trial.press(Set.of(User.TRACKING), seed, TIME).differences();
+                    differences =
+                            trial.press(Set.of(User.SUBSCRIPTIONS), seed, TIME).differences();
                 }
             } catch (IOException | RuntimeException | AssertionError e) {
                 throw new AssertionError(e + "\n" + trial.cluster().describe(), e);
             }
             assertThat(differences).isNotEmpty().allSatisfy(difference -> assertThat(difference)
-                    .contains("but the live heap has", "tracking=0"));
+                    .contains("but the live heap has", "subscriptions=0"));
         }
     }
 }
