@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: any.
  */
 public final class CacheBudget {
-    private final List<Share> shares = new CopyOnWriteArrayList<>();
+    private final List<CacheShare> shares = new CopyOnWriteArrayList<>();
     private final ShardScores scores = new ShardScores();
     /** The logical bytes that leaders have asked for, and that were not evicted since. */
     private final AtomicLong askedBytes = new AtomicLong();
@@ -33,30 +33,6 @@ public final class CacheBudget {
     private volatile boolean isOnDisk;
     /** The policy of each database of the engine; empty while no key may be evicted. */
     private volatile List<EvictionPolicy> policies = List.of();
-
-    /** What one shard holds. */
-    public interface Share {
-        /** Returns the logical bytes of all keys. */
-        long storedBytes();
-
-        /** Returns about as much of that as the policies allow to remove. */
-        long evictableBytes();
-
-        /** Returns the memory that will be free without eviction: deleted values, and old pages for snapshots. */
-        long passingBytes();
-
-        /** Returns the memory that a logical byte takes. */
-        double heapPerByte();
-
-        /** Returns whether it has keys that a policy with this scale may remove. */
-        boolean hasCandidates(Scale scale);
-
-        /** Returns whether its last entry removed nothing, because other shards have worse keys. */
-        boolean isSpared();
-
-        /** Its keys are the worst now. If this server leads it, it evicts soon. */
-        void giveWay();
-    }
 
     /**
      * @param clusterLevel returns the feature level of the cluster
@@ -87,19 +63,19 @@ public final class CacheBudget {
         return database < all.size() ? all.get(database) : EvictionPolicy.NOEVICTION;
     }
 
-    public void add(Share share) {
+    public void add(CacheShare share) {
         shares.add(share);
         scores.add(share);
     }
 
-    public void remove(Share share) {
+    public void remove(CacheShare share) {
         shares.remove(share);
         scores.remove(share);
     }
 
-    private long sum(ToLongFunction<Share> part) {
+    private long sum(ToLongFunction<CacheShare> part) {
         long sum = 0;
-        for (Share share : shares) {
+        for (CacheShare share : shares) {
             sum += part.applyAsLong(share);
         }
         return sum;
@@ -107,7 +83,7 @@ public final class CacheBudget {
 
     /** Returns whether there are keys that may be evicted. */
     public boolean hasCandidates() {
-        return isOn() && Feature.EVICTION.isIn(level.getAsInt()) && sum(Share::evictableBytes) > 0;
+        return isOn() && Feature.EVICTION.isIn(level.getAsInt()) && sum(CacheShare::evictableBytes) > 0;
     }
 
     /** Returns whether eviction can free memory of this server. */
@@ -115,9 +91,9 @@ public final class CacheBudget {
         return !isOnDisk && hasCandidates();
     }
 
-    /** See {@link Share#passingBytes}. */
+    /** See {@link CacheShare#passingBytes}. */
     long passingBytes() {
-        return sum(Share::passingBytes);
+        return sum(CacheShare::passingBytes);
     }
 
     /** Returns whether the leaders of the cluster exchange scores. */
@@ -130,17 +106,17 @@ public final class CacheBudget {
      *
      * @param excessBytes see {@link ServerMemory#excessBytes}
      */
-    public long neededBytes(Share share, long excessBytes) {
+    public long neededBytes(CacheShare share, long excessBytes) {
         if (isOnDisk) {
             return settings.maxdiskMb() == 0
                     ? 0
-                    : Math.max(0, sum(Share::storedBytes) - ((long) settings.maxdiskMb() << 20));
+                    : Math.max(0, sum(CacheShare::storedBytes) - ((long) settings.maxdiskMb() << 20));
         }
         return excessBytes <= 0 ? 0 : (long) Math.max(0, (excessBytes - passingBytes()) / share.heapPerByte());
     }
 
     /** Returns the part of the {@link #neededBytes}, or of those that another server has asked for, that a shard should evict now. */
-    public long quotaOf(Share share, long neededBytes, long nowNanos) {
+    public long quotaOf(CacheShare share, long neededBytes, long nowNanos) {
         long bytes = Math.max(neededBytes, nowNanos - askedNanos < ShardScores.PATIENCE_NANOS ? askedBytes.get() : 0);
         if (bytes == 0 || !hasCandidates()) {
             return 0;
@@ -155,13 +131,13 @@ public final class CacheBudget {
     }
 
     /** Returns the most that a key of a shard may be worth, to be evicted before those of the other shards. */
-    public long barFor(Share share, Scale scale) {
+    public long barFor(CacheShare share, Scale scale) {
         ShardScores.Lowest lowest = comparesShards() && scale != Scale.NONE ? scores.lowest(scale, share) : null;
         return lowest == null ? Long.MAX_VALUE : lowest.worth();
     }
 
     /** Notes an entry of a shard that has evicted so many logical bytes, perhaps none. */
-    public void evicted(Share share, long bytes, @Nullable Score score, long nowNanos) {
+    public void evicted(CacheShare share, long bytes, @Nullable Score score, long nowNanos) {
         askedBytes.updateAndGet(asked -> Math.max(0, asked - bytes));
         if (score == null) {
             return;

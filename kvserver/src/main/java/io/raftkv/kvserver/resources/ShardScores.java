@@ -1,7 +1,6 @@
 package io.raftkv.kvserver.resources;
 
 import io.raftkv.kvserver.apply.Evictions.Scale;
-import io.raftkv.kvserver.resources.CacheBudget.Share;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.Map;
@@ -20,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class ShardScores {
     static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final Map<Share, Map<Scale, Said>> scores = new HashMap<>();
+    private final Map<CacheShare, Map<Scale, Said>> scores = new HashMap<>();
     private boolean isShort;
     private long shortSinceNanos;
     private long lastLookNanos;
@@ -28,17 +27,17 @@ final class ShardScores {
     private record Said(long worth, long nanos) {}
 
     /** The shard with the worst keys. */
-    record Lowest(Share share, long worth) {}
+    record Lowest(CacheShare share, long worth) {}
 
-    synchronized void add(Share share) {
+    synchronized void add(CacheShare share) {
         scores.put(share, new EnumMap<>(Scale.class));
     }
 
-    synchronized void remove(Share share) {
+    synchronized void remove(CacheShare share) {
         scores.remove(share);
     }
 
-    synchronized void put(Share share, Scale scale, long worth, long nowNanos) {
+    synchronized void put(CacheShare share, Scale scale, long worth, long nowNanos) {
         Map<Scale, Said> ofShare = scores.get(share);
         if (ofShare != null) {
             ofShare.put(scale, new Said(worth, nowNanos));
@@ -55,10 +54,10 @@ final class ShardScores {
     }
 
     /** Returns null if no shard but {@code except} competes on this scale. */
-    synchronized @Nullable Lowest lowest(Scale scale, Share except) {
+    synchronized @Nullable Lowest lowest(Scale scale, CacheShare except) {
         Lowest lowest = null;
-        for (Map.Entry<Share, Map<Scale, Said>> entry : scores.entrySet()) {
-            Share share = entry.getKey();
+        for (Map.Entry<CacheShare, Map<Scale, Said>> entry : scores.entrySet()) {
+            CacheShare share = entry.getKey();
             long worth = worthOf(entry.getValue(), scale);
             if (worth < (lowest == null ? Long.MAX_VALUE : lowest.worth)
                     && !share.equals(except)

@@ -14,7 +14,7 @@ class ShardScoresTest {
     private final Shard hot = new Shard("hot");
     private final Shard cold = new Shard("cold");
 
-    private record Shard(String name) implements CacheBudget.Share {
+    private record Shard(String name) implements CacheShare {
         @Override
         public long storedBytes() {
             return 1;

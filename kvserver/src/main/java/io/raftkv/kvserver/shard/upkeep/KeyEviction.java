@@ -7,6 +7,7 @@ import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.KeyUsage;
 import io.raftkv.kvserver.resources.CacheBudget;
+import io.raftkv.kvserver.resources.CacheShare;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.loop.Unobserved;
 import io.raftkv.kvserver.shard.state.ShardStateMachine;
@@ -25,9 +26,9 @@ import org.jspecify.annotations.Nullable;
  * Evicts keys of one shard as far as the {@link CacheBudget} requires. Every server of the group has one instance. All note the uses of keys
  * that they see, and only the leader's proposes {@link Evictions}.
  *
- * <p>Threads: the loop of the shard; the methods of {@link CacheBudget.Share} any.
+ * <p>Threads: the loop of the shard; the methods of {@link CacheShare} any.
  */
-public final class KeyEviction implements CacheBudget.Share, KeyUsage.Source {
+public final class KeyEviction implements CacheShare, KeyUsage.Source {
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     /** Without a policy. A server may have thousands of idle shards. */
     private static final long IDLE_NANOS = 5 * CHECK_NANOS;
