@@ -150,11 +150,12 @@ class EvictionTest {
         try (TestCluster three = new TestCluster(root, 3, 4).startAll();
                 RoutingClient routing = new RoutingClient();
                 Jedis pages = connect(three, 0, 1)) {
-            String[] names =
-                    IntStream.range(0, PRECIOUS).mapToObj(i -> "{a}" + i).toArray(String[]::new);
             await().ignoreExceptions().until(() -> pages.flushAll().equals("OK"));
             configure(pages, "allkeys-lru", "none");
-            HostPort leader = three.address(three.leader(routing, "a"));
+            // The databases and "b" lie in shard 0, and "c" in shard 1.
+            await().until(() -> three.leader(routing, "c") != three.leader(routing, "b"));
+            HostPort leader = three.address(three.leader(routing, "c"));
+            String[] names = names("{c}", PRECIOUS);
             for (String name : names) {
                 assertThat(routing.call(leader, "SET", name, VALUE)).isEqualTo(RespValue.ok());
             }
@@ -170,6 +171,22 @@ class EvictionTest {
             write(client, "k", from, from + 100, 10_000);
         }
         await().untilAsserted(() -> assertThat(client.dbSize()).isLessThan(FITTING));
+    }
+
+    @Test
+    void aVolatilePolicyFindsItsKeysAmongManyHashesWithFieldDeadlines() {
+        int hashes = 5_000;
+        cache.eval(
+                "for i = 1, ARGV[1] do redis.call('HSETEX', 'h' .. i, 'EX', 5000, 'FIELDS', 1, 'f', 'v') end",
+                0,
+                Integer.toString(hashes));
+        configure(cache, "volatile-lru", "none");
+        String large = VALUE.repeat(50);
+        for (int i = 0; i < 200; i++) {
+            assertThat(cache.set("k" + i, large, new SetParams().ex(10_000))).isEqualTo("OK");
+        }
+        await().untilAsserted(() -> assertThat(cache.dbSize() - hashes).isBetween(1L, (long) MAX_BYTES / large.length()));
+        assertThat(cache.exists(names("h", hashes + 1))).isEqualTo(hashes);
     }
 
     @Test

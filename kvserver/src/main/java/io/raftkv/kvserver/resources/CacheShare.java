@@ -19,7 +19,7 @@ public interface CacheShare {
     /** Returns whether it has keys that a policy with this scale may remove. */
     boolean hasCandidates(Scale scale);
 
-    /** Returns whether its last entry removed nothing, because other shards have worse keys. */
+    /** Returns whether its last entry removed nothing: other shards had worse keys, or all its victims were written meanwhile. */
     boolean isSpared();
 
     /** Its keys are the worst now. If this server leads it, it evicts soon. */

@@ -72,6 +72,8 @@ public final class ServerMemory {
     private final AtomicLong demanded = new AtomicLong();
 
     private final AtomicLong demandedAsData = new AtomicLong();
+    /** {@link #dataBytes} when a demand for data was last set. */
+    private volatile long dataAtDemand;
     /** When {@link #reportedState} last found room for all claims and demands. */
     private volatile long satisfiedNanos = System.nanoTime();
 
@@ -175,13 +177,20 @@ public final class ServerMemory {
 
     /** Returns the heap that eviction should free now; negative if none. Neither old pages nor unknown memory raise it. */
     public long excessBytes() {
-        long belowLimit = dataBytes() - Math.max(0, dataLimit() - demandedAsData.get()) / 100 * TARGET_PERCENT;
+        long awaited = demandedAsData.get() - arrivedBytes();
+        long belowLimit = dataBytes() - Math.max(0, dataLimit() - awaited) / 100 * TARGET_PERCENT;
         return Math.max(belowLimit, missingBytes());
+    }
+
+    /** Returns the part of the demands that may be data by now. Their owners lower them only later, and no key is evicted twice for it. */
+    private long arrivedBytes() {
+        long asData = demandedAsData.get();
+        return asData == 0 ? 0 : Math.min(asData, Math.max(0, dataBytes() - dataAtDemand));
     }
 
     /** Returns what the claims and demands lack; negative if nothing. */
     private long missingBytes() {
-        return demanded.get() + Math.max(ledger.wantedBytes() - roomBytes(), -unreservedBytes());
+        return demanded.get() - arrivedBytes() + Math.max(ledger.wantedBytes() - roomBytes(), -unreservedBytes());
     }
 
     /** Returns whether writes that need memory are allowed. */
@@ -222,7 +231,8 @@ public final class ServerMemory {
 
     /** Returns whether all demands have their room. */
     boolean isSatisfied() {
-        return demanded.get() <= roomBytes() && dataBytes() + demandedAsData.get() <= maxBytes;
+        long arrived = arrivedBytes();
+        return demanded.get() - arrived <= roomBytes() && dataBytes() + demandedAsData.get() - arrived <= maxBytes;
     }
 
     /** Returns whether the pool is nearly used up, or a claim waits. Whoever holds passing memory should then give it back soon. */
@@ -295,7 +305,10 @@ public final class ServerMemory {
             if (demanded.getAndAdd(next - bytes) == 0) {
                 satisfiedNanos = System.nanoTime();
             }
-            demandedAsData.addAndGet(isData ? next - bytes : 0);
+            if (isData) {
+                demandedAsData.addAndGet(next - bytes);
+                dataAtDemand = dataBytes();
+            }
             bytes = next;
         }
 

@@ -51,6 +51,18 @@ final class ShardScores {
         }
         isShort = isShortNow;
         lastLookNanos = nowNanos;
+        if (isShort && nowNanos - shortSinceNanos > PATIENCE_NANOS) {
+            scores.values().forEach(ofShare -> giveUpIfSilent(ofShare, nowNanos));
+        }
+    }
+
+    private static void giveUpIfSilent(Map<Scale, Said> ofShare, long nowNanos) {
+        for (Scale scale : Scale.values()) {
+            Said said = ofShare.get(scale);
+            if (said == null || nowNanos - said.nanos > PATIENCE_NANOS) {
+                ofShare.put(scale, new Said(Long.MAX_VALUE, nowNanos));
+            }
+        }
     }
 
     /** Returns null if no shard but {@code except} competes on this scale. */
@@ -58,7 +70,8 @@ final class ShardScores {
         Lowest lowest = null;
         for (Map.Entry<CacheShare, Map<Scale, Said>> entry : scores.entrySet()) {
             CacheShare share = entry.getKey();
-            long worth = worthOf(entry.getValue(), scale);
+            Said said = entry.getValue().get(scale);
+            long worth = said == null ? Long.MIN_VALUE : said.worth;
             if (worth < (lowest == null ? Long.MAX_VALUE : lowest.worth)
                     && !share.equals(except)
                     && share.hasCandidates(scale)) {
@@ -66,17 +79,5 @@ final class ShardScores {
             }
         }
         return lowest;
-    }
-
-    private long worthOf(Map<Scale, Said> ofShare, Scale scale) {
-        Said said = ofShare.get(scale);
-        boolean isOverdue = isShort
-                && lastLookNanos - shortSinceNanos > PATIENCE_NANOS
-                && (said == null || lastLookNanos - said.nanos > PATIENCE_NANOS);
-        if (isOverdue) {
-            said = new Said(Long.MAX_VALUE, lastLookNanos);
-            ofShare.put(scale, said);
-        }
-        return said == null ? Long.MIN_VALUE : said.worth;
     }
 }

@@ -1,6 +1,6 @@
 package io.raftkv.kvserver.shard.upkeep;
 
-import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -12,7 +12,8 @@ import java.util.TreeMap;
  * <p>Threads: the loop of the shard.
  */
 final class ChangeTimes {
-    private static final int MAX_NOTES = 128;
+    /** More than {@link #thin} leaves of ten years. */
+    private static final int MAX_NOTES = 256;
     /** Two notes are at most this part of their age apart. */
     private static final int PRECISION = 4;
 
@@ -22,14 +23,21 @@ final class ChangeTimes {
     void note(long index, long nowMs) {
         timeByIndex.putIfAbsent(index, nowMs);
         if (timeByIndex.size() > MAX_NOTES) {
-            long keptMs = Long.MAX_VALUE / 2;
-            for (Iterator<Long> times = timeByIndex.descendingMap().values().iterator(); times.hasNext(); ) {
-                long timeMs = times.next();
-                if (times.hasNext() && keptMs - timeMs <= (nowMs - timeMs) / PRECISION) {
-                    times.remove();
-                } else {
-                    keptMs = timeMs;
-                }
+            thin(nowMs);
+        }
+    }
+
+    /** Removes each note whose neighbours are close enough to each other. */
+    private void thin(long nowMs) {
+        List<Long> indexes = List.copyOf(timeByIndex.keySet());
+        List<Long> times = List.copyOf(timeByIndex.values());
+        long olderMs = times.get(0);
+        for (int i = 1; i + 1 < times.size(); i++) {
+            long newerMs = times.get(i + 1);
+            if (newerMs - olderMs <= (nowMs - newerMs) / PRECISION) {
+                timeByIndex.remove(indexes.get(i));
+            } else {
+                olderMs = times.get(i);
             }
         }
     }

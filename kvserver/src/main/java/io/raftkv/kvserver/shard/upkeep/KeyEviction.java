@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.shard.upkeep;
 
+import java.util.function.ToLongFunction;
 import io.raftkv.kvserver.apply.Evictions;
 import io.raftkv.kvserver.apply.Evictions.Scale;
 import io.raftkv.kvserver.apply.Evictions.Score;
@@ -163,28 +164,31 @@ public final class KeyEviction implements CacheShare, KeyUsage.Source {
             return;
         }
         measure();
-        Engine engine = state.engine();
         long needed = budget.neededBytes(this, memory.excessBytes());
         long now = group.loop().nowNanos();
         long shared = Math.max(forFollowers, budget.quotaOf(this, needed, now));
         budget.look(shared > 0, now);
-        // Only this shard can shrink to its own limit.
-        long own = engine.bytes() - maxBytes;
-        Victims.Choice choice = shared == 0 && own <= 0
-                ? null
-                : victims.choose(
-                        engine,
-                        usage(),
-                        group.clusterTimeMs(),
-                        own > 0 ? own : shared,
-                        scale -> own > 0 ? Long.MAX_VALUE : budget.barFor(this, scale));
+        long own = state.engine().bytes() - maxBytes;
+        if (own > 0) {
+            // Only this shard can shrink to its own limit.
+            evict(own, scale -> Long.MAX_VALUE, 0);
+        } else if (shared > 0) {
+            evict(shared, scale -> budget.barFor(this, scale), Math.max(needed, forFollowers));
+        }
+    }
+
+    /**
+     * @param bar returns the most that a victim may be worth
+     * @param askedBytes what the other shards should evict, if this one has no such keys
+     */
+    private void evict(long bytes, ToLongFunction<Scale> bar, long askedBytes) {
+        Victims.Choice choice = victims.choose(state.engine(), usage(), group.clusterTimeMs(), bytes, bar);
         if (choice == null) {
             return;
         }
         isWaiting = choice.victims().isEmpty();
-        long asked = isWaiting ? Math.max(needed, forFollowers) : 0;
-        if (budget.comparesShards()) {
-            Score score = new Score(choice.scale(), choice.worth(), asked);
+        if (budget.comparesShards() && choice.scale() != Scale.NONE) {
+            Score score = new Score(choice.scale(), choice.worth(), isWaiting ? askedBytes : 0);
             propose(Evictions.encode(choice.database(), choice.victims(), score));
         } else if (!isWaiting) {
             propose(Evictions.encode(choice.database(), choice.victims()));

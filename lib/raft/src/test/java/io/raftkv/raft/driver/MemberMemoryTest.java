@@ -53,6 +53,17 @@ class MemberMemoryTest {
     }
 
     @Test
+    void theLeaderKnowsOfASingleFullFollower() {
+        assertThat(leader.hasFullMember()).isFalse();
+        nodes.memory.put(2L, MemoryState.FULL);
+        assertThat(write(10)).isTrue();
+        assertThat(leader.hasFullMember()).isTrue();
+        nodes.memory.clear();
+        assertThat(write(10)).isTrue();
+        assertThat(leader.hasFullMember()).isFalse();
+    }
+
+    @Test
     void aSilentFollowerDoesNotCount() {
         nodes.memory.put(2L, MemoryState.FULL);
         assertThat(write(10)).isTrue();
