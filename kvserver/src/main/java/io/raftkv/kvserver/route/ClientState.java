@@ -1,5 +1,7 @@
 package io.raftkv.kvserver.route;
 
+import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.access.User;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.Queued;
@@ -134,8 +136,13 @@ public final class ClientState implements MeasuredClient {
      * Notes a command that may wait for its keys. No other command is executed before it ends.
      *
      * @return the reply for this command
+     * @throws CommandException if there is no memory for it
      */
-    Reply waits(Command command, byte[][] args, Reply reply) {
+    Reply waits(Command command, byte[][] args, ServerMemory memory, Reply reply) throws CommandException {
+        String refusal = reply.keepIn(memory.blockedClients);
+        if (refusal != null) {
+            throw new CommandException("OOM " + refusal);
+        }
         blocking = new Queued(database, command, args);
         Reply result = command.isWrite() ? reply : uncached(command, args, reply);
         return new ForwardedReply(reply) {

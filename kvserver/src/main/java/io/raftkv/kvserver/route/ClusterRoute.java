@@ -83,14 +83,14 @@ public final class ClusterRoute implements Route {
         if (blocking != null && timeoutMs != Command.Timeout.NO_WAIT) {
             Bytes write = command.isWrite() ? CommandEncoder.encode(command, level, args, limits) : null;
             LocalShards.expectValue(command, args, reply);
+            Reply waiting = client.waits(command, args, shards.memory, reply);
             if (replica != null && !replica.leads()) {
-                replicas.await(
-                        client, replica, new Queued(0, command, args), timeoutMs, client.waits(command, args, reply));
+                replicas.await(client, replica, new Queued(0, command, args), timeoutMs, waiting);
                 return;
             }
             BlockingCall call = new BlockingCall(command, blocking, 0, keys, args, level, timeoutMs);
             ShardTask task = ShardTask.blocking(keys[0].hashSlot(), write, command.needsMemory(), call);
-            shards.inOrder(task, client.waits(command, args, reply)).submit();
+            shards.inOrder(task, waiting).submit();
         } else if (command.isWrite()) {
             LocalShards.expectValue(command, args, reply);
             if (replica != null && !replica.leads()) {

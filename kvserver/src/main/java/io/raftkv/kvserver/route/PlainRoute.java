@@ -87,7 +87,7 @@ public final class PlainRoute implements Route {
         if (timeoutMs == Command.Timeout.NO_WAIT) {
             plainOf(client).execute(queued, reply);
         } else {
-            plainOf(client).await(queued, timeoutMs, client.waits(command, queued.args(), reply));
+            plainOf(client).await(queued, timeoutMs, client.waits(command, queued.args(), shards.memory, reply));
         }
     }
 

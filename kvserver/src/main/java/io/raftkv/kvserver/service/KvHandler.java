@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.service;
 
+import io.raftkv.kvserver.shard.delivery.PipelineOrder;
 import io.netty.channel.EventLoop;
 import io.raftkv.access.AccessControl;
 import io.raftkv.access.User;
@@ -222,8 +223,11 @@ public final class KvHandler implements RespHandler {
      */
     @Override
     public void inputEnded(RespConnection connection) {
-        if (ClientState.of(connection).order.isBlocked() || pause.holds(connection)) {
+        PipelineOrder order = ClientState.of(connection).order;
+        if (order.isBlocked() || pause.holds(connection)) {
             connection.close();
+        } else {
+            order.stopWaiting(BlockingCall.TIMED_OUT); // For the commands that have not begun yet.
         }
     }
 

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.service;
 
+import java.io.OutputStream;
 import static io.raftkv.testkit.Patience.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -154,6 +155,37 @@ class BlockingCommandsTest {
         }
         assertThat(call("RPUSH l a")).isEqualTo(RespValue.integer(1));
         assertThat(call("LLEN l")).isEqualTo(RespValue.integer(1));
+    }
+
+    @Test
+    void aClientThatHasGoneBeforeItsCommandBeginsTakesNothing() throws Exception {
+        call("SET s " + "x".repeat(60_000));
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+            // The unread replies pause the connection, so its end arrives before BLPOP is executed.
+            socket.getOutputStream().write(("GET s\r\n".repeat(500) + "BLPOP l 0\r\n").getBytes(StandardCharsets.UTF_8));
+            socket.shutdownOutput();
+            socket.setSoTimeout(30_000);
+            await().until(() -> call("CLIENT LIST").asText().matches("(?s).* omem=[1-9].*"));
+            socket.getInputStream().transferTo(OutputStream.nullOutputStream());
+        }
+        awaitBlocked(0);
+        assertThat(call("RPUSH l a")).isEqualTo(RespValue.integer(1));
+        assertThat(call("LLEN l")).isEqualTo(RespValue.integer(1));
+    }
+
+    @Test
+    void clientsThatWaitForManyKeysLeaveRoomForOtherWork() throws Exception {
+        String large = "BLPOP" + (" {l}" + "k".repeat(500)).repeat(200) + " 0";
+        List<CompletableFuture<RespValue>> clients = new ArrayList<>();
+        while (clients.stream().noneMatch(CompletableFuture::isDone)) {
+            clients.add(send(large));
+            await().pollInterval(Duration.ofMillis(1))
+                    .until(() -> blocked() == clients.size() || clients.get(clients.size() - 1).isDone());
+        }
+        assertThat(clients).hasSizeGreaterThan(20);
+        assertThat(get(clients.get(clients.size() - 1)).errorMessage()).contains("blocked-clients");
+        assertThat(server.memory.ledger().usedByName().get("clients")).isLessThan(1L << 20);
+        assertThat(call("MSET" + (" {l}k " + "v".repeat(500)).repeat(200))).isEqualTo(RespValue.ok());
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.raftkv.resp;
 
+import io.raftkv.ledger.Account;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -81,6 +82,11 @@ public abstract class ForwardedReply implements Reply {
     @Override
     public void atEnd(Runnable task) {
         reply.atEnd(task);
+    }
+
+    @Override
+    public @Nullable String keepIn(Account lasting) {
+        return reply.keepIn(lasting);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.raftkv.resp;
 
+import io.raftkv.ledger.Account;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingReply implements Reply {
     private static final byte[][] NO_ARGS = {};
+    /** {@link #keepIn} never refuses so little. Workers must be able to empty the queues of a full server. */
+    private static final int ALWAYS_KEPT_BYTES = 1024;
 
     /** The next place in the queue. */
     @Nullable
@@ -251,6 +254,20 @@ final class PendingReply implements Reply {
                     earlier.run();
                     task.run();
                 };
+    }
+
+    @Override
+    public @Nullable String keepIn(Account lasting) {
+        long request = bytes - expected;
+        long kept = heap + ReplyMemory.COPIES_OF_DUE * request;
+        if (kept > ALWAYS_KEPT_BYTES && !lasting.hasLastingRoomFor(kept)) {
+            return lasting.refusal(kept);
+        }
+        lasting.add(kept);
+        connection.replies().releaseReserved(this);
+        connection.replies().grow(this, -request);
+        atEnd(() -> lasting.release(kept));
+        return null;
     }
 
     /** The reply was written, or will not be sent. */

@@ -1,5 +1,6 @@
 package io.raftkv.resp;
 
+import io.raftkv.ledger.Account;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -78,6 +79,16 @@ public interface Reply {
      * request that waits for memory may end without any reply. Threads: the connection's loop, before the reply.
      */
     default void atEnd(Runnable task) {}
+
+    /**
+     * Counts the request in another account until it ends, because it may wait for hours. Other requests then do not wait for its memory.
+     * Threads: as {@link #expect}.
+     *
+     * @return null, or why that account has no room for the request
+     */
+    default @Nullable String keepIn(Account lasting) {
+        return null;
+    }
 
     /**
      * Notes which command this is the reply to. A later call replaces the earlier one, as a subcommand does with its

@@ -39,7 +39,7 @@ final class ReplyMemory {
     /** Bytes that a client must read or send to count as active. With less, it could hold its memory for hours. */
     private static final int MIN_PROGRESS_BYTES = 64 * 1024;
     /** A command that waits for its reply has its arguments, and their encoded form. */
-    private static final int COPIES_OF_DUE = 2;
+    static final int COPIES_OF_DUE = 2;
     /** The objects that follow a command to its shard and back. */
     private static final int COMMAND_BYTES = 400;
 

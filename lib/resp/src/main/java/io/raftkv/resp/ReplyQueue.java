@@ -189,10 +189,14 @@ final class ReplyQueue {
 
     /** Releases the memory of a reply that was written or will not be sent. */
     void release(PendingReply reply) {
+        releaseReserved(reply);
+        reply.ended();
+    }
+
+    void releaseReserved(PendingReply reply) {
         if (reply.reserved > 0 || reply.heap > 0) {
             onReleased.accept(reply.reserved);
             reply.released();
         }
-        reply.ended();
     }
 }

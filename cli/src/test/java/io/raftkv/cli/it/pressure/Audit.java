@@ -1,5 +1,6 @@
 package io.raftkv.cli.it.pressure;
 
+import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -33,7 +34,10 @@ final class Audit {
 
         /** The accounts of clients also count reservations, and buffers outside the heap. */
         long surelyInHeap() {
-            return counted() - accounts.getOrDefault("clients", 0L) - accounts.getOrDefault("plain-clients", 0L);
+            return counted()
+                    - Stream.of("clients", "plain-clients", "blocked-clients")
+                            .mapToLong(name -> accounts.getOrDefault(name, 0L))
+                            .sum();
         }
 
         boolean agree() {
