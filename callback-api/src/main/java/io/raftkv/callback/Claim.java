@@ -19,8 +19,8 @@ final class Claim {
 
     /** Completes when the claim is in the queue for the first time. If it holds the role at once, {@link #held} completes before. */
     final CompletableFuture<Void> queued = new CompletableFuture<>();
-    /** Completes with the token when the claim holds the role for the first time. */
-    final CompletableFuture<Long> held = new CompletableFuture<>();
+    /** Completes when the claim holds the role for the first time. */
+    final CompletableFuture<Tenure> held = new CompletableFuture<>();
 
     private final SessionKeeper keeper;
     private final long number;
@@ -31,15 +31,28 @@ final class Claim {
     private @Nullable EventSession joinedIn;
     /** Each request waits for the last one, so that none overtakes another. */
     private CompletableFuture<?> lastRequest = CompletableFuture.completedFuture(null);
+    /** See {@link #askWhetherTaken}. */
+    private @Nullable CompletableFuture<Void> behindOthers;
 
     private volatile @Nullable Grant grant;
     private volatile boolean isRenounced;
 
-    /** @param label describes this client to others */
-    record Role(boolean isElection, String name, String label) {
+    /**
+     * @param label describes this client to others
+     * @param limit the most holders at one time that this claim allows
+     */
+    record Role(boolean isElection, String name, String label, int limit) {
         Role {
             check("the name", name, 1);
             check("the label", label, 0);
+            if (limit < 1) {
+                throw new IllegalArgumentException("a semaphore has " + limit + " permits; allowed: from 1 up");
+            }
+        }
+
+        String[] toArgs() {
+            String kind = isElection ? "ELECTION" : "LOCK";
+            return limit == 1 ? new String[] {kind, name, label} : new String[] {kind, name, label, Integer.toString(limit)};
         }
 
         private static void check(String what, String text, int least) {
@@ -68,6 +81,10 @@ final class Claim {
         return number;
     }
 
+    String name() {
+        return role.name;
+    }
+
     /** Returns null unless this claim is certain to hold its role now. */
     @Nullable
     Tenure tenure() {
@@ -89,17 +106,32 @@ final class Claim {
         }
     }
 
+    /**
+     * Returns a future that completes if the coordinator replies, to a request from now on, that this claim must wait. Silence does not say
+     * so: the claim may have got its role while the lease has lapsed.
+     */
+    CompletableFuture<Void> askWhetherTaken() {
+        CompletableFuture<Void> asking = new CompletableFuture<>();
+        behindOthers = asking;
+        if (joinedIn != null) {
+            join(joinedIn, 0);
+        }
+        return asking;
+    }
+
     private void join(EventSession session, int failures) {
         if (isRenounced || session.hasEnded()) {
             return;
         }
         joinedIn = session;
-        String kind = role.isElection ? "ELECTION" : "LOCK";
-        request(session, "QUEUE.JOIN", kind, role.name, role.label)
+        CompletableFuture<Void> asking = behindOthers;
+        request(session, "QUEUE.JOIN", role.toArgs())
                 .thenAccept(reply -> {
                     List<RespValue> row = reply.asRow(2);
                     if (row.get(1).asLong() != 0) {
                         granted(session, row.get(0).asLong());
+                    } else if (asking != null) {
+                        asking.complete(null);
                     }
                     queued.complete(null);
                 })
@@ -120,7 +152,7 @@ final class Claim {
         return reply;
     }
 
-    /** This claim is the first of its queue. */
+    /** This claim has got its role. */
     void granted(EventSession session, long token) {
         grant = new Grant(session.lease(), token);
         leaseChanged();
@@ -129,7 +161,7 @@ final class Claim {
     void leaseChanged() {
         Tenure now = tenure();
         if (now != null) {
-            held.complete(now.token);
+            held.complete(now);
         }
         onChange.run();
     }
@@ -158,5 +190,6 @@ final class Claim {
         renounce();
         queued.completeExceptionally(SessionKeeper.clientClosed());
         held.completeExceptionally(SessionKeeper.clientClosed());
+        onChange.run();
     }
 }

@@ -20,6 +20,8 @@ public final class CoordinatorException extends RuntimeException {
     public static final String TIMEOUT = "TIMEOUT";
     /** The client was closed before the reply arrived. */
     public static final String CLOSED = "CLOSED";
+    /** A lock was closed, or is no longer certain to be held. */
+    public static final String LOST = "LOST";
     /** The waiting thread was interrupted. */
     public static final String INTERRUPTED = "INTERRUPTED";
     /** The coordinator had no leader until the deadline, for example because a majority of its nodes is missing. */

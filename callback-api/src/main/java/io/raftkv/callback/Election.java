@@ -9,7 +9,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The candidacy of this client in an election, from {@link ServiceClient#elect} until it is closed.
+ * The candidacy of this client in an election, until it is closed. {@link ServiceClient#lead} also runs and stops the work of the leader.
+ * After {@link ServiceClient#elect}, the program does that itself:
  *
  * <pre>{@code
  * try (Election election = service.elect("scheduler", "10.0.0.7:9000")) {
@@ -33,7 +34,8 @@ public final class Election implements AutoCloseable {
     @FunctionalInterface
     public interface Listener {
         /**
-         * This client leads. After a short break of the connection, the token can be the same as before.
+         * This client leads. After a short break of the connection, the token can be the same as before. If this call still runs when the
+         * leadership ends, its thread is interrupted.
          *
          * @param election tells whether it still does
          * @param token see {@link Election#token}
@@ -49,6 +51,7 @@ public final class Election implements AutoCloseable {
     private final Claim.Role role;
     private final Listener listener;
     private final ListenerCalls calls;
+    private final @Nullable LeaderWork work;
     private final SessionKeeper.Dependent ending = this::stop;
 
     /** Guards the next two fields, and is notified when the leadership may have changed. */
@@ -57,15 +60,25 @@ public final class Election implements AutoCloseable {
     private volatile Claim claim;
     private boolean isClosed;
 
-    /** What the listener was told last. Belongs to {@link #calls}. */
-    private Claim.@Nullable Tenure reported;
+    /** The leadership that the listener was told, or null. Only {@link #calls} changes it. */
+    private volatile @Nullable Reported reported;
 
-    Election(SessionKeeper keeper, Claims claims, Claim.Role role, Listener listener, Executor executor) {
+    private record Reported(Claim.Tenure tenure, Interruption interruption) {}
+
+    /** @param runner null if the leader has no work that the library runs */
+    Election(
+            SessionKeeper keeper,
+            Claims claims,
+            Claim.Role role,
+            Listener listener,
+            Executor executor,
+            LeaderWork.@Nullable Runner runner) {
         this.keeper = keeper;
         this.claims = claims;
         this.role = role;
         this.listener = listener;
         calls = new ListenerCalls(executor, this::nextCall);
+        work = runner == null ? null : new LeaderWork(this::tenure, this::resign, keeper, runner);
         claim = claims.create(role, this::changed);
     }
 
@@ -83,6 +96,10 @@ public final class Election implements AutoCloseable {
      */
     public boolean isLeader() {
         return claim.tenure() != null;
+    }
+
+    private Claim.@Nullable Tenure tenure() {
+        return claim.tenure();
     }
 
     /** Returns the fencing token while this client leads. It is larger than those of all earlier leaders of this election. See {@link Slots#fencedBy}. */
@@ -103,6 +120,9 @@ public final class Election implements AutoCloseable {
 
     /** Waits until this client leads. Returns false after the time-out, or if the election or its client is closed. */
     public boolean awaitLeadership(Duration timeout) throws InterruptedException {
+        if (Thread.interrupted()) {
+            throw new InterruptedException();
+        }
         long limitNanos = TimeUnit.NANOSECONDS.convert(timeout);
         long startNanos = System.nanoTime();
         synchronized (changes) {
@@ -121,17 +141,28 @@ public final class Election implements AutoCloseable {
         synchronized (changes) {
             changes.notifyAll();
         }
-        return calls.wake();
+        CompletableFuture<Void> called = calls.wake(); // First: from then on, no call begins for a leadership that has ended.
+        Reported last = reported;
+        if (last != null && !last.tenure.equals(tenure())) {
+            last.interruption.request();
+        }
+        return CompletableFuture.allOf(called, followWork());
+    }
+
+    private CompletableFuture<Void> followWork() {
+        return work == null ? CompletableFuture.completedFuture(null) : work.follow();
     }
 
     private @Nullable Runnable nextCall() {
-        Claim.Tenure now = claim.tenure();
-        if (reported != null && !reported.equals(now)) {
+        Claim.Tenure now = tenure();
+        Reported last = reported;
+        if (last != null && !last.tenure.equals(now)) {
             reported = null;
             return listener::onRevoked;
-        } else if (reported == null && now != null) {
-            reported = now;
-            return () -> listener.onElected(this, now.token());
+        } else if (last == null && now != null) {
+            Interruption interruption = new Interruption();
+            reported = new Reported(now, interruption);
+            return () -> interruption.run(() -> listener.onElected(this, now.token()));
         }
         return null;
     }
@@ -143,7 +174,8 @@ public final class Election implements AutoCloseable {
 
     /**
      * Ends the candidacy. {@link #isLeader} turns false at once. The successor leads when {@link Listener#onRevoked} has returned, or after
-     * the time for a request. This method waits for that, unless a listener calls it.
+     * the time for a request. It never leads before the {@link Work} has returned. This method waits for the time of a request at most, and
+     * not at all if a listener or the work calls it.
      */
     @Override
     public void close() {
@@ -163,16 +195,20 @@ public final class Election implements AutoCloseable {
         // No caller gets a refusal of the new claim, so it is repeated.
         next.queued.complete(null);
         CompletableFuture<Void> told = changed();
-        CompletableFuture<Void> left = keeper.onLoop(() -> keeper.atMost(told)).thenCompose(nothing -> {
-            CompletableFuture<Void> leaving = claims.withdraw(old);
-            if (next == old) {
-                keeper.remove(ending);
-            } else {
-                claims.start(next);
-            }
-            return leaving;
-        });
+        CompletableFuture<Void> left = followWork()
+                .thenCompose(nothing -> keeper.onLoop(() -> keeper.atMost(told)))
+                .thenCompose(nothing -> replace(old, next));
         keeper.awaitRelease(told, left);
+    }
+
+    private CompletableFuture<Void> replace(Claim old, Claim next) {
+        CompletableFuture<Void> leaving = claims.withdraw(old);
+        if (next == old) {
+            keeper.remove(ending);
+        } else {
+            claims.start(next);
+        }
+        return leaving;
     }
 
     private CompletableFuture<Void> stop() {

@@ -1,10 +1,16 @@
 package io.raftkv.callback;
 
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.List;
+import java.util.ArrayList;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A lock that this client has received from {@link ServiceClient#lock}.
+ * A lock that this client has received from {@link ServiceClient#lock}, or a permit from {@link ServiceClient#acquire}.
  *
  * <pre>{@code
  * try (FencedLock lock = service.lock("invoice-7")) {
@@ -15,24 +21,74 @@ import java.util.concurrent.CompletableFuture;
  * <p>The lock is lost with the session, and does not return. A process can stand still between {@link #isHeld} and its next step, so only
  * the token keeps it from acting late.
  *
- * <p>Threads: any. The lock belongs to this object and not to a thread, so it is not reentrant.
+ * <p>Threads: any. The lock belongs to this object and not to a thread, so it is not reentrant. {@link ReentrantFencedLock} is.
  */
 public final class FencedLock implements AutoCloseable {
     private final SessionKeeper keeper;
     private final Claims claims;
     private final Claim claim;
-    private final long token;
+    private final Loss loss;
 
-    FencedLock(SessionKeeper keeper, Claims claims, Claim claim, long token) {
+    /** The calls of {@link #run}. Guarded by itself. */
+    private final List<Run> runs = new ArrayList<>();
+
+    private record Run(Claim.Tenure tenure, Interruption interruption, CompletableFuture<Void> ended) {}
+
+    FencedLock(SessionKeeper keeper, Claims claims, Claim.Role role, Executor executor) {
         this.keeper = keeper;
         this.claims = claims;
-        this.claim = claim;
-        this.token = token;
+        this.loss = new Loss(executor);
+        this.claim = claims.create(role, this::changed);
     }
 
-    /** Returns the fencing token. It is larger than those of all earlier holders of this lock. See {@link Slots#fencedBy}. */
+    Claim claim() {
+        return claim;
+    }
+
+    /**
+     * Waits for the lock. Returns false if others had it at the end of the time; then, and after an exception, the claim is withdrawn.
+     *
+     * @param requestNanos how long to wait for a reply
+     */
+    boolean take(long limitNanos, long requestNanos) throws InterruptedException {
+        long startNanos = System.nanoTime();
+        boolean isTaken = false;
+        try {
+            CompletableFuture<Void> mustWait = limitNanos <= 0 ? keeper.onLoop(claim::askWhetherTaken) : null;
+            if (!completes(claims.start(claim), Math.max(limitNanos, requestNanos))) {
+                throw SessionKeeper.noReply("QUEUE.JOIN");
+            }
+            if (mustWait == null && !completes(claim.held, limitNanos - (System.nanoTime() - startNanos))) {
+                mustWait = keeper.onLoop(claim::askWhetherTaken);
+            }
+            if (mustWait != null && !completes(CompletableFuture.anyOf(claim.held, mustWait), requestNanos)) {
+                throw SessionKeeper.noReply("QUEUE.JOIN");
+            }
+            isTaken = completes(claim.held, 0);
+            return isTaken;
+        } finally {
+            if (!isTaken) {
+                claims.withdraw(claim);
+            }
+        }
+    }
+
+    private static boolean completes(CompletableFuture<?> future, long nanos) throws InterruptedException {
+        try {
+            future.get(nanos, TimeUnit.NANOSECONDS);
+            return true;
+        } catch (TimeoutException e) {
+            return false;
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof CoordinatorException known
+                    ? known.here()
+                    : new IllegalStateException("the wait for a lock failed", e.getCause());
+        }
+    }
+
+    /** Returns the fencing token. It is larger than those of all who asked for this lock earlier. See {@link Slots#fencedBy}. */
     public long token() {
-        return token;
+        return claim.held.join().token();
     }
 
     /**
@@ -48,9 +104,80 @@ public final class FencedLock implements AutoCloseable {
         return claim.remaining();
     }
 
+    /**
+     * Returns a future that completes when {@link #isHeld} first turns false, on a thread for listeners. It fails if this lock is closed
+     * before.
+     */
+    public CompletableFuture<Void> lost() {
+        return loss.future();
+    }
+
+    /** Calls a listener once, when {@link #lost} completes. What it throws is logged. */
+    public void onLost(Runnable listener) {
+        loss.listen(listener);
+    }
+
+    /**
+     * Does work on this thread, and interrupts it when {@link #isHeld} turns false. If another thread closes this lock or its client
+     * meanwhile, the next holder waits until the work has returned.
+     *
+     * @throws CoordinatorException with the code LOST if the lock was not certain all the time. What the work threw then is suppressed in it
+     */
+    public <E extends Exception> void run(Work<E> work) throws E, InterruptedException {
+        Run run;
+        synchronized (runs) {
+            Claim.Tenure now = claim.tenure();
+            if (now == null) {
+                throw notHeld();
+            }
+            run = new Run(now, new Interruption(), keeper.workBegins());
+            runs.add(run);
+        }
+        try {
+            ListenerCalls.<E>asListener(() -> run.interruption.run(work, token()));
+        } catch (Exception e) {
+            if (run.tenure.equals(claim.tenure())) {
+                throw e;
+            }
+            CoordinatorException lost = notHeld();
+            lost.addSuppressed(e);
+            throw lost;
+        } finally {
+            synchronized (runs) {
+                runs.remove(run);
+            }
+            run.ended.complete(null);
+        }
+        if (!run.tenure.equals(claim.tenure())) {
+            throw notHeld();
+        }
+    }
+
+    CoordinatorException notHeld() {
+        return new CoordinatorException(
+                CoordinatorException.LOST,
+                "the lock " + claim.name() + " was closed, or may be lost; close it, and take it again",
+                false);
+    }
+
+    /** Returns a future that completes when the work that runs now has ended. */
+    private CompletableFuture<Void> changed() {
+        Claim.Tenure now = claim.tenure();
+        if (claim.held.isDone() && !claim.held.isCompletedExceptionally() && !claim.held.join().equals(now)) {
+            loss.report();
+        }
+        synchronized (runs) {
+            runs.stream().filter(run -> !run.tenure.equals(claim.tenure())).forEach(run -> run.interruption.request());
+            return CompletableFuture.allOf(runs.stream().map(Run::ended).toArray(CompletableFuture<?>[]::new));
+        }
+    }
+
     /** Releases the lock. If the coordinator does not reply within the session's time-out, the release continues in the background. */
     @Override
     public void close() {
-        keeper.awaitRelease(CompletableFuture.completedFuture(null), claims.withdraw(claim));
+        loss.cancel();
+        claim.renounce();
+        CompletableFuture<Void> stopped = changed();
+        keeper.awaitRelease(stopped, stopped.thenCompose(nothing -> claims.withdraw(claim)));
     }
 }

@@ -61,7 +61,7 @@ final class ListFollower<K extends Comparable<K>, T> implements LiveList<T>, Ses
     @SuppressWarnings("ReferenceEquality") // Each request has its own map. A later request replaces an earlier one.
     private void request(EventSession session, Map<K, ListKind.Update<K, T>> updates, int failures) {
         keeper.send(session, "SESSION.WATCH", kind.name())
-                .thenCompose(watched -> keeper.send(session, kind.command(), keeper.service()))
+                .thenCompose(watched -> keeper.send(session, kind.request(keeper.service())))
                 .thenAccept(reply -> {
                     if (early == updates) {
                         replace(reply.asRow(2), updates.values());

@@ -1,5 +1,6 @@
 package io.raftkv.callback;
 
+import java.util.stream.Stream;
 import io.raftkv.resp.RespValue;
 import java.util.List;
 import java.util.function.Function;
@@ -9,17 +10,20 @@ import org.jspecify.annotations.Nullable;
  * How to read one of the lists of a service, and the events that change it.
  *
  * @param name for {@code SESSION.WATCH}
+ * @param options of the command, after the service
  * @param command returns the number of the last event, and the rows
  * @param <K> identifies an item
  */
 record ListKind<K extends Comparable<K>, T>(
-        String name, String command, Function<RespValue, T> row, Function<T, K> key, EventReader<K, T> events) {
+        String name, String command, List<String> options, Function<RespValue, T> row, Function<T, K> key, EventReader<K, T> events) {
     static final ListKind<String, String> MEMBERS =
-            new ListKind<>("MEMBERS", "MEMBER.LIST", RespValue::asText, address -> address, ListKind::member);
+            new ListKind<>("MEMBERS", "MEMBER.LIST", List.of(), RespValue::asText, address -> address, ListKind::member);
+    static final ListKind<String, Instance> INSTANCES = new ListKind<>(
+            "MEMBERS", "MEMBER.LIST", List.of("WITHDATA"), ListKind::instanceOf, Instance::address, ListKind::instance);
     static final ListKind<Integer, Slot> SLOTS =
-            new ListKind<>("SLOTS", "SLOT.LIST", Slot::of, Slot::index, ListKind::slot);
+            new ListKind<>("SLOTS", "SLOT.LIST", List.of(), Slot::of, Slot::index, ListKind::slot);
     static final ListKind<String, Holder> LEADERS =
-            new ListKind<>("LEADERS", "LEADER.LIST", Holder::of, Holder::name, ListKind::leader);
+            new ListKind<>("LEADERS", "LEADER.LIST", List.of(), Holder::of, Holder::name, ListKind::leader);
 
     /** @param item null if it is gone */
     record Update<K, T>(long seq, K key, @Nullable T item) {}
@@ -28,6 +32,25 @@ record ListKind<K extends Comparable<K>, T>(
         /** Returns null if the event does not concern the list. */
         @Nullable
         Update<K, T> read(long seq, String kind, List<RespValue> args);
+    }
+
+    /** Returns the command that reads the list. */
+    String[] request(String service) {
+        return Stream.concat(Stream.of(command, service), options.stream()).toArray(String[]::new);
+    }
+
+    private static Instance instanceOf(RespValue reply) {
+        List<RespValue> row = reply.asRow(2);
+        return new Instance(row.get(0).asText(), row.get(1).asText());
+    }
+
+    private static @Nullable Update<String, Instance> instance(long seq, String kind, List<RespValue> args) {
+        Update<String, String> member = member(seq, kind, args);
+        if (member == null) {
+            return null;
+        }
+        String data = args.size() > 2 ? args.get(2).asText() : "";
+        return new Update<>(seq, member.key, member.item == null ? null : new Instance(member.key, data));
     }
 
     private static @Nullable Update<String, String> member(long seq, String kind, List<RespValue> args) {

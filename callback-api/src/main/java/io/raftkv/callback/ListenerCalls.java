@@ -62,7 +62,7 @@ final class ListenerCalls {
 
     private void continueLater(CompletableFuture<Void> done) {
         try {
-            executor.execute(() -> call(done));
+            executor.execute(() -> callAll(done));
         } catch (RejectedExecutionException e) {
             log.error("the executor refuses to call a listener; shut it down only after the client is closed", e);
             synchronized (this) {
@@ -72,21 +72,39 @@ final class ListenerCalls {
         }
     }
 
-    private void call(CompletableFuture<Void> done) {
+    private void callAll(CompletableFuture<Void> done) {
         for (Runnable due = take(); due != null; due = take()) {
-            inListener.set(true);
-            try {
-                due.run();
-            } catch (Throwable e) { // Also checked exceptions of other languages, and failed assertions.
-                log.error("a listener threw an exception; its next call follows", e);
-            } finally {
-                inListener.remove();
-            }
-            if (Thread.interrupted()) {
-                log.debug("a listener left its thread interrupted; the next call must not fail because of that");
-            }
+            call(due);
         }
         done.complete(null);
+    }
+
+    /** Calls a listener on this thread, and logs what it throws. */
+    static void call(Runnable listener) {
+        try {
+            asListener(listener::run);
+        } catch (Throwable e) { // Also checked exceptions of other languages, and failed assertions.
+            log.error("a listener threw an exception; its next call follows", e);
+        }
+        if (Thread.interrupted()) {
+            log.debug("a listener left its thread interrupted; the next call must not fail because of that");
+        }
+    }
+
+    /** Code of the program. */
+    interface Call<E extends Exception> {
+        void run() throws E, InterruptedException;
+    }
+
+    /** Runs code for which {@link #isCaller} is true. */
+    static <E extends Exception> void asListener(Call<E> call) throws E, InterruptedException {
+        boolean wasListener = isCaller();
+        inListener.set(true);
+        try {
+            call.run();
+        } finally {
+            inListener.set(wasListener);
+        }
     }
 
     private synchronized @Nullable Runnable take() {

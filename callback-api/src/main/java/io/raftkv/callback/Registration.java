@@ -1,5 +1,7 @@
 package io.raftkv.callback;
 
+import java.util.List;
+import java.util.ArrayList;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -13,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Registration implements AutoCloseable {
     private static final int MAX_ADDRESS_BYTES = 256;
+    private static final int MAX_DATA_BYTES = 4 * 1024;
 
     private final SessionKeeper keeper;
     private final int index;
@@ -22,11 +25,23 @@ public final class Registration implements AutoCloseable {
     /** Completes when no request of this registration can follow any more. */
     private final CompletableFuture<Void> left = new CompletableFuture<>();
 
-    Registration(SessionKeeper keeper, int index, String address) {
+    private volatile String data;
+
+    Registration(SessionKeeper keeper, int index, String address, String data) {
         check(index, address);
+        this.data = checked(data);
         this.keeper = keeper;
         this.index = index;
         this.address = address;
+    }
+
+    private static String checked(String data) {
+        int bytes = data.getBytes(StandardCharsets.UTF_8).length;
+        if (bytes > MAX_DATA_BYTES) {
+            throw new IllegalArgumentException(
+                    "the data have " + bytes + " bytes in UTF-8; allowed: up to " + MAX_DATA_BYTES);
+        }
+        return data;
     }
 
     static boolean isAddress(String text) {
@@ -67,6 +82,31 @@ public final class Registration implements AutoCloseable {
         return address;
     }
 
+    /**
+     * Replaces the data of this member, see {@link ServiceClient#register(String, String)}. After a {@link CoordinatorException}, it has the
+     * old ones again.
+     *
+     * @throws IllegalStateException if this registration is closed
+     */
+    public synchronized void update(String newData) {
+        String old = data;
+        checked(newData);
+        if (isClosed.get()) {
+            throw new IllegalStateException("the registration of " + address + " is closed");
+        }
+        keeper.confirm("MEMBER.JOIN", () -> send(newData), () -> send(old).complete(null));
+    }
+
+    /** Completes when the coordinator has the data. If the future has completed before, a refusal is repeated. */
+    private CompletableFuture<Void> send(String next) {
+        CompletableFuture<Void> sent = new CompletableFuture<>();
+        keeper.execute(() -> {
+            data = next;
+            member.joinAgain(sent);
+        });
+        return sent;
+    }
+
     /** Leaves the service. If the coordinator does not reply within the session's time-out, this continues in the background. */
     @Override
     public void close() {
@@ -78,7 +118,8 @@ public final class Registration implements AutoCloseable {
 
     /** Threads: the client's event loop. */
     private final class Member implements SessionKeeper.Dependent {
-        final CompletableFuture<Void> joined = new CompletableFuture<>();
+        /** Completes when the coordinator has this member with its present data. */
+        CompletableFuture<Void> joined = new CompletableFuture<>();
         /** Each request waits for the last one, so that none overtakes another. */
         CompletableFuture<?> requests = CompletableFuture.completedFuture(null);
 
@@ -96,14 +137,28 @@ public final class Registration implements AutoCloseable {
             if (isClosed.get()) {
                 return;
             }
-            request(session, "MEMBER.JOIN", Long.toString(session.id()), Integer.toString(index), address)
-                    .whenComplete((reply, failure) -> {
-                        if (failure == null) {
-                            joined.complete(null);
-                        } else {
-                            keeper.failed("register", failure, joined, failures, () -> join(session, failures + 1));
-                        }
-                    });
+            CompletableFuture<Void> awaited = joined;
+            List<String> command =
+                    new ArrayList<>(List.of("MEMBER.JOIN", Long.toString(session.id()), Integer.toString(index), address));
+            if (!data.isEmpty()) {
+                command.add(data);
+            }
+            request(session, command.toArray(String[]::new)).whenComplete((reply, failure) -> {
+                if (failure == null) {
+                    awaited.complete(null);
+                } else {
+                    keeper.failed("register", failure, awaited, failures, () -> join(session, failures + 1));
+                }
+            });
+        }
+
+        void joinAgain(CompletableFuture<Void> awaited) {
+            joined = awaited;
+            if (keeper.closed().isDone()) {
+                stop();
+            } else if (joinedIn != null) {
+                join(joinedIn, 0);
+            }
         }
 
         private CompletableFuture<?> request(EventSession session, String... args) {

@@ -1,17 +1,17 @@
 package io.raftkv.callback;
 
+import io.raftkv.resp.RespValue;
+import java.util.stream.Stream;
+import java.util.List;
 import io.netty.channel.EventLoopGroup;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,16 +21,14 @@ import org.jspecify.annotations.Nullable;
  * try (ServiceClient service = ServiceClient.connect("billing")) {
  *     service.register("10.0.0.7:9000");
  *     LiveList<String> members = service.watchMembers();
- *     Election election = service.elect("scheduler", "10.0.0.7:9000");
- *     while (election.awaitLeadership()) {
- *         assignJobs(members.get());
- *     }
+ *     service.lead("scheduler", "10.0.0.7:9000", token -> assignJobs(members.get()));
+ *     serveRequests();
  * }
  * }</pre>
  *
  * <p>All of these share one connection and one session. If the session is lost, the client opens a new one. Its registration, elections and
  * lists return by themselves; its locks and owned slots do not. It shares members and slots with the {@link RaftClient}s of the service. The
- * cluster needs feature level 4.
+ * cluster needs feature level 4; for semaphores, read locks, periods and the data of members, level 5.
  *
  * <p>A method that starts something returns when the coordinator has confirmed it. After 10 seconds ({@link
  * ClientConfig#requestTimeoutMs()}), or after a refusal, it takes it back and throws a {@link CoordinatorException}.
@@ -38,10 +36,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: any. Each listener gets one call at a time, and different listeners run independently. What a listener throws is logged.
  */
 public final class ServiceClient implements AutoCloseable {
+    /** The leader of a job asks this often how long its period lasts, because clocks drift. */
+    private static final int MAX_SLEEP_MS = 60_000;
+
+    private static final int MAX_PERIOD_DAYS = 36_500;
+
     private final CoordinatorClient coordinator;
     private final Executor executor;
     private final SessionKeeper keeper;
     private final Claims claims;
+    private final ReentrantFencedLock.Holds holds = new ReentrantFencedLock.Holds(this::tryAcquire);
     private @Nullable Registration registration;
 
     ServiceClient(CoordinatorClient coordinator, Executor executor) {
@@ -78,8 +82,14 @@ public final class ServiceClient implements AutoCloseable {
     }
 
     private ServiceClient connected() {
-        await("SESSION.OPEN", this::open, this::close);
-        return this;
+        try {
+            coordinator.checkMayBlock("SESSION.OPEN");
+            coordinator.await(open(), "SESSION.OPEN");
+            return this;
+        } catch (RuntimeException e) {
+            close();
+            throw e;
+        }
     }
 
     CompletableFuture<Void> open() {
@@ -102,14 +112,26 @@ public final class ServiceClient implements AutoCloseable {
      * @throws IllegalStateException if this client has a registration that is not closed
      */
     public Registration register(int index, String address) {
-        Registration made = new Registration(keeper, index, address);
+        return register(new Registration(keeper, index, address, ""));
+    }
+
+    /**
+     * Like {@link #register(String)}, with data for {@link #watchInstances}. Of several sessions with one address, the newest counts.
+     *
+     * @param data any text, such as JSON with a version and a zone; up to 4 KiB of UTF-8
+     */
+    public Registration register(String address, String data) {
+        return register(new Registration(keeper, 0, address, data));
+    }
+
+    private Registration register(Registration made) {
         coordinator.checkMayBlock("register");
         CompletableFuture<Void> joined;
         synchronized (this) {
             joined = made.startAfter(registration);
             registration = made;
         }
-        await("MEMBER.JOIN", () -> inTime(joined, "MEMBER.JOIN"), made::close);
+        keeper.confirm("MEMBER.JOIN", () -> joined, made::close);
         return made;
     }
 
@@ -121,6 +143,29 @@ public final class ServiceClient implements AutoCloseable {
     /** Returns a live list of the addresses of all members, which reports to a listener. */
     public LiveList<String> watchMembers(LiveList.Listener<String> listener) {
         return watch(ListKind.MEMBERS, listener);
+    }
+
+    /**
+     * Returns a live list of the members of any service with their data, which reports to a listener. The list of another service has a
+     * connection and a session of its own, until the list or this client is closed.
+     */
+    public LiveList<Instance> watchInstances(String service, LiveList.Listener<Instance> listener) {
+        if (service.equals(keeper.service())) {
+            return watch(ListKind.INSTANCES, listener);
+        }
+        coordinator.checkMayBlock("watchInstances");
+        Surroundings sameLoop = Surroundings.real(coordinator.requests().engine().loop());
+        ServiceClient other =
+                new ServiceClient(CoordinatorClient.open(coordinator.config().withService(service), sameLoop), executor);
+        try {
+            ForeignList<Instance> list =
+                    new ForeignList<>(keeper, other, other.connected().watch(ListKind.INSTANCES, listener));
+            keeper.execute(() -> keeper.add(list));
+            return list;
+        } catch (RuntimeException e) {
+            other.close();
+            throw e;
+        }
     }
 
     /** Returns a live list of the slots that have a text, which reports to a listener. */
@@ -136,7 +181,7 @@ public final class ServiceClient implements AutoCloseable {
     private <K extends Comparable<K>, T> LiveList<T> watch(ListKind<K, T> kind, LiveList.Listener<T> listener) {
         ListFollower<K, T> list =
                 new ListFollower<>(keeper, kind, Objects.requireNonNull(listener, "listener"), executor);
-        await(kind.command(), () -> inTime(list.start(), kind.command()), list::close);
+        keeper.confirm(kind.command(), list::start, list::close);
         return list;
     }
 
@@ -153,10 +198,74 @@ public final class ServiceClient implements AutoCloseable {
      * @param label what others see while this client leads, for example its address; up to 256 bytes
      */
     public Election elect(String name, String label, Election.Listener listener) {
-        Claim.Role role = new Claim.Role(true, name, label);
-        Election election = new Election(keeper, claims, role, Objects.requireNonNull(listener, "listener"), executor);
-        await("QUEUE.JOIN", () -> inTime(election.start(), "QUEUE.JOIN"), election::close);
+        return stand(name, label, Objects.requireNonNull(listener, "listener"), null);
+    }
+
+    /**
+     * Stands in an election as {@link #elect(String, String)} does, and runs work again and again while this client leads, on a thread of its
+     * own. If the work throws, that is logged, and after a second this client resigns and stands again.
+     */
+    public Election lead(String name, String label, Work<?> work) {
+        Objects.requireNonNull(work, "work");
+        return stand(name, label, (election, token) -> {}, LeaderWork.onThreads(name, work));
+    }
+
+    private Election stand(String name, String label, Election.Listener listener, LeaderWork.@Nullable Runner runner) {
+        Election election = new Election(keeper, claims, new Claim.Role(true, name, label, 1), listener, executor, runner);
+        keeper.confirm("QUEUE.JOIN", election::start, election::close);
         return election;
+    }
+
+    /**
+     * Runs a job once in each period, on one of all clients that call this method with its name, until the result is closed. The job is the
+     * {@linkplain #lead work} of an election, so two runs never overlap.
+     *
+     * <p>Periods follow the clock of the coordinator, and end at multiples of their length since 1970: those of a day at midnight UTC. A run
+     * counts when it begins, so one that fails or is interrupted is not repeated. Periods without a client are not made up for.
+     *
+     * @param period from 1 ms up
+     */
+    public Election every(String name, Duration period, Work<?> job) {
+        Objects.requireNonNull(job, "job");
+        String ms = checkedMs(period);
+        return lead(name, label(), token -> {
+            List<Long> reply = beginPeriod(name, ms, "ALIGNED");
+            if (reply.get(0) != 0) {
+                job.run(token);
+            } else {
+                TimeUnit.MILLISECONDS.sleep(Math.min(reply.get(1), MAX_SLEEP_MS));
+            }
+        });
+    }
+
+    /**
+     * Begins a period now, unless the last one with this name still lasts. It outlives the session. With a lock, this lets schedulers such
+     * as cron start a job on all machines, of which one runs it.
+     *
+     * @param length from 1 ms up
+     * @return whether this call has begun a period
+     */
+    public boolean beginPeriod(String name, Duration length) {
+        return beginPeriod(name, checkedMs(length)).get(0) != 0;
+    }
+
+    /** Returns 1 if the period has begun, and the ms until its end. */
+    private List<Long> beginPeriod(String... args) {
+        String[] command = Stream.concat(Stream.of("PERIOD.BEGIN", keeper.service()), Stream.of(args))
+                .toArray(String[]::new);
+        return coordinator.ask(reply -> reply.asRow(2).stream().map(RespValue::asLong).toList(), command);
+    }
+
+    private static String checkedMs(Duration period) {
+        if (period.compareTo(Duration.ofMillis(1)) < 0 || period.toDays() > MAX_PERIOD_DAYS) {
+            throw new IllegalArgumentException("the period is " + period + "; allowed: 1 ms to 100 years");
+        }
+        return Long.toString(period.toMillis());
+    }
+
+    /** Returns the candidates of an election in their order. The first one leads. The read is linearizable. */
+    public List<Holder> candidates(String election) {
+        return coordinator.ask(reply -> reply.asList(Holder::of), "QUEUE.LIST", keeper.service(), "ELECTION", election);
     }
 
     /** Returns the leader of an election, if it has one. The read is linearizable. */
@@ -182,9 +291,8 @@ public final class ServiceClient implements AutoCloseable {
      * Waits for a lock as {@link #lock} does, for a limited time.
      *
      * @param timeout with zero, the lock is taken only if it is free
-     * @return nothing if another caller had the lock all the time
-     * @throws CoordinatorException also if the coordinator has not replied, after the time for a request or after {@code timeout} if that is
-     *     longer
+     * @return nothing if the coordinator has confirmed that another caller still has the lock
+     * @throws CoordinatorException also if the coordinator has not replied within the time for a request after {@code timeout}
      */
     public Optional<FencedLock> tryLock(String name, Duration timeout) throws InterruptedException {
         return tryLock(name, label(), timeout);
@@ -196,43 +304,42 @@ public final class ServiceClient implements AutoCloseable {
      * @param label what operators see while this client holds the lock; up to 256 bytes. Default: the registered address
      */
     public Optional<FencedLock> tryLock(String name, String label, Duration timeout) throws InterruptedException {
+        return take(new Claim.Role(false, name, label, 1), timeout);
+    }
+
+    /**
+     * Waits for a permit of a semaphore as {@link #lock} does. A semaphore is a lock that several callers hold at one time.
+     *
+     * @param permits the most holders. If callers name different numbers, the lowest one among the holders and the next caller counts
+     */
+    public FencedLock acquire(String name, int permits) throws InterruptedException {
+        return tryAcquire(name, permits, ChronoUnit.FOREVER.getDuration()).orElseThrow();
+    }
+
+    /** Like {@link #acquire}, for a limited time. See {@link #tryLock(String, Duration)}. */
+    public Optional<FencedLock> tryAcquire(String name, int permits, Duration timeout) throws InterruptedException {
+        return take(new Claim.Role(false, name, label(), permits), timeout);
+    }
+
+    private Optional<FencedLock> take(Claim.Role role, Duration timeout) throws InterruptedException {
         coordinator.checkMayBlock("lock");
-        long limitNanos = TimeUnit.NANOSECONDS.convert(timeout);
-        long startNanos = System.nanoTime();
-        Claim claim = claims.create(new Claim.Role(false, name, label), () -> {});
-        FencedLock lock = null;
-        try {
-            long requestNanos =
-                    TimeUnit.MILLISECONDS.toNanos(coordinator.config().requestTimeoutMs());
-            if (!completes(claims.start(claim), Math.max(limitNanos, requestNanos))) {
-                throw noReply("QUEUE.JOIN");
-            }
-            if (completes(claim.held, Math.max(0, limitNanos) - (System.nanoTime() - startNanos))) {
-                lock = new FencedLock(keeper, claims, claim, claim.held.join());
-            }
-            return Optional.ofNullable(lock);
-        } finally {
-            if (lock == null) {
-                claims.withdraw(claim);
-            }
-        }
+        FencedLock lock = new FencedLock(keeper, claims, role, executor);
+        long requestNanos = TimeUnit.MILLISECONDS.toNanos(coordinator.config().requestTimeoutMs());
+        return lock.take(TimeUnit.NANOSECONDS.convert(timeout), requestNanos) ? Optional.of(lock) : Optional.empty();
+    }
+
+    /** Returns the lock of {@link #lock} as one that belongs to a thread. It is not taken yet. */
+    public ReentrantFencedLock reentrantLock(String name) {
+        return new ReentrantFencedLock(holds, name, false);
+    }
+
+    /** Returns a lock for readers, and {@link #reentrantLock} for writers. Neither is taken yet. */
+    public FencedReadWriteLock readWriteLock(String name) {
+        return new FencedReadWriteLock(new ReentrantFencedLock(holds, name, true), reentrantLock(name));
     }
 
     private synchronized String label() {
         return registration == null ? "" : registration.address();
-    }
-
-    private static boolean completes(CompletableFuture<?> future, long nanos) throws InterruptedException {
-        try {
-            future.get(nanos, TimeUnit.NANOSECONDS);
-            return true;
-        } catch (TimeoutException e) {
-            return false;
-        } catch (ExecutionException e) {
-            throw e.getCause() instanceof CoordinatorException known
-                    ? known.here()
-                    : new IllegalStateException("the wait for a lock failed", e.getCause());
-        }
     }
 
     /** Returns the slots of the service. */
@@ -270,31 +377,10 @@ public final class ServiceClient implements AutoCloseable {
         return claims;
     }
 
-    private CompletableFuture<Void> inTime(CompletableFuture<Void> started, String command) {
-        return keeper.onLoop(() -> keeper.atMost(started))
-                .thenCompose(nothing -> started.isDone() ? started : CompletableFuture.failedFuture(noReply(command)));
-    }
-
-    private CoordinatorException noReply(String command) {
-        return new CoordinatorException(
-                CoordinatorException.TIMEOUT,
-                "no reply to " + command + " in time; a majority of the coordinator's nodes may be out of reach",
-                false);
-    }
-
-    private void await(String command, Supplier<CompletableFuture<Void>> start, Runnable undo) {
-        try {
-            coordinator.checkMayBlock(command);
-            coordinator.await(start.get(), command);
-        } catch (RuntimeException e) {
-            undo.run();
-            throw e;
-        }
-    }
-
     /**
      * Ends the session with all that it has. Elections end as by {@link Election#close}. Callers that wait for a lock fail with the code
-     * CLOSED. This method waits for running listeners and for the coordinator, unless a listener calls it.
+     * CLOSED. This method waits for running listeners and work, and for the coordinator, unless they call it. The session stays until all
+     * {@link Work} has returned, also if this method returns before.
      */
     @Override
     public void close() {

@@ -1,5 +1,6 @@
 package io.raftkv.callback;
 
+import java.util.concurrent.ConcurrentHashMap;
 import io.raftkv.client.ClientRequest;
 import io.raftkv.client.RequestEngine;
 import io.raftkv.resp.RespClient;
@@ -46,7 +47,10 @@ final class SessionKeeper implements EventSession.Listener {
     private final RequestEngine engine;
     private final Set<Dependent> dependents = new LinkedHashSet<>();
     private final AtomicBoolean isClosing = new AtomicBoolean();
+    private final CompletableFuture<Void> stopped = new CompletableFuture<>();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
+    /** Each completes when a run of {@link Work} has ended. No session is given up before. */
+    private final Set<CompletableFuture<Void>> work = ConcurrentHashMap.newKeySet();
 
     /** The newest session, which may not be open yet. */
     private @Nullable EventSession newest;
@@ -72,8 +76,11 @@ final class SessionKeeper implements EventSession.Listener {
     }
 
     private void reopen(int failures) {
-        if (newest != null) {
-            newest.close(patienceMs()); // The coordinator may still have it, with its roles.
+        EventSession old = newest;
+        if (old != null && old == session) {
+            workEnded().thenRun(() -> old.close(patienceMs())); // The coordinator may still have it, with its roles.
+        } else if (old != null) {
+            old.close(patienceMs());
         }
         if (!isClosing.get()) {
             open().exceptionally(failure -> {
@@ -81,6 +88,18 @@ final class SessionKeeper implements EventSession.Listener {
                 return null;
             });
         }
+    }
+
+    /** Notes a run of work. The caller completes the future at its end. Threads: any. */
+    CompletableFuture<Void> workBegins() {
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        work.add(ended);
+        ended.thenRun(() -> work.remove(ended));
+        return ended;
+    }
+
+    private CompletableFuture<Void> workEnded() {
+        return CompletableFuture.allOf(work.toArray(CompletableFuture<?>[]::new));
     }
 
     /** Logs a failure that no caller receives, and tries again. */
@@ -229,6 +248,13 @@ final class SessionKeeper implements EventSession.Listener {
         }
     }
 
+    /** Runs a task on the loop, or at once if the loop has ended. Threads: any. */
+    void execute(Runnable task) {
+        if (!engine.run(task)) {
+            task.run();
+        }
+    }
+
     /** Runs a step on the loop. The future fails with CLOSED if the loop has ended. Threads: any. */
     <T> CompletableFuture<T> onLoop(Supplier<CompletableFuture<T>> step) {
         CompletableFuture<Void> running = new CompletableFuture<>();
@@ -242,11 +268,7 @@ final class SessionKeeper implements EventSession.Listener {
     /** Returns a future that completes when {@code awaited} does, or after the time for a request. It never fails. */
     CompletableFuture<Void> atMost(CompletableFuture<?> awaited) {
         CompletableFuture<Void> done = new CompletableFuture<>();
-        awaited.whenComplete((result, failure) -> {
-            if (!engine.run(() -> done.complete(null))) {
-                done.complete(null);
-            }
-        });
+        awaited.whenComplete((result, failure) -> execute(() -> done.complete(null)));
         if (!done.isDone()) {
             Future<?> limit = engine.loop()
                     .schedule(
@@ -254,6 +276,33 @@ final class SessionKeeper implements EventSession.Listener {
             done.thenRun(() -> limit.cancel(false));
         }
         return done;
+    }
+
+    /**
+     * Waits until the coordinator has confirmed something, for the time of a request at most. Threads: any but the loop.
+     *
+     * @param undo runs before an exception is thrown
+     */
+    void confirm(String command, Supplier<CompletableFuture<Void>> start, Runnable undo) {
+        try {
+            coordinator.checkMayBlock(command);
+            CompletableFuture<Void> started = start.get();
+            coordinator.await(
+                    onLoop(() -> atMost(started))
+                            .thenCompose(nothing ->
+                                    started.isDone() ? started : CompletableFuture.failedFuture(noReply(command))),
+                    command);
+        } catch (RuntimeException e) {
+            undo.run();
+            throw e;
+        }
+    }
+
+    static CoordinatorException noReply(String command) {
+        return new CoordinatorException(
+                CoordinatorException.TIMEOUT,
+                "no reply to " + command + " in time; a majority of the coordinator's nodes may be out of reach",
+                false);
     }
 
     /** Returns how long to wait for the release of something. After the session's time-out it is released anyway. */
@@ -288,18 +337,19 @@ final class SessionKeeper implements EventSession.Listener {
     }
 
     /**
-     * Stops all dependents, ends the session, and closes the connection. Threads: any.
+     * Stops all dependents, awaits their work, ends the session, and closes the connection. Threads: any.
      *
      * @return completes when the dependents have stopped
      */
     CompletableFuture<Void> close() {
-        isClosing.set(true);
-        CompletableFuture<Void> stopped = onLoop(() -> {
+        if (isClosing.getAndSet(true)) {
+            return stopped;
+        }
+        onLoop(() -> {
             List<Dependent> all = List.copyOf(dependents);
             return atMost(
                     CompletableFuture.allOf(all.stream().map(Dependent::stop).toArray(CompletableFuture<?>[]::new)));
-        });
-        stopped.thenCompose(nothing -> onLoop(this::closeSession)).whenComplete((nothing, failure) -> {
+        }).whenComplete((nothing, failure) -> stopped.complete(null)).thenCompose(nothing -> workEnded()).thenCompose(nothing -> onLoop(this::closeSession)).whenComplete((nothing, failure) -> {
             if (failure != null) { // The loop has ended before, and callers may still wait.
                 each(Dependent::stop);
             }
@@ -310,7 +360,7 @@ final class SessionKeeper implements EventSession.Listener {
     }
 
     private CompletableFuture<Void> closeSession() {
-        return newest == null || closed.isDone()
+        return newest == null
                 ? CompletableFuture.completedFuture(null)
                 : newest.close(patienceMs()).thenRun(() -> {});
     }

@@ -4,7 +4,6 @@ import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -23,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Reads are linearizable. A write returns when it is committed, and is executed once. Methods fail with a {@link CoordinatorException},
  * or with an {@link IllegalArgumentException} for an index outside 0 to 65,535 or a text of more than 64 KiB. Writes need feature level 4.
  *
- * <p>Threads: any; immutable.
+ * <p>Threads: any.
  */
 public final class Slots {
     /** The version of a slot that has no text. */
@@ -33,7 +32,7 @@ public final class Slots {
     private final String service;
     private final Executor executor;
     private final @Nullable SessionKeeper keeper;
-    private final boolean isOwned;
+    private final @Nullable SlotOwner owner;
     private final List<String> conditions;
 
     /** @param keeper null if there is no session */
@@ -42,16 +41,16 @@ public final class Slots {
         this.service = service;
         this.executor = executor;
         this.keeper = keeper;
-        this.isOwned = false;
+        this.owner = null;
         this.conditions = List.of();
     }
 
-    private Slots(Slots base, boolean isOwned, List<String> more) {
+    private Slots(Slots base, @Nullable SlotOwner owner, List<String> more) {
         this.coordinator = base.coordinator;
         this.service = base.service;
         this.executor = base.executor;
         this.keeper = base.keeper;
-        this.isOwned = isOwned;
+        this.owner = owner;
         this.conditions = Stream.concat(base.conditions.stream(), more.stream()).toList();
     }
 
@@ -59,13 +58,38 @@ public final class Slots {
      * Returns a view whose writes make the client's session the owner of the slot. The slot is emptied when that session ends, and does not
      * return in the next one. Other writes leave the owner as it is.
      *
+     * <p>The view belongs to the session in which it is first used. After that has ended, its writes fail with SESSIONEXPIRED. So it never
+     * takes a slot back from its next owner.
+     *
      * @throws IllegalStateException if these slots are not those of a {@link ServiceClient}
      */
     public Slots owned() {
         if (keeper == null) {
             throw new IllegalStateException("only a session can own slots; use a ServiceClient");
         }
-        return new Slots(this, true, List.of());
+        return new Slots(this, new SlotOwner(keeper, executor), List.of());
+    }
+
+    /**
+     * Returns a future that completes when the session of an {@link #owned} view is no longer certain, on a thread for listeners. That is
+     * before another client can get its slots.
+     *
+     * @throws IllegalStateException if this view owns no slots
+     */
+    public CompletableFuture<Void> lost() {
+        return loss().future();
+    }
+
+    /** Calls a listener once, when {@link #lost} completes. What it throws is logged. */
+    public void onLost(Runnable listener) {
+        loss().listen(listener);
+    }
+
+    private Loss loss() {
+        if (owner == null) {
+            throw new IllegalStateException("only owned slots can be lost; call owned() first");
+        }
+        return owner.loss();
     }
 
     /**
@@ -76,12 +100,12 @@ public final class Slots {
         if (token <= 0) {
             throw new IllegalArgumentException(token + " is no fencing token");
         }
-        return new Slots(this, isOwned, List.of("TOKEN", Long.toString(token)));
+        return new Slots(this, owner, List.of("TOKEN", Long.toString(token)));
     }
 
     /** Returns a view that also changes slots that were written with a {@link io.raftkv.protocol.Fence}. */
     public Slots forced() {
-        return new Slots(this, isOwned, List.of("FORCE"));
+        return new Slots(this, owner, List.of("FORCE"));
     }
 
     /** Returns a slot, unless it is empty. */
@@ -128,13 +152,25 @@ public final class Slots {
 
     /** Empties a slot. */
     public void clear(int index) {
-        coordinator.execute(write(List.of(), "SLOT.DEL", service, checked(index)));
+        delete(checked(index), List.of());
     }
 
     /** Empties a slot if it has this version. Returns whether it had. */
     public boolean compareAndClear(int index, long version) {
-        return unlessChanged(write(List.of("IFVERSION", checkedVersion(version)), "SLOT.DEL", service, checked(index)))
-                .isPresent();
+        return delete(checked(index), List.of("IFVERSION", checkedVersion(version)));
+    }
+
+    private boolean delete(String index, List<String> options) {
+        List<String> inSession = Stream.concat(owner().stream(), options.stream()).toList();
+        try {
+            return unlessChanged(write(inSession, "SLOT.DEL", service, index)).isPresent();
+        } catch (CoordinatorException e) {
+            if (owner == null || !e.is("ERR")) {
+                throw e;
+            }
+            // Nodes of release 0.3 refuse the owner.
+            return unlessChanged(write(options, "SLOT.DEL", service, index)).isPresent();
+        }
     }
 
     /** Reads {@code [index, version, owner]}. */
@@ -165,14 +201,7 @@ public final class Slots {
     }
 
     private List<String> owner() {
-        if (!isOwned) {
-            return List.of();
-        }
-        EventSession session = Objects.requireNonNull(keeper).session();
-        if (session == null) {
-            throw keeper.closed().isDone() ? SessionKeeper.clientClosed() : SessionKeeper.sessionLost();
-        }
-        return List.of("OWNER", Long.toString(session.id()));
+        return owner == null ? List.of() : List.of("OWNER", Long.toString(owner.id()));
     }
 
     private String[] write(List<String> options, String... command) {

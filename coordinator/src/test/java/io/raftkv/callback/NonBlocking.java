@@ -1,5 +1,7 @@
 package io.raftkv.callback;
 
+import java.util.function.Consumer;
+import java.util.function.BooleanSupplier;
 import io.netty.channel.EventLoop;
 import io.raftkv.client.ClientRequest;
 import io.raftkv.config.HostPort;
@@ -37,24 +39,35 @@ public final class NonBlocking {
     }
 
     public static Registration register(ServiceClient client, String address, Registration last) {
-        Registration registration = new Registration(client.keeper(), 0, address);
+        Registration registration = new Registration(client.keeper(), 0, address, "");
         registration.startAfter(last);
         return registration;
     }
 
-    public static Election elect(ServiceClient client, String label, Election.Listener listener, Executor executor) {
-        Election election =
-                new Election(client.keeper(), client.claims(), new Claim.Role(true, "e", label), listener, executor);
+    /** Starts a run of the leader's work. {@code ended} gets false if it has failed. */
+    public interface Runner {
+        void start(BooleanSupplier isInterrupted, Consumer<Boolean> ended);
+    }
+
+    public static Election elect(ServiceClient client, String label, Election.Listener listener, Executor executor, Runner work) {
+        Election election = new Election(
+                client.keeper(),
+                client.claims(),
+                new Claim.Role(true, "e", label, 1),
+                listener,
+                executor,
+                (token, interruption, ended) -> work.start(interruption::isRequested, ended));
         election.start();
         return election;
     }
 
     /** Returns the lock before it is held, so that closing it gives up the wait. {@code held} gets its token. */
-    public static FencedLock lock(ServiceClient client, LongConsumer held) {
-        Claim claim = client.claims().create(new Claim.Role(false, "l", ""), () -> {});
-        claim.held.thenAccept(held::accept);
-        client.claims().start(claim);
-        return new FencedLock(client.keeper(), client.claims(), claim, 0);
+    public static FencedLock lock(ServiceClient client, String name, int limit, LongConsumer held) {
+        FencedLock lock =
+                new FencedLock(client.keeper(), client.claims(), new Claim.Role(false, name, "", limit), Runnable::run);
+        lock.claim().held.thenAccept(tenure -> held.accept(tenure.token()));
+        client.claims().start(lock.claim());
+        return lock;
     }
 
     public static LiveList<String> members(

@@ -1,5 +1,11 @@
 package io.raftkv.coordinator;
 
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Future;
+import java.util.Optional;
+import io.netty.channel.EventLoopGroup;
+import io.raftkv.net.SocketIo;
+import io.raftkv.callback.Instance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -39,61 +45,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Uses {@link ServiceClient} as programs do, also careless ones. The simulation has the faults of the network. */
-class RecipesTest {
-    private static final Duration LONG = Duration.ofSeconds(60);
-    private static final AtomicInteger services = new AtomicInteger();
-    private static TestCluster cluster;
-
-    private final String service = "s" + services.incrementAndGet();
-    private final List<AutoCloseable> clients = new ArrayList<>();
-    private final ExecutorService threads = Executors.newCachedThreadPool();
-
-    @BeforeAll
-    static void start(@TempDir Path folder) {
-        cluster = new TestCluster(folder, 1).startAll();
-    }
-
-    @AfterAll
-    static void stop() {
-        cluster.close();
-    }
-
-    @AfterEach
-    void closeClients() throws Exception {
-        threads.shutdownNow();
-        for (AutoCloseable client : clients) {
-            client.close();
-        }
-    }
-
-    private ServiceClient connect() {
-        ServiceClient client = ServiceClient.connect(cluster.clientConfig().withService(service));
-        clients.add(client);
-        return client;
-    }
-
-    /** Ends the session at the coordinator, as its time-out would, and waits for the next one. */
-    private static void loseSession(ServiceClient client) {
-        long lost = client.sessionId();
-        client.coordinator().call("SESSION.CLOSE", Long.toString(lost)).join();
-        // A request of the session finds the loss before the next heartbeat would.
-        CompletableFuture.runAsync(() -> client.elect("probe", "").close()).join();
-        assertThat(client.sessionId()).isNotIn(0L, lost);
-    }
-
-    private static int waiting(ServiceClient client) {
-        String name = client.coordinator().config().service();
-        return client.coordinator().services().stream()
-                .filter(summary -> summary.name().equals(name))
-                .mapToInt(ServiceSummary::waiting)
-                .sum();
-    }
-
-    private static void assertFails(String code, Runnable call) {
-        assertThatThrownBy(call::run).isInstanceOfSatisfying(CoordinatorException.class, e -> assertThat(e.code())
-                .isEqualTo(code));
-    }
-
+class RecipesTest extends WithServiceClients {
     private static <T> LiveList.Listener<T> into(List<String> log, Function<T, Object> text) {
         return new LiveList.Listener<>() {
             @Override
@@ -286,6 +238,90 @@ class RecipesTest {
             assertThat(slots.get()).extracting(Slot::text).containsExactly("stays");
             assertThat(states).containsExactly(SessionState.ACTIVE, SessionState.LOST, SessionState.ACTIVE);
         });
+    }
+
+    @Test
+    void holdersLearnOfALossAndAnOldViewNeverTakesItsSlotBack() throws Exception {
+        ServiceClient client = connect();
+        FencedLock lock = client.lock("lost");
+        FencedLock closed = client.lock("closed");
+        Slots owned = client.slots().owned();
+        final int id = owned.takeFree("a").index();
+        CompletableFuture<Void> told = new CompletableFuture<>();
+        CompletableFuture<Void> end = new CompletableFuture<>();
+        lock.onLost(end::join);
+        lock.onLost(() -> told.complete(null));
+        CompletableFuture<Void> all = CompletableFuture.allOf(told, lock.lost(), owned.lost());
+        closed.close();
+        assertThat(closed.lost()).failsWithin(LONG);
+        assertThat(all).isNotDone();
+
+        loseSession(client);
+        assertThat(all).succeedsWithin(LONG);
+        end.complete(null);
+        ServiceClient next = connect();
+        assertThat(next.slots().owned().takeFree("b").index()).isEqualTo(id);
+        assertFails(CoordinatorException.SESSION_EXPIRED, () -> owned.set(id, "a"));
+        assertFails(CoordinatorException.SESSION_EXPIRED, () -> owned.forced().clear(id));
+        assertThat(next.slots().get(id)).map(Slot::owner).contains(next.sessionId());
+    }
+
+    @Test
+    void aViewClearsNothingAfterALossThatItsClientHasNotNoticed() {
+        ServiceClient client = connect(config().withSessionTimeoutMs(60_000));
+        Slots owned = client.slots().owned();
+        owned.set(0, "a");
+        ServiceClient next = connect();
+        next.coordinator().call("SESSION.CLOSE", Long.toString(client.sessionId())).join();
+        next.slots().owned().set(0, "b");
+
+        assertFails(CoordinatorException.SESSION_EXPIRED, () -> owned.clear(0));
+    }
+
+    /** The client stands still after it has sent its request, until its lease has lapsed. */
+    @Test
+    void aFreeLockIsNotReportedAsTakenAfterAPause() throws Exception {
+        EventLoopGroup loops = SocketIo.newLoops(1, Executors.defaultThreadFactory());
+        try (ServiceClient client = ServiceClient.connect(config().withSessionTimeoutMs(2_000), loops, threads)) {
+            CompletableFuture<Void> paused = new CompletableFuture<>();
+            CompletableFuture<Void> resumed = new CompletableFuture<>();
+            loops.execute(() -> {
+                paused.complete(null);
+                resumed.join();
+            });
+            paused.get();
+            Future<Optional<FencedLock>> taken = threads.submit(() -> client.tryLock("free", Duration.ZERO));
+            await().until(() -> client.state() != SessionState.ACTIVE);
+            resumed.complete(null);
+
+            assertThat(taken.get()).isPresent();
+        } finally {
+            loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).sync();
+        }
+    }
+
+    @Test
+    void aClientListsTheMembersOfAnotherServiceWithTheirData() {
+        ServiceClient provider = connect();
+        Registration registration = provider.register("a", "{\"zone\": 1}");
+        connect().register("b");
+        ServiceClient consumer = connect(config().withService(service + "-consumer"));
+        List<String> seen = new CopyOnWriteArrayList<>();
+        LiveList<Instance> list = consumer.watchInstances(service, into(seen, Instance::data));
+        assertThat(list.get()).containsExactly(new Instance("a", "{\"zone\": 1}"), new Instance("b", ""));
+
+        registration.update("two");
+        await().untilAsserted(() -> assertThat(seen).containsExactly("+{\"zone\": 1}", "+", "+two"));
+        assertThatThrownBy(() -> registration.update("x".repeat(4_097))).isInstanceOf(IllegalArgumentException.class);
+        loseSession(provider);
+        await().untilAsserted(() -> assertThat(seen).endsWith("-two", "+two"));
+        assertThat(provider.watchInstances(service, instance -> {}).get()).isEqualTo(list.get());
+
+        consumer.close();
+        assertThat(provider.coordinator().services())
+                .filteredOn(summary -> summary.name().equals(service))
+                .extracting(ServiceSummary::sessions)
+                .containsExactly(2);
     }
 
     @Test

@@ -148,8 +148,7 @@ public final class ClientCommands implements RespHandler {
         ofSession("member.leave", writing(args -> new Command.LeaveMember(args.number(1))));
         ofSession("queue.join", writing(Parsers::joinQueue));
         ofSession("queue.leave", writing(args -> new Command.LeaveQueue(args.number(1), args.number(2))));
-        ofSession(
-                "member.join", writing(args -> new Command.JoinMember(args.number(1), args.integer(2), args.bytes(3))));
+        ofSession("member.join", writing(Parsers::joinMember));
         ofSession("elect", writing(args -> new Command.Elect(args.number(1), args.integer(2))));
     }
 
@@ -165,9 +164,11 @@ public final class ClientCommands implements RespHandler {
             return named(args, (state, name) -> state.lists().slot(name, index));
         });
         read("slot.list", Parsers::listSlots);
-        read("member.list", args -> named(args, (state, name) -> state.lists().members(name)));
+        read("member.list", Parsers::listMembers);
         read("leader.list", args -> named(args, (state, name) -> state.lists().leaders(name)));
         read("lock.list", args -> named(args, (state, name) -> state.lists().locks(name)));
+        read("queue.list", Parsers::listClaims);
+        ofService("period.begin", writing(Parsers::beginPeriod));
         read("service.list", args -> state -> state.lists().services());
         write("service.remove", args -> new Command.RemoveService(args.text(1)));
     }

@@ -56,7 +56,7 @@ final class Parsers {
         return changeSlot(args, index, args.bytes(3));
     }
 
-    /** {@code SLOT.DEL service idx [IFVERSION version] [TOKEN token] [FORCE]}. */
+    /** {@code SLOT.DEL service idx [OWNER session] [IFVERSION version] [TOKEN token] [FORCE]}. */
     static Command deleteSlot(Args args) {
         return changeSlot(args, slotIndex(args), null);
     }
@@ -94,14 +94,14 @@ final class Parsers {
                 force = true;
             } else if (option.equals("IFVERSION") && hasValue) {
                 version = args.atLeast(++i, 0);
-            } else if (option.equals("OWNER") && hasValue && text != null) {
+            } else if (option.equals("OWNER") && hasValue) {
                 owner = args.atLeast(++i, 1);
             } else if (option.equals("TOKEN") && hasValue) {
                 token = args.atLeast(++i, 1);
             } else {
                 throw new Refusal("ERR syntax: "
-                        + (text == null ? "SLOT.DEL service idx" : "SLOT.PUT service idx|FREE text [OWNER session]")
-                        + " [IFVERSION version] [TOKEN token] [FORCE]");
+                        + (text == null ? "SLOT.DEL service idx" : "SLOT.PUT service idx|FREE text")
+                        + " [OWNER session] [IFVERSION version] [TOKEN token] [FORCE]");
             }
         }
         return new Command.ChangeSlot(args.text(1), index, text, version, owner, token, force);
@@ -115,13 +115,56 @@ final class Parsers {
         return state -> state.lists().slots(service, count);
     }
 
-    /** {@code QUEUE.JOIN session claim ELECTION|LOCK name label}. */
+    /** {@code QUEUE.JOIN session claim ELECTION|LOCK name label [limit]}. */
     static Command joinQueue(Args args) {
-        boolean isElection = args.word(3).equals("ELECTION");
-        if (!isElection && !args.word(3).equals("LOCK")) {
-            throw new Refusal("ERR syntax: QUEUE.JOIN session claim ELECTION|LOCK name label");
+        atMost(args, 7);
+        Role role = role(args, 3, "QUEUE.JOIN session claim ELECTION|LOCK name label [limit]");
+        Command.JoinQueue join = new Command.JoinQueue(args.number(1), args.number(2), role, args.bytes(5));
+        return args.size() == 6 ? join : new Command.ShareLock(join, args.integer(6));
+    }
+
+    /** {@code QUEUE.LIST service ELECTION|LOCK name}. */
+    static Function<CoordinatorState, RespValue> listClaims(Args args) {
+        String service = args.text(1);
+        Role role = role(args, 2, "QUEUE.LIST service ELECTION|LOCK name");
+        return state -> state.lists().claims(service, role);
+    }
+
+    private static Role role(Args args, int at, String syntax) {
+        boolean isElection = args.word(at).equals("ELECTION");
+        if (!isElection && !args.word(at).equals("LOCK")) {
+            throw new Refusal("ERR syntax: " + syntax);
         }
-        return new Command.JoinQueue(args.number(1), args.number(2), new Role(isElection, args.text(4)), args.bytes(5));
+        return new Role(isElection, args.text(at + 1));
+    }
+
+    /** {@code MEMBER.JOIN session idx address [data]}. */
+    static Command joinMember(Args args) {
+        atMost(args, 5);
+        Command.JoinMember join = new Command.JoinMember(args.number(1), args.integer(2), args.bytes(3));
+        return args.size() == 4 ? join : new Command.JoinWithData(join, args.bytes(4));
+    }
+
+    /** {@code MEMBER.LIST service [WITHDATA]}. */
+    static Function<CoordinatorState, RespValue> listMembers(Args args) {
+        String service = args.text(1);
+        return endsWith(args, 2, "WITHDATA", "MEMBER.LIST service")
+                ? state -> state.lists().membersWithData(service)
+                : state -> state.lists().members(service);
+    }
+
+    /** {@code PERIOD.BEGIN service name ms [ALIGNED]}. */
+    static Command beginPeriod(Args args) {
+        boolean isAligned = endsWith(args, 4, "ALIGNED", "PERIOD.BEGIN service name ms");
+        return new Command.BeginPeriod(args.text(1), args.text(2), args.number(3), isAligned);
+    }
+
+    /** Returns whether the only option of a command follows its other arguments. */
+    private static boolean endsWith(Args args, int at, String option, String syntax) {
+        if (args.size() > at + 1 || args.size() > at && !args.word(at).equals(option)) {
+            throw new Refusal("ERR syntax: " + syntax + " [" + option + "]");
+        }
+        return args.size() > at;
     }
 
     private static Fence fence(long generation, long term) {

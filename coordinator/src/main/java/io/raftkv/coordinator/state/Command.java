@@ -49,6 +49,12 @@ public sealed interface Command {
 
         T leaveQueue(LeaveQueue command);
 
+        T shareLock(ShareLock command);
+
+        T joinWithData(JoinWithData command);
+
+        T beginPeriod(BeginPeriod command);
+
         T removeService(RemoveService command);
 
         T openSession(OpenSession command);
@@ -427,6 +433,13 @@ public sealed interface Command {
         }
     }
 
+    sealed interface OfRecipes extends Command {
+        @Override
+        default Feature feature() {
+            return Feature.RECIPES;
+        }
+    }
+
     sealed interface OfTransfers extends Command {
         @Override
         default Feature feature() {
@@ -530,6 +543,59 @@ public sealed interface Command {
         @Override
         public <T> T dispatch(Handler<T> handler) {
             return handler.joinQueue(this);
+        }
+    }
+
+    /**
+     * Like {@link JoinQueue}, for a claim that may hold its lock together with others.
+     *
+     * @param limit the most holders at one time that this claim allows
+     */
+    record ShareLock(JoinQueue join, int limit) implements OfRecipes {
+        public ShareLock {
+            if (join.role().isElection() || limit < 1) {
+                throw Refusal.error("only a lock can be shared, and by at least 1 holder");
+            }
+        }
+
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.shareLock(this);
+        }
+    }
+
+    /** Like {@link JoinMember}, with data that others can read. */
+    record JoinWithData(JoinMember join, Bytes data) implements OfRecipes {
+        public JoinWithData {
+            if (data.length() > Limits.MAX_MEMBER_DATA_BYTES) {
+                throw Refusal.error(
+                        "a member has up to " + Limits.MAX_MEMBER_DATA_BYTES + " bytes of data, not " + data.length());
+            }
+        }
+
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.joinWithData(this);
+        }
+    }
+
+    /**
+     * Begins a period, unless the last one with this name still lasts. The result is whether it has begun, and the ms until the end.
+     *
+     * @param isAligned whether it ends at a multiple of its length since 1970
+     */
+    record BeginPeriod(String service, String name, long lengthMs, boolean isAligned) implements OfRecipes {
+        public BeginPeriod {
+            Names.checkService(service);
+            Role.checkName(name);
+            if (lengthMs < 1 || lengthMs > Limits.MAX_PERIOD_MS) {
+                throw Refusal.error("a period has 1.." + Limits.MAX_PERIOD_MS + " ms, not " + lengthMs);
+            }
+        }
+
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.beginPeriod(this);
         }
     }
 

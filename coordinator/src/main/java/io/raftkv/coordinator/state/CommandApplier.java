@@ -112,6 +112,7 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
                     "service " + name + " is in use; stop its programs first (sessions: " + sessions + ")");
         }
         remove(name);
+        data.periods.removeAll(name);
         return RespValue.ok();
     }
 
@@ -175,21 +176,47 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         if (member == null) {
             return;
         }
-        boolean isShared = data.removeAddress(session.service(), member.address());
+        boolean isShared = data.removeAddress(session, member);
         if (!isShared || !Feature.SERVICES.isIn(data.level)) {
             service(session.service()).memberLeft(session.id(), member.address());
+        }
+        reportNewestData(session, member);
+    }
+
+    /** An address has the data of its newest session. Reports them again, if the last event may have had those of another session. */
+    private void reportNewestData(ServiceSession other, ServiceSession.Member reported) {
+        ServiceSession newest = data.newestAt(other.service(), reported.address());
+        ServiceSession.Member member = newest == null ? null : newest.member();
+        if (newest != null && member != null && !member.data().equals(reported.data())) {
+            service(newest.service()).memberJoined(newest, member);
         }
     }
 
     @Override
     public RespValue joinMember(Command.JoinMember command) {
+        return join(command, Bytes.EMPTY);
+    }
+
+    @Override
+    public RespValue joinWithData(Command.JoinWithData command) {
+        return join(command.join(), command.data());
+    }
+
+    private RespValue join(Command.JoinMember command, Bytes memberData) {
         ServiceSession session = session(command.session());
         Bytes address = memberAddress(session.service(), command.address());
-        ServiceSession.Member member = new ServiceSession.Member(command.index(), address.compact());
-        if (!member.equals(session.member())) {
-            leave(session);
+        ServiceSession.Member before = session.member();
+        ServiceSession.Member member =
+                new ServiceSession.Member(command.index(), address.compact(), memberData.compact());
+        if (!member.equals(before)) {
+            if (before != null && before.isAt(member)) {
+                data.removeAddress(session, before);
+            } else {
+                leave(session);
+            }
             service(session.service()).memberJoined(session, member);
             replace(session.withMember(member));
+            reportNewestData(session, member);
         }
         return RespValue.ok();
     }
@@ -217,8 +244,22 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
 
     @Override
     public RespValue joinQueue(Command.JoinQueue command) {
+        return claim(command, 1);
+    }
+
+    @Override
+    public RespValue shareLock(Command.ShareLock command) {
+        return claim(command.join(), command.limit());
+    }
+
+    private RespValue claim(Command.JoinQueue command, int limit) {
         Service service = service(session(command.session()).service());
-        return service.roles.join(command, total(each -> each.roles.bytes()), this::nextToken);
+        return service.roles.join(command, limit, total(each -> each.roles.bytes()), this::nextToken);
+    }
+
+    @Override
+    public RespValue beginPeriod(Command.BeginPeriod command) {
+        return data.periods.begin(command, timeMs);
     }
 
     /** Tokens follow the cluster time in microseconds. So they also rise if a new cluster takes the place of a lost one. */

@@ -60,6 +60,9 @@ public final class CommandCodec {
     private static final int UNPIN_SHARD = 59;
     private static final int PLANNED_SPLIT = 60;
     private static final int PLANNED_MOVE = 61;
+    private static final int SHARE_LOCK = 62;
+    private static final int JOIN_WITH_DATA = 63;
+    private static final int BEGIN_PERIOD = 64;
 
     private CommandCodec() {}
 
@@ -92,7 +95,8 @@ public final class CommandCodec {
             case START_SESSION -> new Command.StartSession(openSession(in), in.i64());
             case CLOSE_SESSION -> new Command.CloseSession(in.i64());
             case EXPIRE_SESSIONS -> new Command.ExpireSessions(in.list(WireReader::i64));
-            case JOIN_MEMBER -> new Command.JoinMember(in.i64(), in.i32(), in.bytes());
+            case JOIN_MEMBER -> joinMember(in);
+            case JOIN_WITH_DATA -> new Command.JoinWithData(joinMember(in), in.bytes());
             case ELECT -> new Command.Elect(in.i64(), in.i32());
             case SET_SLOT -> setSlot(in);
             case SET_SLOT_IN_SESSION -> new Command.SetSlotInSession(in.i64(), setSlot(in));
@@ -100,7 +104,9 @@ public final class CommandCodec {
                 new Command.ChangeSlot(
                         in.text(), in.i32(), in.optional(WireReader::bytes), in.i64(), in.i64(), in.i64(), in.bool());
             case LEAVE_MEMBER -> new Command.LeaveMember(in.i64());
-            case JOIN_QUEUE -> new Command.JoinQueue(in.i64(), in.i64(), Role.read(in), in.bytes());
+            case JOIN_QUEUE -> joinQueue(in);
+            case SHARE_LOCK -> new Command.ShareLock(joinQueue(in), in.i32());
+            case BEGIN_PERIOD -> new Command.BeginPeriod(in.text(), in.text(), in.i64(), in.bool());
             case LEAVE_QUEUE -> new Command.LeaveQueue(in.i64(), in.i64());
             case CHANGE_SETTINGS -> new Command.ChangeSettings(RecordCodec.settings(in));
             case NOTE_BACKUP -> new Command.NoteBackup(in.i64());
@@ -142,6 +148,14 @@ public final class CommandCodec {
         return new Command.OpenSession(in.text(), in.i32());
     }
 
+    private static Command.JoinMember joinMember(WireReader in) {
+        return new Command.JoinMember(in.i64(), in.i32(), in.bytes());
+    }
+
+    private static Command.JoinQueue joinQueue(WireReader in) {
+        return new Command.JoinQueue(in.i64(), in.i64(), Role.read(in), in.bytes());
+    }
+
     private static Command.SetSlot setSlot(WireReader in) {
         return new Command.SetSlot(
                 in.text(),
@@ -180,10 +194,12 @@ public final class CommandCodec {
 
         @Override
         public WireWriter joinMember(Command.JoinMember command) {
-            return out.u8(JOIN_MEMBER)
-                    .i64(command.session())
-                    .i32(command.index())
-                    .bytes(command.address());
+            return fields(out.u8(JOIN_MEMBER), command);
+        }
+
+        @Override
+        public WireWriter joinWithData(Command.JoinWithData command) {
+            return fields(out.u8(JOIN_WITH_DATA), command.join()).bytes(command.data());
         }
 
         @Override
@@ -199,6 +215,16 @@ public final class CommandCodec {
         @Override
         public WireWriter setSlotInSession(Command.SetSlotInSession command) {
             return fields(out.u8(SET_SLOT_IN_SESSION).i64(command.session()), command.write());
+        }
+
+        private static WireWriter fields(WireWriter begun, Command.JoinMember command) {
+            return begun.i64(command.session()).i32(command.index()).bytes(command.address());
+        }
+
+        private static WireWriter fields(WireWriter begun, Command.JoinQueue command) {
+            return command.role()
+                    .write(begun.i64(command.session()).i64(command.claim()))
+                    .bytes(command.label());
         }
 
         private static WireWriter fields(WireWriter begun, Command.SetSlot command) {
@@ -230,9 +256,21 @@ public final class CommandCodec {
 
         @Override
         public WireWriter joinQueue(Command.JoinQueue command) {
-            return command.role()
-                    .write(out.u8(JOIN_QUEUE).i64(command.session()).i64(command.claim()))
-                    .bytes(command.label());
+            return fields(out.u8(JOIN_QUEUE), command);
+        }
+
+        @Override
+        public WireWriter shareLock(Command.ShareLock command) {
+            return fields(out.u8(SHARE_LOCK), command.join()).i32(command.limit());
+        }
+
+        @Override
+        public WireWriter beginPeriod(Command.BeginPeriod command) {
+            return out.u8(BEGIN_PERIOD)
+                    .text(command.service())
+                    .text(command.name())
+                    .i64(command.lengthMs())
+                    .bool(command.isAligned());
         }
 
         @Override

@@ -19,6 +19,13 @@ public final class Limits {
     /** Total size of the claims to elections and locks: 100,000 with short names and labels. */
     public static final long MAX_CLAIM_BYTES = 16L * 1024 * 1024;
 
+    /** The periods that last, in all services. */
+    public static final int MAX_PERIODS = 100_000;
+    /** A hundred years. */
+    public static final long MAX_PERIOD_MS = 36_525L * 24 * 60 * 60 * 1000;
+
+    public static final int MAX_MEMBER_DATA_BYTES = 4 * 1024;
+
     public static final int MAX_SESSIONS = 10_000;
     public static final int MAX_NAME_BYTES = 64;
     public static final int MAX_ADDRESS_BYTES = 256;

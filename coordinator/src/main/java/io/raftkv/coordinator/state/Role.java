@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 
 /**
- * What one claim at a time holds: the leadership of an election, or a lock.
+ * What claims wait for: the leadership of an election, or a lock.
  *
  * @param isElection whether all sessions of the service are told who holds it
  */
@@ -15,6 +15,10 @@ public record Role(boolean isElection, String name) implements Comparable<Role> 
             Comparator.comparing(Role::isElection).thenComparing(Role::name);
 
     public Role {
+        checkName(name);
+    }
+
+    static void checkName(String name) {
         int bytes = name.getBytes(StandardCharsets.UTF_8).length;
         if (bytes == 0 || bytes > Limits.MAX_ROLE_BYTES) {
             throw Refusal.error(

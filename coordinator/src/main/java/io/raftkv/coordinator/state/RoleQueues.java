@@ -1,5 +1,9 @@
 package io.raftkv.coordinator.state;
 
+import org.jspecify.annotations.Nullable;
+import io.raftkv.protocol.Feature;
+import java.util.TreeSet;
+import java.util.Map;
 import io.raftkv.coordinator.wire.WireReader;
 import io.raftkv.coordinator.wire.WireWriter;
 import io.raftkv.raft.Bytes;
@@ -13,7 +17,10 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
 /**
- * The elections and locks of a service. Each has a queue of claims in the order of the log, and the first claim holds the role.
+ * The elections and locks of a service. Each has a queue of claims in the order of the log, and the first claims hold the role.
+ *
+ * <p>Each claim has a limit: the most holders that it allows, itself included. That is 1 for a leader and a writer, the count for a semaphore,
+ * and no limit for a reader. No claim overtakes another, so readers cannot starve a writer.
  *
  * <p>A claim gets its fencing token when it joins. So the tokens order the queue, and each holder has a larger one than all before it.
  *
@@ -27,7 +34,7 @@ final class RoleQueues {
     private final TreeMap<Id, Claim> claims = new TreeMap<>(Id.ORDER);
 
     // These follow from the claims.
-    private final TreeMap<Role, TreeMap<Long, Claim>> queues = new TreeMap<>();
+    private final TreeMap<Role, Queue> queues = new TreeMap<>();
     private final Set<Long> heldTokens = new HashSet<>();
     private long bytes;
 
@@ -37,7 +44,35 @@ final class RoleQueues {
                 Comparator.comparingLong(Id::session).thenComparingLong(Id::number);
     }
 
-    private record Claim(Id id, Role role, Bytes label, long token) {}
+    private record Claim(Id id, Role role, Bytes label, long token, int limit) {
+        RespValue toRow() {
+            return Service.holderRow(role.name(), label, token, id.session);
+        }
+    }
+
+    /** The claims to one role. */
+    private static final class Queue {
+        /** By token. */
+        final TreeMap<Long, Claim> claims = new TreeMap<>();
+        /** The first claims, from the strictest on. */
+        final TreeSet<Claim> holders =
+                new TreeSet<>(Comparator.comparingInt(Claim::limit).thenComparingLong(Claim::token));
+        /** All claims up to this token have got the role. */
+        long lastGranted;
+
+        /** Makes the first claim that waits a holder, and returns it; null if it must go on waiting. */
+        @Nullable
+        Claim grantNext() {
+            Map.Entry<Long, Claim> entry = claims.higherEntry(lastGranted);
+            Claim next = entry == null ? null : entry.getValue();
+            if (next == null || !holders.isEmpty() && holders.size() >= Math.min(next.limit, holders.first().limit)) {
+                return null;
+            }
+            holders.add(next);
+            lastGranted = next.token;
+            return next;
+        }
+    }
 
     RoleQueues(EventHistory events) {
         this.events = events;
@@ -49,7 +84,7 @@ final class RoleQueues {
 
     /** Returns the number of claims that hold no role. */
     int waiting() {
-        return claims.size() - queues.size();
+        return claims.size() - heldTokens.size();
     }
 
     /** Returns the number of locks that are held. */
@@ -65,10 +100,11 @@ final class RoleQueues {
     /**
      * Appends a claim to its queue, unless it is there.
      *
+     * @param limit the most holders that the claim allows
      * @param allBytes sum of {@link #bytes} over all services
      * @return its token, and whether it holds the role
      */
-    RespValue join(Command.JoinQueue command, long allBytes, LongSupplier tokens) {
+    RespValue join(Command.JoinQueue command, int limit, long allBytes, LongSupplier tokens) {
         Id id = new Id(command.session(), command.claim());
         Claim claim = claims.get(id);
         if (claim == null) {
@@ -76,7 +112,7 @@ final class RoleQueues {
                 throw Refusal.refused("the elections and locks of all services have reached their limit of "
                         + (Limits.MAX_CLAIM_BYTES >> 20) + " MiB; release some");
             }
-            claim = new Claim(id, command.role(), command.label().compact(), tokens.getAsLong());
+            claim = new Claim(id, command.role(), command.label().compact(), tokens.getAsLong(), limit);
             add(claim);
             if (isHeld(claim.token)) {
                 announce(claim);
@@ -94,26 +130,25 @@ final class RoleQueues {
             return;
         }
         bytes -= bytesOf(claim.role, claim.label);
-        TreeMap<Long, Claim> queue = Objects.requireNonNull(queues.get(claim.role));
-        queue.remove(claim.token);
-        if (!heldTokens.remove(claim.token)) {
-            return;
-        }
-        if (queue.isEmpty()) {
+        Queue queue = Objects.requireNonNull(queues.get(claim.role));
+        queue.claims.remove(claim.token);
+        queue.holders.remove(claim);
+        heldTokens.remove(claim.token);
+        if (queue.claims.isEmpty()) {
             queues.remove(claim.role);
             if (claim.role.isElection()) {
                 events.add(Event.Kind.LEADER, List.of(Bytes.utf8(claim.role.name())), 0, 0);
             }
-            return;
         }
-        Claim next = queue.firstEntry().getValue();
-        heldTokens.add(next.token);
-        events.add(
-                Event.Kind.GRANTED,
-                List.of(Service.number(next.id.number), Service.number(next.token)),
-                next.id.session,
-                0);
-        announce(next);
+        for (Claim next = queue.grantNext(); next != null; next = queue.grantNext()) {
+            heldTokens.add(next.token);
+            events.add(
+                    Event.Kind.GRANTED,
+                    List.of(Service.number(next.id.number), Service.number(next.token)),
+                    next.id.session,
+                    0);
+            announce(next);
+        }
     }
 
     /** Removes the claims of a session. Those that wait go first, so that no role passes to this session. */
@@ -139,29 +174,38 @@ final class RoleQueues {
     private void add(Claim claim) {
         claims.put(claim.id, claim);
         bytes += bytesOf(claim.role, claim.label);
-        TreeMap<Long, Claim> queue = queues.computeIfAbsent(claim.role, role -> new TreeMap<>());
-        if (queue.isEmpty()) {
+        Queue queue = queues.computeIfAbsent(claim.role, role -> new Queue());
+        queue.claims.put(claim.token, claim);
+        if (queue.grantNext() != null) {
             heldTokens.add(claim.token);
         }
-        queue.put(claim.token, claim);
     }
 
     private static int bytesOf(Role role, Bytes label) {
         return CLAIM_BYTES + Bytes.utf8(role.name()).length() + label.length();
     }
 
-    /** Returns a {@link Service#holderRow} for each election, or for each lock. */
+    /** Returns a {@link Service#holderRow} for each leader, or for each holder of a lock. */
     List<RespValue> holders(boolean ofElections) {
-        return queues.values().stream()
-                .map(queue -> queue.firstEntry().getValue())
-                .filter(first -> first.role.isElection() == ofElections)
-                .map(first -> Service.holderRow(first.role.name(), first.label, first.token, first.id.session))
+        return queues.entrySet().stream()
+                .filter(queue -> queue.getKey().isElection() == ofElections)
+                .map(Map.Entry::getValue)
+                .flatMap(queue -> queue.claims.headMap(queue.lastGranted, true).values().stream())
+                .map(Claim::toRow)
                 .toList();
+    }
+
+    /** Returns a {@link Service#holderRow} for each claim to a role, in their order. */
+    List<RespValue> claims(Role role) {
+        Queue queue = queues.get(role);
+        return queue == null
+                ? List.of()
+                : queue.claims.values().stream().map(Claim::toRow).toList();
     }
 
     private List<Claim> inQueueOrder() {
         return queues.values().stream()
-                .flatMap(queue -> queue.values().stream())
+                .flatMap(queue -> queue.claims.values().stream())
                 .toList();
     }
 
@@ -169,15 +213,25 @@ final class RoleQueues {
         other.inQueueOrder().forEach(this::add);
     }
 
-    void write(WireWriter out) {
-        out.list(inQueueOrder(), (o, claim) -> claim.role
-                .write(o.i64(claim.id.session).i64(claim.id.number))
-                .bytes(claim.label)
-                .i64(claim.token));
+    void write(WireWriter out, int level) {
+        out.list(inQueueOrder(), (o, claim) -> {
+            claim.role
+                    .write(o.i64(claim.id.session).i64(claim.id.number))
+                    .bytes(claim.label)
+                    .i64(claim.token);
+            if (Feature.RECIPES.isIn(level)) {
+                o.i32(claim.limit);
+            }
+        });
     }
 
-    void read(WireReader in) {
-        in.list(i -> new Claim(new Id(i.i64(), i.i64()), Role.read(i), i.bytes().compact(), i.i64()))
+    void read(WireReader in, int level) {
+        in.list(i -> new Claim(
+                        new Id(i.i64(), i.i64()),
+                        Role.read(i),
+                        i.bytes().compact(),
+                        i.i64(),
+                        Feature.RECIPES.isIn(level) ? i.i32() : 1))
                 .forEach(this::add);
     }
 }

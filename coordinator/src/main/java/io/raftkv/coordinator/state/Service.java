@@ -111,7 +111,11 @@ final class Service {
     }
 
     void memberJoined(ServiceSession session, ServiceSession.Member joined) {
-        events.add(Event.Kind.MEMBER_JOIN, List.of(number(joined.index()), joined.address()), 0, session.id());
+        Bytes index = number(joined.index());
+        List<Bytes> args = joined.data().length() == 0
+                ? List.of(index, joined.address())
+                : List.of(index, joined.address(), joined.data());
+        events.add(Event.Kind.MEMBER_JOIN, args, 0, session.id());
     }
 
     /** Reports the new address of a session to the lists of leaders, if it leads by epoch. */
@@ -163,7 +167,7 @@ final class Service {
         slots.write(out.i32(epoch).i64(leader), level);
         events.write(out);
         if (Feature.SERVICES.isIn(level)) {
-            roles.write(out);
+            roles.write(out, level);
         }
     }
 
@@ -174,7 +178,7 @@ final class Service {
         service.slots.read(in, level);
         service.events.read(in);
         if (Feature.SERVICES.isIn(level)) {
-            service.roles.read(in);
+            service.roles.read(in, level);
         }
         return service;
     }

@@ -1,5 +1,6 @@
 package io.raftkv.coordinator.state;
 
+import io.raftkv.raft.Bytes;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.resp.Fields;
 import io.raftkv.resp.RespValue;
@@ -56,6 +57,21 @@ public final class ServiceLists {
     /** Replies to {@code MEMBER.LIST}. */
     public RespValue members(String name) {
         return atLastEvent(name, addresses.apply(name).asList());
+    }
+
+    /** Replies to {@code MEMBER.LIST service WITHDATA}. */
+    public RespValue membersWithData(String name) {
+        return atLastEvent(name, addresses.apply(name).asList(address -> {
+            ServiceSession newest = data.newestAt(name, Bytes.wrap(((RespValue.Bulk) address).bytes()));
+            ServiceSession.Member member =
+                    Objects.requireNonNull(Objects.requireNonNull(newest).member());
+            return RespValue.array(address, RespValue.bulk(member.data().toArray()));
+        }));
+    }
+
+    /** Replies to {@code QUEUE.LIST}. */
+    public RespValue claims(String name, Role role) {
+        return RespValue.array(service(name).roles.claims(role));
     }
 
     /** Replies to {@code LEADER.LIST}. */

@@ -1,5 +1,6 @@
 package io.raftkv.coordinator.state;
 
+import io.raftkv.protocol.Feature;
 import io.raftkv.coordinator.wire.WireReader;
 import io.raftkv.coordinator.wire.WireWriter;
 import io.raftkv.raft.Bytes;
@@ -13,8 +14,16 @@ import org.jspecify.annotations.Nullable;
  */
 public record ServiceSession(
         long id, String service, int timeoutMs, @Nullable Member member) {
-    /** A member of a service. */
-    public record Member(int index, Bytes address) {}
+    /**
+     * A member of a service.
+     *
+     * @param data what it tells others about itself; may be empty
+     */
+    public record Member(int index, Bytes address, Bytes data) {
+        boolean isAt(Member other) {
+            return index == other.index && address.equals(other.address);
+        }
+    }
 
     /** Returns the address of the member; empty if this is none. */
     Bytes address() {
@@ -25,12 +34,21 @@ public record ServiceSession(
         return new ServiceSession(id, service, timeoutMs, joined);
     }
 
-    static void write(WireWriter out, ServiceSession session) {
-        out.i64(session.id).text(session.service).i32(session.timeoutMs);
-        out.optional(session.member, (o, m) -> o.i32(m.index).bytes(m.address));
+    void write(WireWriter out, int level) {
+        out.i64(id).text(service).i32(timeoutMs).optional(member, (o, joined) -> {
+            o.i32(joined.index).bytes(joined.address);
+            if (Feature.RECIPES.isIn(level)) {
+                o.bytes(joined.data);
+            }
+        });
     }
 
-    static ServiceSession read(WireReader in) {
-        return new ServiceSession(in.i64(), in.text(), in.i32(), in.optional(i -> new Member(i.i32(), i.bytes())));
+    static ServiceSession read(WireReader in, int level) {
+        return new ServiceSession(
+                in.i64(),
+                in.text(),
+                in.i32(),
+                in.optional(i -> new Member(
+                        i.i32(), i.bytes(), Feature.RECIPES.isIn(level) ? i.bytes().compact() : Bytes.EMPTY)));
     }
 }

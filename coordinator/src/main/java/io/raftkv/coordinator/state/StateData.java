@@ -1,5 +1,7 @@
 package io.raftkv.coordinator.state;
 
+import org.jspecify.annotations.Nullable;
+import java.util.TreeSet;
 import io.raftkv.config.PlacementSettings;
 import io.raftkv.coordinator.wire.WireException;
 import io.raftkv.coordinator.wire.WireReader;
@@ -23,29 +25,33 @@ import java.util.stream.Collectors;
  * <pre>
  * u32 magic "RKCS" | u8 version | u8 level | i64 level changed | i64 next session
  * | from version 2 on: i64 last token, i64 last event of removed services, i64 last backup, i64 version of the settings, settings, planner
- * | sessions | services | shard registry | in version 3: the slot layout of each map, balancing
+ * | sessions | services | shard registry | from version 3 on: the slot layout of each map, balancing
+ * | in version 4: periods
  * | members | users, if they were ever changed
  * </pre>
  *
  * <p>Clusters write version 2 from {@link Feature#SERVICES} on, and version 3 once they have split, merged or pinned a shard, or changed a
- * setting of the balance.
+ * setting of the balance. They write version 4 from {@link Feature#RECIPES} on.
  *
  * <p>Threads: the group's event loop; a copy belongs to its creator.
  */
 final class StateData {
     private static final int MAGIC = 0x524b4353;
     private static final int WITH_LAYOUTS = 3;
+    private static final int WITH_PERIODS = 4;
 
     final TreeMap<Long, ServiceSession> sessions = new TreeMap<>();
     final TreeMap<String, Service> services = new TreeMap<>();
-    /** The number of sessions with each address. It follows from the sessions, so neither copies nor snapshots contain it. */
-    private final Map<MemberAddress, Integer> addresses = new HashMap<>();
+    // These two follow from the sessions, so neither copies nor snapshots contain them.
+    private final Map<MemberAddress, TreeSet<Long>> addresses = new HashMap<>();
+    long memberDataBytes;
 
     ShardRegistry shards;
     CoordinatorMembers members;
     UserLines users = UserLines.NONE;
     SettingValues settings = SettingValues.NONE;
     PlannerState planner = new PlannerState();
+    Periods periods = new Periods();
     long nextSession = 1;
     /** The last fencing token of any election or lock. */
     long lastToken;
@@ -66,19 +72,31 @@ final class StateData {
 
     private record MemberAddress(String service, Bytes address) {}
 
-    /** Counts the address of a session, if it has one. */
+    /** Notes the address of a session, if it has one. */
     void addAddress(ServiceSession session) {
-        if (session.member() != null) {
-            addresses.merge(
-                    new MemberAddress(session.service(), session.member().address()), 1, Integer::sum);
+        ServiceSession.Member member = session.member();
+        if (member != null) {
+            addresses
+                    .computeIfAbsent(new MemberAddress(session.service(), member.address()), key -> new TreeSet<>())
+                    .add(session.id());
+            memberDataBytes += member.data().length();
         }
     }
 
     /** Reverses {@link #addAddress}. Returns whether another session of the service still has the address. */
-    boolean removeAddress(String service, Bytes address) {
+    boolean removeAddress(ServiceSession session, ServiceSession.Member member) {
+        memberDataBytes -= member.data().length();
         return addresses.computeIfPresent(
-                        new MemberAddress(service, address), (key, count) -> count == 1 ? null : count - 1)
+                        new MemberAddress(session.service(), member.address()),
+                        (key, ids) -> ids.remove(session.id()) && ids.isEmpty() ? null : ids)
                 != null;
+    }
+
+    /** Returns the newest session with an address, or null. Its data count. */
+    @Nullable
+    ServiceSession newestAt(String service, Bytes address) {
+        TreeSet<Long> ids = addresses.get(new MemberAddress(service, address));
+        return ids == null ? null : sessions.get(ids.last());
     }
 
     /** Returns the levels of the cluster and its processes. */
@@ -126,6 +144,7 @@ final class StateData {
         copy.users = users;
         copy.settings = settings;
         copy.planner = planner.copy();
+        copy.periods = periods.copy();
         copy.nextSession = nextSession;
         copy.lastToken = lastToken;
         copy.lastRemovedEvent = lastRemovedEvent;
@@ -136,23 +155,26 @@ final class StateData {
     }
 
     private static int versionAt(int level) {
-        return Feature.SERVICES.isIn(level) ? 2 : 1;
+        return Feature.RECIPES.isIn(level) ? WITH_PERIODS : Feature.SERVICES.isIn(level) ? 2 : 1;
     }
 
     void write(WireWriter out) {
-        int version = shards.hasLayouts() || planner.hasBalancing() ? WITH_LAYOUTS : versionAt(level);
+        int version = Math.max(versionAt(level), shards.hasLayouts() || planner.hasBalancing() ? WITH_LAYOUTS : 1);
         out.i32(MAGIC).u8(version).u8(level).i64(levelChangedMs).i64(nextSession);
         if (Feature.SERVICES.isIn(level)) {
             out.i64(lastToken).i64(lastRemovedEvent).i64(lastBackupMs).i64(settings.version());
             RecordCodec.write(out, settings.values());
             planner.write(out);
         }
-        out.list(sessions.values(), ServiceSession::write);
+        out.list(sessions.values(), (o, session) -> session.write(o, level));
         out.list(services.entrySet(), (o, service) -> service.getValue().write(o.text(service.getKey()), level));
         shards.write(out);
-        if (version == WITH_LAYOUTS) {
+        if (version >= WITH_LAYOUTS) {
             shards.writeLayouts(out);
             planner.writeBalancing(out);
+        }
+        if (version == WITH_PERIODS) {
+            periods.write(out);
         }
         members.write(out);
         if (users.version() > 0) {
@@ -165,7 +187,8 @@ final class StateData {
         int magic = in.i32();
         int version = in.u8();
         int level = in.u8();
-        if (magic != MAGIC || version != versionAt(level) && (version != WITH_LAYOUTS || !Feature.SPLITS.isIn(level))) {
+        boolean addsLayouts = version == WITH_LAYOUTS && Feature.SPLITS.isIn(level) && !Feature.RECIPES.isIn(level);
+        if (magic != MAGIC || version != versionAt(level) && !addsLayouts) {
             throw new WireException("no coordinator state of version " + versionAt(level) + ": it begins with "
                     + Integer.toHexString(magic) + ", version " + version);
         }
@@ -178,15 +201,16 @@ final class StateData {
                 version == 1 ? SettingValues.NONE : new SettingValues(in.i64(), RecordCodec.settings(in));
         PlannerState planner = version == 1 ? new PlannerState() : PlannerState.read(in);
         TreeMap<Long, ServiceSession> sessions = new TreeMap<>();
-        in.list(ServiceSession::read).forEach(session -> sessions.put(session.id(), session));
+        in.list(i -> ServiceSession.read(i, level)).forEach(session -> sessions.put(session.id(), session));
         TreeMap<String, Service> services = new TreeMap<>();
         in.list(i -> Map.entry(i.text(), Service.read(i, level)))
                 .forEach(service -> services.put(service.getKey(), service.getValue()));
         ShardRegistry shards = ShardRegistry.read(in);
-        if (version == WITH_LAYOUTS) {
+        if (version >= WITH_LAYOUTS) {
             shards.readLayouts(in);
             planner.readBalancing(in);
         }
+        Periods periods = version == WITH_PERIODS ? Periods.read(in) : new Periods();
         StateData data = new StateData(shards, CoordinatorMembers.read(in));
         if (in.rest().hasRemaining()) {
             data.users = RecordCodec.users(in);
@@ -194,6 +218,7 @@ final class StateData {
         in.end();
         data.settings = settings;
         data.planner = planner;
+        data.periods = periods;
         data.nextSession = nextSession;
         data.lastToken = lastToken;
         data.lastRemovedEvent = lastRemovedEvent;

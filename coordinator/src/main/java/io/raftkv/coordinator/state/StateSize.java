@@ -27,6 +27,8 @@ public final class StateSize {
     private static final int CLAIM_FACTOR = 3;
 
     private static final int CLAIM = 512;
+    /** With its name, which is counted as if it were long. */
+    private static final int PERIOD = 512;
 
     private final StateData data;
 
@@ -37,6 +39,8 @@ public final class StateSize {
     /** Returns the bytes of the state. Visits each service, user and version of the map, but no slot. */
     public long heapBytes() {
         long bytes = (long) SESSION * data.sessions.size()
+                + data.memberDataBytes
+                + (long) PERIOD * data.periods.count()
                 + (long) SERVER * data.shards.ids().size()
                 + (long) OPENED_SHARD * data.shards.shards();
         for (Service service : data.services.values()) {
@@ -83,6 +87,12 @@ public final class StateSize {
                     .sum();
         } else if (command instanceof Command.JoinQueue join) {
             return (long) CLAIM + join.label().length() + join.role().name().length();
+        } else if (command instanceof Command.ShareLock share) {
+            return addedBy(share.join());
+        } else if (command instanceof Command.JoinWithData join) {
+            return join.data().length();
+        } else if (command instanceof Command.BeginPeriod) {
+            return PERIOD;
         } else if (command instanceof Command.SetUser user) {
             String before = data.users.lines().get(user.name());
             return Math.max(0, ofUser(user.line()) - (before == null ? 0 : ofUser(before)));

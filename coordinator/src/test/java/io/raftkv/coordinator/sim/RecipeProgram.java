@@ -1,5 +1,8 @@
 package io.raftkv.coordinator.sim;
 
+import io.raftkv.callback.SessionState;
+import java.util.function.Consumer;
+import java.util.function.BooleanSupplier;
 import io.raftkv.callback.Election;
 import io.raftkv.callback.FencedLock;
 import io.raftkv.callback.Holder;
@@ -20,6 +23,8 @@ import java.util.function.Function;
 
 /** Uses all recipes of a {@link ServiceClient} at random, with slow listeners. */
 final class RecipeProgram extends Program {
+    static final int PERMITS = 2;
+
     private final Copy<String> members = new Copy<>(member -> member);
     private final Copy<Slot> slots = new Copy<>(Slot::index);
     private final Copy<Holder> leaders = new Copy<>(Holder::name);
@@ -28,6 +33,14 @@ final class RecipeProgram extends Program {
     private Election election;
     private FencedLock lock;
     private long lockToken;
+    private FencedLock permit;
+    /** Whether that is the lock of the semaphore's name, which allows no other holder. */
+    private boolean isPermitExclusive;
+    /** Null unless the leader's work runs. */
+    private BooleanSupplier isWorkInterrupted;
+
+    /** Whether the process has stood still during this run, so that it could not react to an interrupt in time. */
+    private boolean wasPausedAtWork;
     /** The token that the listener was told; 0 after the revocation. */
     private long toldToken;
 
@@ -76,7 +89,7 @@ final class RecipeProgram extends Program {
         slots.list = NonBlocking.slots(client, slots, machine.newThread("slots"));
         leaders.list = NonBlocking.leaders(client, leaders, machine.newThread("leaders"));
         client.watchState(state -> run.count("sessions " + state));
-        election = NonBlocking.elect(client, address, new Leader(), machine.newThread("election"));
+        election = NonBlocking.elect(client, address, new Leader(), machine.newThread("election"), this::startWork);
         act();
     }
 
@@ -97,12 +110,56 @@ final class RecipeProgram extends Program {
         }
     }
 
+    private void startWork(BooleanSupplier isInterrupted, Consumer<Boolean> ended) {
+        expect("a second run of the work", isWorkInterrupted != null, false);
+        isWorkInterrupted = isInterrupted;
+        wasPausedAtWork = false;
+        run.count("runs of work");
+        work(world.random.nextInt(100), ended);
+    }
+
+    /** Looks at the interrupt after each step. While the session is certain, the work may need seconds to stop. */
+    private void work(int steps, Consumer<Boolean> ended) {
+        machine.within(100, () -> {
+            boolean isStopping = isWorkInterrupted.getAsBoolean();
+            if (steps > 0 && (!isStopping || client.state() == SessionState.ACTIVE && world.chance(0.9))) {
+                work(steps - 1, ended);
+            } else {
+                run.count(isStopping ? "interrupted runs" : "complete runs");
+                isWorkInterrupted = null;
+                ended.accept(run.isEnding() || world.chance(0.9));
+            }
+        });
+    }
+
+    /** Returns whether the leader's work runs, and could have stopped. */
+    boolean works() {
+        wasPausedAtWork |= !machine.isAwake();
+        return isWorkInterrupted != null && !wasPausedAtWork;
+    }
+
+    /** Returns how many permits of the semaphore this program is certain to have. */
+    int permits() {
+        return permit == null || !permit.isHeld() ? 0 : isPermitExclusive ? PERMITS : 1;
+    }
+
+    private void takeOrReturnPermit() {
+        if (permit != null) {
+            permit.close();
+            permit = null;
+        } else if (!run.isEnding()) {
+            isPermitExclusive = world.chance(0.2);
+            permit = NonBlocking.lock(client, "s", isPermitExclusive ? 1 : PERMITS, token -> run.count("permits"));
+        }
+    }
+
     private void act() {
         if (run.isEnding()) {
             unlock();
+            takeOrReturnPermit();
             return;
         }
-        switch (world.random.nextInt(12)) {
+        switch (world.random.nextInt(15)) {
             case 0 -> election.resign();
             case 1 -> {
                 registration.close();
@@ -110,6 +167,7 @@ final class RecipeProgram extends Program {
             }
             case 2, 3 -> write(1, 10);
             case 4, 5 -> unlock();
+            case 6, 7, 8 -> takeOrReturnPermit();
             default -> lock();
         }
         machine.within(600, this::act);
@@ -117,7 +175,7 @@ final class RecipeProgram extends Program {
 
     private void lock() {
         if (lock == null) {
-            lock = NonBlocking.lock(client, token -> {
+            lock = NonBlocking.lock(client, "l", 1, token -> {
                 lockToken = token;
                 run.count("locks");
             });

@@ -1,5 +1,6 @@
 package io.raftkv.coordinator.sim;
 
+import java.util.stream.Collectors;
 import io.raftkv.callback.ServiceSummary;
 import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.raft.sim.world.SimDisk;
@@ -134,6 +135,14 @@ final class ServiceSimulation {
     void checkSafety() {
         checkRole("the election", RecipeProgram::leadsWith);
         checkRole("the lock", RecipeProgram::locksWith);
+        checkOne("run the work of the leader", running(RecipeProgram.class).filter(RecipeProgram::works));
+        running(RecipeProgram.class)
+                .collect(Collectors.groupingBy(program -> program.cluster, Collectors.summingInt(RecipeProgram::permits)))
+                .forEach((of, permits) -> {
+                    if (permits > RecipeProgram.PERMITS) {
+                        throw world.failure("the semaphore has given " + permits + " permits");
+                    }
+                });
         // A process that stands still gets no callback.
         checkOne(
                 "act as the leader by epoch",

@@ -79,7 +79,7 @@ class ServiceSimulationTest {
         System.out.println("service simulation: " + counts);
         assertThat(counts)
                 .containsKeys(
-                        "wins", "wins by epoch", "locks", "sessions SUSPENDED", "sessions LOST", "emptied folders");
+                        "wins", "wins by epoch", "locks", "permits", "interrupted runs", "sessions SUSPENDED", "sessions LOST", "emptied folders");
     }
 
     /** The search begins at a seed that has found the bug, and goes on if a change of the code has changed the runs. */
@@ -90,7 +90,9 @@ class ServiceSimulationTest {
         "leave-of-a-shared-address, 5, member",
         "loss-behind-slow-callbacks, 24, both act as the leader by epoch",
         "lease-from-the-reply, 2, both",
-        "no-list-after-a-gap, 15, should be"
+        "no-list-after-a-gap, 15, should be",
+        "resignation-before-the-end-of-work, 1, both run the work",
+        "limit-of-the-newcomer-alone, 1, the semaphore has given"
     })
     void findsAPlantedBug(String name, long firstSeed, String message) throws Exception {
         LongConsumer run = (LongConsumer) PlantedClassLoader.with(Path.of("src/test/resources/planted", name + ".txt"))

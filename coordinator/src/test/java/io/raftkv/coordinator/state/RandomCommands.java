@@ -27,7 +27,7 @@ public final class RandomCommands {
         String service = "s" + random.nextInt(3);
         long session = base.session + random.nextInt(60);
         int gid = 1 + random.nextInt(5);
-        return switch (random.nextInt(43)) {
+        return switch (random.nextInt(46)) {
             case 0, 1 -> new Command.OpenSession(service, 200 + random.nextInt(1_000));
             case 2 -> new Command.CloseSession(session);
             case 3 -> new Command.ExpireSessions(List.of(session, session + 1));
@@ -75,6 +75,17 @@ public final class RandomCommands {
                         random.nextInt(9), ":" + (1 + random.nextInt(3)), ":" + (1 + random.nextInt(3)), "dead");
             case 37 -> new Command.SetReplaceAfter(1_000L * random.nextInt(3));
             case 38, 39, 40, 41 -> balance(random, shards, gid, base);
+            case 42 ->
+                new Command.ShareLock(
+                        new Command.JoinQueue(
+                                session, random.nextInt(3), new Role(false, "r" + random.nextInt(2)), Bytes.EMPTY),
+                        1 + random.nextInt(3));
+            case 43 ->
+                new Command.JoinWithData(
+                        new Command.JoinMember(session, random.nextInt(2), Bytes.utf8("host:" + random.nextInt(9))),
+                        Bytes.utf8("data " + random.nextInt(3)));
+            case 44 ->
+                new Command.BeginPeriod(service, "j" + random.nextInt(3), 1 + random.nextInt(500_000), random.nextBoolean());
             default -> placeShard(random, shards);
         };
     }

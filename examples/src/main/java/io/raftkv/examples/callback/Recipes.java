@@ -1,12 +1,12 @@
 package io.raftkv.examples.callback;
 
-import io.raftkv.callback.Election;
 import io.raftkv.callback.FencedLock;
 import io.raftkv.callback.LiveList;
 import io.raftkv.callback.ServiceClient;
 import io.raftkv.callback.Slot;
-import java.util.Iterator;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
 
 /**
  * The recipes of the manual. As a program, it is the service of the README. Start several, and end the one that assigns the jobs.
@@ -28,10 +28,9 @@ public final class Recipes {
         try (ServiceClient service = ServiceClient.connect("billing")) {
             service.register(address); // Returns by itself after a lost session.
             LiveList<String> members = service.watchMembers();
-            Election election = service.elect("scheduler", address);
-            while (election.awaitLeadership()) {
-                assignJobs(members.get()); // On one instance at a time.
-            }
+            // Runs on one instance at a time, and is interrupted if that loses its role.
+            service.lead("scheduler", address, token -> assignJobs(members.get()));
+            serveRequests();
         }
     }
 
@@ -40,12 +39,13 @@ public final class Recipes {
         Thread.sleep(1_000); // The work.
     }
 
-    static void lead(ServiceClient service, String address, Iterator<Runnable> jobs) throws InterruptedException {
-        try (Election election = service.elect("scheduler", address)) {
-            while (election.awaitLeadership() && jobs.hasNext()) {
-                jobs.next().run();
-            }
-        }
+    private static void serveRequests() throws InterruptedException {
+        Thread.currentThread().join();
+    }
+
+    static void lead(ServiceClient service, String address, BlockingQueue<Runnable> jobs) {
+        service.lead("scheduler", address, token -> jobs.take().run());
+        service.every("report", Duration.ofHours(1), token -> System.out.println("the hourly report"));
     }
 
     static List<String> register(ServiceClient service, String address) {
@@ -56,7 +56,7 @@ public final class Recipes {
 
     static void pay(ServiceClient service) throws InterruptedException {
         try (FencedLock lock = service.lock("invoice-7")) {
-            service.slots().fencedBy(lock.token()).set(7, "paid");
+            lock.run(token -> service.slots().fencedBy(token).set(7, "paid"));
         }
     }
 

@@ -42,9 +42,9 @@ public final class CoordinatorCommands {
         service("session.watch", 2, "session", "Sends the events of a further list to this connection.");
         service("session.ping", 3, "session", "Keeps a session open.");
         service("session.close", 2, "session", "Ends a session.", WRITE);
-        service("member.join", 4, "session", "Makes a session a member of its service.", WRITE);
+        service("member.join", -4, "session", "Makes a session a member of its service.", WRITE);
         service("member.leave", 2, "session", "Ends the membership of a session.", WRITE);
-        service("queue.join", 6, "session", "Waits for the leadership of an election, or for a lock.", WRITE);
+        service("queue.join", -6, "session", "Waits for the leadership of an election, or for a lock.", WRITE);
         service("queue.leave", 3, "session", "Gives up a leadership or lock, or the wait for it.", WRITE);
         service("elect", 3, "session", "Claims to lead a service.", WRITE);
         service("setslot", -4, "service", "Writes a slot.", WRITE);
@@ -57,7 +57,7 @@ public final class CoordinatorCommands {
         row("slot.list", -2, "service", "Returns the last event and the slots of a service.", STATE_OF_SERVICE, READ);
         row(
                 "member.list",
-                2,
+                -2,
                 "service",
                 "Returns the last event and the members of a service.",
                 STATE_OF_SERVICE,
@@ -70,6 +70,8 @@ public final class CoordinatorCommands {
                 STATE_OF_SERVICE,
                 READ);
         row("lock.list", 2, "service", "Returns the holders of a service's locks.", STATE_OF_SERVICE, READ);
+        row("queue.list", 4, "service", "Returns the claims to an election or lock.", STATE_OF_SERVICE, READ);
+        service("period.begin", -4, "service", "Begins a period of a job, unless the last one still lasts.", WRITE);
         row("service.list", 1, "service", "Returns all services.", STATE_OF_SERVICE, READ);
         cluster("service.remove", 2, "service", "Removes a service that has no session.");
         state("query", -1, "shards", "Returns the shard map, or an earlier one.");

@@ -38,7 +38,8 @@ public enum Feature {
     GROWTH_AT_THE_LIMIT(5, "While the heap is nearly full, each command that would add data is refused."),
     PARTIAL_BACKUPS(5, "Backups that leave out databases."),
     ROOM_FOR_REPLICAS(5, "A shard moves only to servers that have room for it."),
-    EVICTION_SCORES(5, "Eviction compares the keys of different shards.");
+    EVICTION_SCORES(5, "Eviction compares the keys of different shards."),
+    RECIPES(5, "Semaphores and read locks, periods of jobs, and data of members.");
 
     /** The level of the last row. */
     static final int NEWEST_LEVEL = 5;
