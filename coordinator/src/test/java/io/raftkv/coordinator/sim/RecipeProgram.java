@@ -41,6 +41,9 @@ final class RecipeProgram extends Program {
 
     /** Whether the process has stood still during this run, so that it could not react to an interrupt in time. */
     private boolean wasPausedAtWork;
+
+    private long sessionOfWork;
+    private int clusterOfWork;
     /** The token that the listener was told; 0 after the revocation. */
     private long toldToken;
 
@@ -114,6 +117,8 @@ final class RecipeProgram extends Program {
         expect("a second run of the work", isWorkInterrupted != null, false);
         isWorkInterrupted = isInterrupted;
         wasPausedAtWork = false;
+        sessionOfWork = sessionId();
+        clusterOfWork = cluster;
         run.count("runs of work");
         work(world.random.nextInt(100), ended);
     }
@@ -122,7 +127,8 @@ final class RecipeProgram extends Program {
     private void work(int steps, Consumer<Boolean> ended) {
         machine.within(100, () -> {
             boolean isStopping = isWorkInterrupted.getAsBoolean();
-            if (steps > 0 && (!isStopping || client.state() == SessionState.ACTIVE && world.chance(0.9))) {
+            boolean hasTime = client.state() == SessionState.ACTIVE && sessionId() == sessionOfWork;
+            if (steps > 0 && (!isStopping || hasTime && world.chance(0.9))) {
                 work(steps - 1, ended);
             } else {
                 run.count(isStopping ? "interrupted runs" : "complete runs");
@@ -132,10 +138,10 @@ final class RecipeProgram extends Program {
         });
     }
 
-    /** Returns whether the leader's work runs, and could have stopped. */
+    /** Returns whether the leader's work runs, and could have stopped. A cluster that has replaced a lost one knows no earlier leader. */
     boolean works() {
         wasPausedAtWork |= !machine.isAwake();
-        return isWorkInterrupted != null && !wasPausedAtWork;
+        return isWorkInterrupted != null && !wasPausedAtWork && cluster == clusterOfWork;
     }
 
     /** Returns how many permits of the semaphore this program is certain to have. */
