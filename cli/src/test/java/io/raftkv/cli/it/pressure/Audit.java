@@ -16,6 +16,8 @@ final class Audit {
     private static final String ACCOUNT = "mem_account_";
     /** A difference counts once the figures have not changed for so long. Snapshots, moves and tidying may still run after a load. */
     private static final Duration STABLE = Duration.ofSeconds(5);
+    /** The same while requests are held. They may wait for memory at another server, for 15 s. */
+    private static final Duration STABLE_WITH_REQUESTS = Duration.ofSeconds(20);
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final int HISTOGRAM_LINES = 18;
@@ -69,7 +71,8 @@ final class Audit {
                 stable = now;
                 stableSince = time;
             }
-            if (time - stableSince > STABLE.toNanos() || time - start > PATIENCE.toNanos()) {
+            Duration needed = now.accounts.get("held-requests") > 0 ? STABLE_WITH_REQUESTS : STABLE;
+            if (time - stableSince > needed.toNanos() || time - start > PATIENCE.toNanos()) {
                 return Optional.of(
                         "the ledger of port %d has %,d bytes (%,d without clients), but the live heap has %,d%n%s%n%s"
                                 .formatted(

@@ -15,7 +15,7 @@ import java.util.List;
  * <p>Threads: one.
  */
 final class Fill {
-    private static final byte[] VALUE = new byte[20_000];
+    private static final byte[] VALUE = Writers.value(20_000);
     private static final int BATCH_KEYS = 100;
     private static final long BATCH_BYTES = (long) BATCH_KEYS * VALUE.length;
 

@@ -42,7 +42,7 @@ class FullCacheSoakIT {
         try (Load load = new Load(cluster, new SplittableRandom(0))) {
             jobs.addProducer(load, Duration.ZERO);
             jobs.addConsumer(load);
-            Writers.write(load, 3, 200, new byte[4_000]);
+            Writers.write(load, 3, 200, Writers.value(4_000));
             new Fill(cluster).complete();
             load.start();
             report("the cache is full");

@@ -58,7 +58,7 @@ final class Holders {
         load.repeat(2, random -> {
             Connection connection = load.hold(place);
             connection.require("MULTI");
-            byte[] value = new byte[random.nextBoolean() ? 4_000 : 10];
+            byte[] value = Writers.value(random.nextBoolean() ? 4_000 : 10);
             int commands = value.length > 10 ? 1_000 : 10_000;
             for (int i = 0; i < commands; i++) {
                 connection.send("SET", place.key(i), value);
@@ -74,7 +74,7 @@ final class Holders {
         load.times(40, random -> load.hold(place)
                 .send("SUBSCRIBE", "news" + random.nextInt(20))
                 .flush());
-        byte[] message = new byte[50_000];
+        byte[] message = Writers.value(50_000);
         load.repeat(1, random -> {
             try (Connection connection = load.open(place)) {
                 for (int i = 0; i < 100; i++) {
@@ -102,7 +102,7 @@ final class Holders {
     private static List<List<String>> largeValues(Load load, Place place) {
         load.prepare(random -> {
             try (Connection connection = load.open(place)) {
-                connection.call("SET", place.key("string"), new byte[3 * MB]);
+                connection.call("SET", place.key("string"), Writers.value(3 * MB));
                 connection.call("HSET", place.key("hash"), names(place, random, 20_000, 100));
             }
         });
@@ -143,10 +143,10 @@ final class Holders {
     }
 
     static void halfSentRequests(Load load) {
-        byte[] little = new byte[60_000];
+        byte[] little = Writers.value(60_000);
         load.times(1_000, random -> sendPart(load, random, little));
         // A server may stop reading, so each of these clients can block.
-        byte[] much = new byte[6 * MB];
+        byte[] much = Writers.value(6 * MB);
         for (int i = 0; i < 12; i++) {
             load.times(3, random -> sendPart(load, random, much));
         }

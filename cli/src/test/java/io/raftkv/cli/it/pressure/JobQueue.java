@@ -16,7 +16,7 @@ import java.util.List;
  */
 final class JobQueue {
     private static final String KEY = "jobs";
-    private static final byte[] PAYLOAD = new byte[200];
+    private static final byte[] PAYLOAD = Writers.value(200);
     private static final int PIPELINE = 20;
 
     private final Cluster cluster;

@@ -28,12 +28,19 @@ final class Writers {
 
     private Writers() {}
 
+    /** Returns a value without zeros, because those take no memory in a replica that has loaded a snapshot. */
+    static byte[] value(int length) {
+        byte[] value = new byte[length];
+        Arrays.fill(value, (byte) 'v');
+        return value;
+    }
+
     static void pipelines(Load load) {
-        write(load, 4, 2_000, new byte[1_000]);
+        write(load, 4, 2_000, value(1_000));
     }
 
     static void tinyValues(Load load) {
-        write(load, 2, 5_000, new byte[1]);
+        write(load, 2, 5_000, value(1));
     }
 
     /** Adds clients that write new keys in pipelines. */
@@ -53,7 +60,7 @@ final class Writers {
         load.repeat(6, random -> {
             Place place = load.place(random);
             try (Connection connection = load.open(place)) {
-                connection.call("SET", place.key("large"), new byte[random.nextInt(MB, 8 * MB - 100)]);
+                connection.call("SET", place.key("large"), value(random.nextInt(MB, 8 * MB - 100)));
             }
         });
     }
@@ -175,7 +182,7 @@ final class Writers {
     static void largeTransactions(Load load) {
         load.repeat(3, random -> {
             Place place = load.place(random);
-            byte[] value = new byte[random.nextBoolean() ? 7_000 : 10];
+            byte[] value = value(random.nextBoolean() ? 7_000 : 10);
             int commands = value.length > 10 ? 1_000 : 20_000;
             try (Connection connection = load.open(place)) {
                 connection.require("MULTI");
