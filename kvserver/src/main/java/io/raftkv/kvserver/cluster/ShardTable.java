@@ -294,10 +294,20 @@ public final class ShardTable implements ShardFinder {
     String leaderElsewhere(int shard) {
         String registered = state.slot(shard);
         Departure departure = departures.get(shard);
-        if (departure != null && Objects.equals(registered, departure.registered())) {
+        // The new leader may have registered before the replica here has learned of it.
+        if (departure != null
+                && Objects.equals(registered, departure.registered())
+                && !isWanted(shard, registered)) {
             return departure.leader();
         }
         return self.toString().equals(registered) ? null : registered;
+    }
+
+    private boolean isWanted(int shard, @Nullable String server) {
+        return !self.toString().equals(server)
+                && shard < state.shards()
+                && state.map().serversOf(shard).stream()
+                        .anyMatch(wanted -> HostPort.parse(wanted).toString().equals(server));
     }
 
     @Override

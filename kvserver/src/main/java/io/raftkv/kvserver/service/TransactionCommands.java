@@ -275,7 +275,16 @@ final class TransactionCommands {
         if (bytes > most) {
             throw new CommandException("ERR the watched keys would take more than " + most + " bytes");
         }
-        client.countWatched(bytes - client.watchedBytes);
-        route.watch(client, args, keys, reply);
+        long added = bytes - client.watchedBytes;
+        client.countWatched(added);
+        route.watch(client, args, keys, new ForwardedReply(reply) {
+            @Override
+            public void send(RespValue value) {
+                if (value.isError()) {
+                    client.countWatched(-Math.min(added, client.watchedBytes));
+                }
+                reply.send(value);
+            }
+        });
     }
 }

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.cluster;
 
+import io.raftkv.raft.ReplicaId;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.config.HostPort;
@@ -65,6 +66,17 @@ class ShardTableTest {
     @Test
     void redirectsClientsToAMovedShardBeforeTheCoordinatorKnowsItsLeader() {
         moveWhileTheCoordinatorNames(SELF);
+    }
+
+    @Test
+    void forgetsTheLastLeaderOfAReplicaThatWasBehindTheCoordinator() {
+        hear(OTHER);
+        table.add(shard);
+        shard.start();
+        group.lead(new ReplicaId(0x3333L, 1), 3, false);
+        group.leave();
+        table.remove(shard);
+        assertThat(table.redirect(5)).isEqualTo(MOVED);
     }
 
     /** Otherwise the former servers would redirect clients to each other until the new leader has registered. */

@@ -1,5 +1,8 @@
 package io.raftkv.kvserver.service;
 
+import static org.awaitility.Awaitility.await;
+import io.raftkv.kvserver.shard.FakeGroup;
+import io.raftkv.kvserver.shard.ShardGroup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.raft.RaftException;
@@ -99,6 +102,14 @@ class TransactionsTest {
         assertThat(call(client, "WATCH " + "k".repeat(1_000)).isError()).isTrue();
         call(client, "UNWATCH");
         assertThat(call(client, "WATCH " + "k".repeat(1_000))).isEqualTo(RespValue.ok());
+    }
+
+    @Test
+    void aRefusedWatchKeepsNoMemory() throws Exception {
+        server.groups.forEach(group -> group.lead(FakeGroup.OTHER, 9, true));
+        await().until(() -> server.table.groups().stream().noneMatch(ShardGroup::leads));
+        assertThat(server.call("WATCH", "k").isError()).isTrue();
+        assertThat(server.memory.transactions.usedBytes()).isZero();
     }
 
     @Test
