@@ -2,6 +2,7 @@ package io.raftkv.kvserver.engine;
 
 /** A page of {@link StoredPages} in memory. Threads: the loop of the shard. */
 final class CachedPage {
+    private static final byte[] NO_BYTES = {};
     /** The approximate bytes of this object and of the places that refer to it. */
     private static final int HEAP_BYTES = 64;
 
@@ -35,5 +36,11 @@ final class CachedPage {
 
     long heapBytes() {
         return HEAP_BYTES + LargeArrays.heapBytes(bytes.length);
+    }
+
+    /** Drops the content, because queues keep this object for a while, and no account counts it any more. */
+    void free() {
+        state = State.FREED;
+        bytes = NO_BYTES;
     }
 }

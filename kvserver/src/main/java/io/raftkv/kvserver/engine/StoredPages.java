@@ -146,7 +146,7 @@ final class StoredPages extends Pages {
             if (page.state == CachedPage.State.CHANGED) {
                 writer.forget(number);
             }
-            page.state = CachedPage.State.FREED;
+            page.free();
         }
         if (page == null || page.isKnownToStore) {
             deleted.add(number);
