@@ -37,9 +37,12 @@ public final class ServerCommand extends NodeCommand<ServerConfig> {
                         config.admin().listen())
                 .filter(Objects::nonNull)
                 .toList();
-        Ledger ledger = Ledger.ofHeap();
-        HeapWatch.start(ledger);
-        KvServer server = PortWaiter.start(ports, console.err()::println, () -> KvServer.start(config, ledger));
+        KvServer server = PortWaiter.start(ports, console.err()::println, () -> {
+            Ledger ledger = Ledger.ofHeap(); // A failed attempt leaves its accounts behind.
+            KvServer started = KvServer.start(config, ledger);
+            HeapWatch.start(ledger);
+            return started;
+        });
         console.err().println("server listening " + server.address());
         return ForegroundProcess.run(console, "server " + server.address(), server, server.failure());
     }

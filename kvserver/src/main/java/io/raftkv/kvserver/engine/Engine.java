@@ -147,6 +147,9 @@ public interface Engine {
     /** Returns the logical bytes, equal on all replicas. Threads: any. */
     long bytes();
 
+    /** Returns the logical bytes of one database. Threads: any. */
+    long bytes(int database);
+
     /** Returns the bytes in the heap of this server, with old values that a frozen state needs. Threads: any. */
     long heapBytes();
 

@@ -1,5 +1,7 @@
 package io.raftkv.kvserver.engine;
 
+import java.util.Objects;
+import java.util.Arrays;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
@@ -131,8 +133,13 @@ final class PageCache {
         }
     }
 
-    /** Gives all memory back. */
+    /** Gives all memory back, also while timers still refer to the engine. */
     void close() {
         memory.leave(bytes);
+        bytes = 0;
+        count = 0;
+        Arrays.stream(table).filter(Objects::nonNull).forEach(CachedPage::free);
+        table = new CachedPage[MIN_CAPACITY];
+        queue.clear();
     }
 }

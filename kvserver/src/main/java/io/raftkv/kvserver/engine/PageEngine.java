@@ -321,6 +321,11 @@ public final class PageEngine implements Engine {
     }
 
     @Override
+    public long bytes(int database) {
+        return totals.bytes(database);
+    }
+
+    @Override
     public long heapBytes() {
         return pages.usedBytes();
     }

@@ -17,12 +17,14 @@ final class Totals {
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicLongArray keysOf = new AtomicLongArray(MAX_DATABASES);
     private final AtomicLongArray expiringOf = new AtomicLongArray(MAX_DATABASES);
+    private final AtomicLongArray bytesOf = new AtomicLongArray(MAX_DATABASES);
 
     /** Notes the totals of a database after a change. */
     void set(Database database) {
         if (database.number < MAX_DATABASES) {
             keysOf.setRelease(database.number, database.size);
             expiringOf.setRelease(database.number, database.expiring);
+            bytesOf.setRelease(database.number, database.bytes);
         }
     }
 
@@ -57,5 +59,9 @@ final class Totals {
 
     long bytes() {
         return bytes.getAcquire();
+    }
+
+    long bytes(int database) {
+        return bytesOf.getAcquire(database);
     }
 }

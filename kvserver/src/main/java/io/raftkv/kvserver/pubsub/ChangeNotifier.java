@@ -52,6 +52,9 @@ public final class ChangeNotifier {
             leaveSlots(table, pubsub);
         }
         of(group).leaderChanged();
+        if (!group.leads() && table.group(group.shard()) != group) {
+            left(group); // A replica may report its last change after its removal.
+        }
     }
 
     /** Ends the subscriptions to the channels of shards that this server does not lead. A subscription follows its slot to another led shard. */

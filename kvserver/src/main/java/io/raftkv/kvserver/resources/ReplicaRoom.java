@@ -27,6 +27,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
     private final Tab oldPages;
     private final Tab rest;
     private final Tab longWrite;
+    private final Tab command;
     private final Tab base;
     /** How long commands have waited for the present readers. */
     private long waitedNanos;
@@ -42,6 +43,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
         this.oldPages = memory.oldPages.tab();
         this.rest = memory.data.tab();
         this.longWrite = memory.longWrites.tab();
+        this.command = memory.longWrites.tab();
         this.base = memory.base.tab();
         base.set(REPLICA_BYTES);
     }
@@ -66,8 +68,21 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
      * @throws NoRoomException if the heap lacks that
      */
     public synchronized void countLongWrite(long bytes) {
-        boolean grows = bytes > longWrite.bytes();
-        longWrite.set(isClosed ? 0 : bytes);
+        count(longWrite, bytes);
+    }
+
+    /**
+     * States the copies of the command that is being applied. A leader with a larger heap has reserved nothing here.
+     *
+     * @throws NoRoomException if the heap lacks that
+     */
+    public synchronized void countCommand(long bytes) {
+        count(command, bytes);
+    }
+
+    private void count(Tab passing, long bytes) {
+        boolean grows = bytes > passing.bytes();
+        passing.set(isClosed ? 0 : bytes);
         if (grows) {
             grew();
         }
@@ -109,7 +124,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
     public synchronized void grew() {
         long left = memory.bytesUntilClosing();
         if (left < 0) {
-            long own = data.bytes() + freeSlots.bytes() + oldPages.bytes() + rest.bytes() + longWrite.bytes();
+            long own = data.bytes() + freeSlots.bytes() + oldPages.bytes() + rest.bytes() + longWrite.bytes() + command.bytes();
             throw new NoRoomException(own, own + left);
         }
     }
@@ -121,6 +136,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
         base.set(0);
         rest.set(0);
         longWrite.set(0);
+        command.set(0);
         isClosed = true;
         notifyAll();
     }

@@ -317,6 +317,13 @@ public final class ModelEngine implements Engine {
     }
 
     @Override
+    public long bytes(int database) {
+        return keys(database).entrySet().stream()
+                .mapToLong(entry -> entry.getValue().bytes(entry.getKey()))
+                .sum();
+    }
+
+    @Override
     public long bytes() {
         return databases.values().stream()
                 .flatMap(keys -> keys.entrySet().stream())

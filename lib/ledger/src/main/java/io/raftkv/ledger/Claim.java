@@ -15,6 +15,11 @@ public final class Claim {
     /** Longer than clients may hold memory without progress. Two servers that wait for each other's memory continue after this time. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(15);
 
+    /** Work up to this part of the capacity is small. It does not wait for the large work of its account, which may last long. */
+    private static final int SMALL_PART = 128;
+    /** Small work leaves at least this part of the capacity in the pool, or as much as its account has borrowed. */
+    private static final int LEFT_PART = 32;
+
     /** The result of {@link #poll}. */
     public enum Outcome {
         /** The account has the bytes. The owner must release them. */
@@ -54,7 +59,7 @@ public final class Claim {
 
     /** Takes the memory if the pool has it. */
     public Outcome poll(long nowNanos) {
-        if (account.tryTake(bytes, ledger.freeBytes() + Math.min(heldBytes, account.borrowedBytes()))) {
+        if (account.tryTake(bytes, ledger.freeBytes() + excusedBytes())) {
             cancel();
             return Outcome.GRANTED;
         } else if (nowNanos - sinceNanos > PATIENCE_NANOS
@@ -65,6 +70,13 @@ public final class Claim {
         }
         ledger.await(this);
         return Outcome.WAITING;
+    }
+
+    /** Returns the borrowed bytes of the account for which the pool need not have as many again. */
+    private long excusedBytes() {
+        long borrowed = account.borrowedBytes();
+        boolean isSmall = account.kind() == Account.Kind.RESERVED && bytes + heldBytes <= ledger.capacity() / SMALL_PART;
+        return Math.max(Math.min(heldBytes, borrowed), isSmall ? borrowed - ledger.capacity() / LEFT_PART : 0);
     }
 
     public void cancel() {

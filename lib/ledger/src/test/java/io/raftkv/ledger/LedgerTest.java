@@ -80,6 +80,18 @@ class LedgerTest {
     }
 
     @Test
+    void smallWorkPassesBesideALargeRequestUntilThePoolIsNearlyEmpty() {
+        Account requests = ledger.open("requests", Kind.RESERVED, 0);
+        requests.add(700);
+
+        assertThat(requests.claim(50, 0).poll(0)).isEqualTo(Outcome.WAITING);
+        while (requests.claim(5, 0).poll(0) == Outcome.GRANTED) {
+            assertThat(ledger.freeBytes()).isGreaterThan(25);
+        }
+        assertThat(ledger.freeBytes()).isLessThan(35);
+    }
+
+    @Test
     void noSequenceOfReservationsExceedsTheCapacity() {
         for (int seed = 0; seed < 100; seed++) {
             SplittableRandom random = new SplittableRandom(seed);

@@ -427,7 +427,7 @@ final class ReplyMemory {
         }
     }
 
-    private void countUnsent() {
+    void countUnsent() {
         long unsent = Math.max(0, unsent() - sharedBytes);
         if (!ended && unsent != counted) {
             server.addUnsent(unsent - counted);

@@ -456,6 +456,7 @@ final class ServerConnection implements RespConnection {
     private void flushMessage() {
         if (memory.isDraining() && memory.unsent() > COLLECT_BYTES) {
             messagesWait = true;
+            memory.countUnsent(); // Full buffers reach the channel without a flush.
         } else {
             flushSoon();
         }

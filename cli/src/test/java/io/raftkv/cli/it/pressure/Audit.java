@@ -21,6 +21,8 @@ final class Audit {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final int HISTOGRAM_LINES = 18;
+    /** A server without data has little more than the account {@code base}, which is a fixed estimate. */
+    private static final long LEAST_TOLERANCE_BYTES = 4 << 20;
 
     private Audit() {}
 
@@ -43,7 +45,8 @@ final class Audit {
         }
 
         boolean agree() {
-            return counted() >= live - live / 10 && surelyInHeap() <= live + live / 10;
+            long tolerance = Math.max(live / 10, LEAST_TOLERANCE_BYTES);
+            return counted() >= live - tolerance && surelyInHeap() <= live + tolerance;
         }
 
         boolean areNear(Figures other) {
@@ -73,6 +76,7 @@ final class Audit {
             }
             Duration needed = now.accounts.get("held-requests") > 0 ? STABLE_WITH_REQUESTS : STABLE;
             if (time - stableSince > needed.toNanos() || time - start > PATIENCE.toNanos()) {
+                cluster.jcmd(server, "GC.heap_dump " + Cluster.heapDump(server));
                 return Optional.of(
                         "the ledger of port %d has %,d bytes (%,d without clients), but the live heap has %,d%n%s%n%s"
                                 .formatted(

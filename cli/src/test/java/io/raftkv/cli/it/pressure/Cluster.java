@@ -75,7 +75,8 @@ final class Cluster implements AutoCloseable {
         int heapMb = port == group.get(2) ? setup.lastHeapMb() : setup.heapMb();
         launch(
                 port,
-                "-Xmx" + heapMb + "m " + setup.javaOptions(),
+                "-Xmx%dm -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=%s %s"
+                        .formatted(heapMb, heapDump(port), setup.javaOptions()),
                 "server --coordinators %s --plain %d --engine %s --maxdisk-mb %d --maxmemory-policy %s --maxmemory-policy-overrides %d=noeviction"
                         .formatted(
                                 address(coordinator),
@@ -192,6 +193,11 @@ final class Cluster implements AutoCloseable {
         Build.output(
                 folder,
                 List.of("sh", "-c", "kill -" + name + " " + running.get(port).pid()));
+    }
+
+    /** Returns the file for the heap of a server that has failed a check. */
+    static Path heapDump(int port) {
+        return LOGS.resolve(ProcessHandle.current().pid() + "-" + port + ".hprof");
     }
 
     /** Runs a command of {@code jcmd} in a server, and returns its output. */

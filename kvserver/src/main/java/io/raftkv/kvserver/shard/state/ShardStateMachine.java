@@ -35,6 +35,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardStateMachine implements StateMachine {
     private static final int REST_GRAIN_BYTES = 16 << 10;
+    /** The copies of a shorter command fit into the room for work. */
+    private static final int LARGE_COMMAND_BYTES = 256 << 10;
+    /** Its entry, its own bytes, and its arguments. */
+    private static final int COPIES_OF_COMMAND = 3;
 
     private final CommandLog log;
     private final Observers observers;
@@ -237,10 +241,18 @@ public final class ShardStateMachine implements StateMachine {
             stored.beginCommand();
         }
         countRest(REST_GRAIN_BYTES);
+        boolean isLarge = command.length() > LARGE_COMMAND_BYTES;
         try {
+            if (isLarge) {
+                room.countCommand((long) COPIES_OF_COMMAND * command.length());
+            }
             return OldWrite.isOne(command) ? OldWrite.apply(command, engine) : log.apply(entry, command, engine);
         } catch (NoRoomException e) {
             throw doesNotFit(e);
+        } finally {
+            if (isLarge) {
+                room.countCommand(0);
+            }
         }
     }
 

@@ -97,7 +97,7 @@ public final class KeyEviction implements CacheShare, KeyUsage.Source {
         }
         if (budget.isOn()) {
             measure();
-            victims.note(state.log().lastIndex(), group.clusterTimeMs());
+            victims.note(state.engine(), state.log().lastIndex(), group.clusterTimeMs());
             boolean followersLack = group.isLeader()
                     && (group.lacksMemory() && budget.hasCandidates()
                             || group.hasFullMember() && budget.canFreeMemory());
@@ -238,12 +238,7 @@ public final class KeyEviction implements CacheShare, KeyUsage.Source {
 
     @Override
     public long evictableBytes() {
-        Engine engine = state.engine();
-        long keys = 0;
-        for (int database = 0; database <= PlainDatabases.COUNT; database++) {
-            keys += victims.count(engine, database);
-        }
-        return (long) Math.ceil((double) engine.bytes() * keys / Math.max(1, engine.size()));
+        return victims.bytes(state.engine());
     }
 
     @Override

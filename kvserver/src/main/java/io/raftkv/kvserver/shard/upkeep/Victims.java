@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.shard.upkeep;
 
+import java.util.concurrent.atomic.AtomicLongArray;
 import io.raftkv.config.EvictionPolicy;
 import io.raftkv.kvserver.apply.Evictions;
 import io.raftkv.kvserver.apply.Evictions.Scale;
@@ -39,6 +40,9 @@ final class Victims {
     /** After this time a database is sampled again, however good its keys were. It may have got worse ones. */
     private static final long SCORE_MS = 500;
 
+    /** The size of the keys with a deadline is sampled in this interval. */
+    private static final long MEASURE_MS = 1_000;
+
     private static final int DATABASES = PlainDatabases.COUNT + 1;
 
     private final CacheBudget budget;
@@ -47,6 +51,10 @@ final class Victims {
     private final ChangeTimes changes = new ChangeTimes();
     private final long[] scores = new long[DATABASES];
     private final long[] scoredMs = new long[DATABASES];
+    /** For each database, the mean logical bytes of a key with a deadline; 0 if that is not known. */
+    private final AtomicLongArray expiringBytes = new AtomicLongArray(DATABASES);
+
+    private long measuredMs;
 
     private record Candidate(Key key, long worth) {}
 
@@ -68,15 +76,45 @@ final class Victims {
                 : policy.isVolatile() ? engine.expiringKeys(database) : engine.size(database);
     }
 
+    /** Returns the logical bytes of the keys that may be evicted. With a volatile policy, that is an estimate. Threads: any. */
+    long bytes(Engine engine) {
+        long bytes = 0;
+        for (int database = 0; database < DATABASES; database++) {
+            long count = count(engine, database);
+            if (count > 0) {
+                long all = engine.bytes(database);
+                bytes += count >= engine.size(database)
+                        ? all
+                        : Math.min(all, count * Math.max(1, expiringBytes.get(database)));
+            }
+        }
+        return bytes;
+    }
+
     /** Returns the databases with keys that may be evicted. Threads: any. */
     IntStream databases(Engine engine, Scale scale) {
         return IntStream.range(0, DATABASES)
                 .filter(database -> Scale.of(budget.policyOf(database)) == scale && count(engine, database) > 0);
     }
 
-    /** Notes how far the log is. */
-    void note(long index, long nowMs) {
+    /** Notes how far the log is, and how large the keys with a deadline are. */
+    void note(Engine engine, long index, long nowMs) {
         changes.note(index, nowMs);
+        boolean isDue = Math.abs(nowMs - measuredMs) >= MEASURE_MS;
+        measuredMs = isDue ? nowMs : measuredMs;
+        for (int database = 0; database < DATABASES; database++) {
+            long count = count(engine, database);
+            if (count == 0 || count == engine.size(database)) {
+                expiringBytes.set(database, 0);
+            } else if (isDue || expiringBytes.get(database) == 0) {
+                View view = engine.readAll(database, nowMs);
+                double mean = samples.ofExpiring(view, MIN_SAMPLES, false).stream()
+                        .mapToLong(view::bytes)
+                        .average()
+                        .orElse(1);
+                expiringBytes.set(database, Math.round(mean));
+            }
+        }
     }
 
     /**
@@ -95,7 +133,10 @@ final class Victims {
         int[] rivals = scale == Scale.NONE
                 ? new int[] {drawn}
                 : databases(engine, scale).toArray();
-        long expected = 1 + (long) ((double) bytes * engine.size() / Math.max(1, engine.bytes()));
+        long candidates = IntStream.of(rivals)
+                .mapToLong(database -> count(engine, database))
+                .sum();
+        long expected = 1 + (long) Math.min(candidates, (double) bytes * candidates / Math.max(1, bytes(engine)));
         int count = (int) Math.max(MIN_SAMPLES, SAMPLES * Math.min(expected, MAX_KEYS));
 
         Map<Integer, List<Candidate>> sampled = new HashMap<>();
