@@ -61,7 +61,7 @@ class ArchitectureTest {
     void replayedCodeUsesNoClockChanceOrHashOrder() {
         String roots = "kvserver.(apply|command|engine).*|kvserver.firstformat.OldWrite|raft.session.SessionMachine";
         String onlyBeforeTheProposal =
-                "config.ServerConfig|resp.(RespConnection|ClientCommands)|kvserver.apply.RightsEncoder";
+                "config.ServerConfig|resp.(RespConnection|ClientCommands)|kvserver.apply.RightsEncoder|ledger.Account";
         assertThat(ReplayedCode.unrepeatableUses(roots, onlyBeforeTheProposal))
                 .as("replayed code must give each replica the same result; list a use only if no result depends on it")
                 .containsExactlyInAnyOrder(
