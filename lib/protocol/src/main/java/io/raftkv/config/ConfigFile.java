@@ -53,7 +53,7 @@ final class ConfigFile<C extends Record> {
         boolean isSyntax = fault.key() == null;
         for (int number = 1; number <= lines.size(); number++) {
             String line = lines.get(number - 1).replaceAll("'[^']*'|\"[^\"]*\"|(^|\\s)#.*|<!--.*", "");
-            if (isSyntax && line.strip().startsWith("```")) {
+            if (line.strip().startsWith("```") || line.strip().startsWith("~~~")) {
                 return fault.with("line " + number + " is a fence of Markdown; remove it");
             }
             OptionalInt odd = line.stripTrailing()

@@ -111,6 +111,11 @@ class TypedFilesTest {
     void aFenceThatWasCopiedFromMarkdownIsNamed() {
         assertThatThrownBy(() -> yaml("```yaml\n" + YAML + "```\n"))
                 .hasMessageEndingWith("; line 1 is a fence of Markdown; remove it");
+        assertThatThrownBy(() -> load("c.xml", "~~~xml\n" + XML + "~~~\n", UTF_8))
+                .hasMessageEndingWith("; line 1 is a fence of Markdown; remove it");
+        // YAML takes an indented fence for the rest of the last value.
+        assertThatThrownBy(() -> yaml(YAML + "  ```\n"))
+                .hasMessageEndingWith("; line 3 is a fence of Markdown; remove it");
     }
 
     @Test
