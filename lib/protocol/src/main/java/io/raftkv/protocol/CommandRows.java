@@ -12,10 +12,15 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the rows of a group of commands. {@link #uses} and the methods behind it complete the last row. */
+/**
+ * Collects the rows of a group of commands. {@link #uses} and the methods behind it complete the last row.
+ *
+ * <p>Each row names its {@link Sharing}. Only reads, writes and scripts do not: a shard executes them, and has no access to the connection.
+ */
 final class CommandRows {
     private final String group;
     private final Map<String, KvRow> rows = new LinkedHashMap<>();
@@ -135,22 +140,33 @@ final class CommandRows {
     private CommandRows add(String name, int arity, Keys keys, String summary, String kind, String... more) {
         Set<String> flags = new TreeSet<>(Set.of(more));
         flags.add(kind);
-        return onKeys(name, arity, keys, summary, flags.toArray(String[]::new));
+        return onKeys(name, arity, keys, Sharing.SHARED, summary, flags.toArray(String[]::new));
     }
 
     /** Adds a command with exactly these flags. */
-    CommandRows onKeys(String name, int arity, Keys keys, String summary, String... flags) {
-        return add(new CommandSpec(
-                name, arity, Set.of(flags), keys.first, keys.last, keys.step, summary, group, "1.0.0", keys.finder));
+    CommandRows onKeys(String name, int arity, Keys keys, Sharing sharing, String summary, String... flags) {
+        return add(
+                new CommandSpec(
+                        name,
+                        arity,
+                        Set.of(flags),
+                        keys.first,
+                        keys.last,
+                        keys.step,
+                        summary,
+                        group,
+                        "1.0.0",
+                        keys.finder),
+                sharing);
     }
 
-    CommandRows keyless(String name, int arity, String summary, String... flags) {
-        return add(CommandSpec.keyless(name, arity, group, summary, flags));
+    CommandRows keyless(String name, int arity, Sharing sharing, String summary, String... flags) {
+        return add(CommandSpec.keyless(name, arity, group, summary, flags), sharing);
     }
 
     /** Adds a subcommand without keys, such as {@code config|get}. The usage is the text that HELP shows behind the name. */
-    CommandRows subcommand(String name, int arity, String usage, String summary, String... flags) {
-        return add(CommandSpec.subcommand(name, arity, group, usage, summary, flags));
+    CommandRows subcommand(String name, int arity, Sharing sharing, String usage, String summary, String... flags) {
+        return add(CommandSpec.subcommand(name, arity, group, usage, summary, flags), sharing);
     }
 
     /** Adds a subcommand that reads the key in its third word. */
@@ -164,16 +180,20 @@ final class CommandRows {
     }
 
     private CommandRows withUsage(String usage) {
-        return add(last().spec().with(new CommandDetails(usage, Set.of(), List.of(), List.of(), List.of())));
+        return add(
+                last().spec().with(new CommandDetails(usage, Set.of(), List.of(), List.of(), List.of())),
+                last().sharing());
     }
 
-    CommandRows add(CommandSpec spec) {
-        return put(KvRow.of(spec));
+    CommandRows add(CommandSpec spec, Sharing sharing) {
+        return put(KvRow.of(spec, sharing));
     }
 
     /** Adds commands with their subcommands. */
-    CommandRows addAll(Collection<CommandSpec> specs) {
-        specs.forEach(spec -> add(spec).addAll(spec.details().subcommands()));
+    CommandRows addAll(Collection<CommandSpec> specs, Function<String, Sharing> sharingByName) {
+        for (CommandSpec spec : specs) {
+            add(spec, sharingByName.apply(spec.name())).addAll(spec.details().subcommands(), sharingByName);
+        }
         return this;
     }
 
@@ -196,7 +216,8 @@ final class CommandRows {
     /** Says what happens to the keys. Without this call they are only read, so each write needs it. */
     CommandRows uses(KeyUse... uses) {
         KvRow row = last();
-        return put(new KvRow(row.spec(), List.of(uses), row.event(), row.tips(), row.categories(), row.difference()));
+        return put(new KvRow(
+                row.spec(), row.sharing(), List.of(uses), row.event(), row.tips(), row.categories(), row.difference()));
     }
 
     /** Names the keyspace event for each changed key. */
@@ -211,25 +232,29 @@ final class CommandRows {
 
     private CommandRows event(KeyEvent event) {
         KvRow row = last();
-        return put(new KvRow(row.spec(), row.uses(), event, row.tips(), row.categories(), row.difference()));
+        return put(new KvRow(
+                row.spec(), row.sharing(), row.uses(), event, row.tips(), row.categories(), row.difference()));
     }
 
     /** See {@link KvRow#tips}. */
     CommandRows tips(String... tips) {
         KvRow row = last();
-        return put(new KvRow(row.spec(), row.uses(), row.event(), List.of(tips), row.categories(), row.difference()));
+        return put(new KvRow(
+                row.spec(), row.sharing(), row.uses(), row.event(), List.of(tips), row.categories(), row.difference()));
     }
 
     /** See {@link KvRow#categories}. */
     CommandRows categories(String... categories) {
         KvRow row = last();
-        return put(new KvRow(row.spec(), row.uses(), row.event(), row.tips(), Set.of(categories), row.difference()));
+        return put(new KvRow(
+                row.spec(), row.sharing(), row.uses(), row.event(), row.tips(), Set.of(categories), row.difference()));
     }
 
     /** Says how the command differs from that of Redis, and why. */
     CommandRows differs(String difference) {
         KvRow row = last();
-        return put(new KvRow(row.spec(), row.uses(), row.event(), row.tips(), row.categories(), difference));
+        return put(new KvRow(
+                row.spec(), row.sharing(), row.uses(), row.event(), row.tips(), row.categories(), difference));
     }
 
     /** @throws IllegalStateException if a row would let users write with the right to read */

@@ -1,5 +1,6 @@
 package io.raftkv.protocol;
 
+import io.raftkv.config.Internal;
 import io.raftkv.resp.CommandSpec;
 import java.util.Collection;
 import java.util.Collections;
@@ -77,7 +78,9 @@ public final class KvCommands {
     public static CommandSpec withHints(CommandSpec row) {
         List<CommandSpec> subcommands =
                 row.details().subcommands().stream().map(KvCommands::withHints).toList();
-        return WHOLE_ROWS.getOrDefault(row.name(), KvRow.of(row)).describe(row, subcommands);
+        return WHOLE_ROWS
+                .getOrDefault(row.name(), KvRow.of(row, Sharing.OWN_CONNECTION))
+                .describe(row, subcommands);
     }
 
     /** Returns the event of a command for each key that it changes; null if there is none, or if the arguments decide. */
@@ -89,6 +92,29 @@ public final class KvCommands {
     /** Returns how a command differs from that of Redis, or an empty text. */
     public static String differenceOf(String name) {
         return Objects.requireNonNull(WHOLE_ROWS.get(name), name).difference();
+    }
+
+    /**
+     * Returns why a connection that many callers share must not send a request, and what to use instead. Returns null if the connection may
+     * send the request, or if the command is unknown.
+     *
+     * @param args the name and the arguments
+     */
+    @Internal
+    public static @Nullable String whyNotShared(byte[][] args) {
+        CommandSpec command = ROWS.get(CommandSpec.lowerCase(args[0]));
+        if (command == null) {
+            return null;
+        }
+        String name =
+                Objects.requireNonNullElse(command.forRequest(args), command).name();
+        String remedy =
+                Objects.requireNonNull(WHOLE_ROWS.get(name), name).sharing().remedy(args);
+        return remedy == null
+                ? null
+                : name.replace('|', ' ').toUpperCase(Locale.ROOT)
+                        + " was not sent, because it needs its own connection, and all calls of this client share theirs; "
+                        + remedy;
     }
 
     /** Returns all commands. */

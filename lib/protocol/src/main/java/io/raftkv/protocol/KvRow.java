@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * All that is known about a command without executing it. The hints are equal to those of Redis 8.
  *
+ * @param sharing whether a connection that many callers share may send the command
  * @param uses what happens to the keys; empty if all are only read
  * @param event for each changed key; null if there is none, or if the arguments decide
  * @param tips how a client of a cluster should send the command
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 record KvRow(
         CommandSpec spec,
+        Sharing sharing,
         List<KeyUse> uses,
         @Nullable KeyEvent event,
         List<String> tips,
@@ -40,8 +42,8 @@ record KvRow(
             Map.entry("string", Set.of("@string")),
             Map.entry("transactions", Set.of("@transaction")));
 
-    static KvRow of(CommandSpec spec) {
-        return new KvRow(spec, List.of(), null, spec.details().tips(), Set.of(), "");
+    static KvRow of(CommandSpec spec, Sharing sharing) {
+        return new KvRow(spec, sharing, List.of(), null, spec.details().tips(), Set.of(), "");
     }
 
     /** Returns a form of this command with what COMMAND tells client libraries. */

@@ -1,6 +1,8 @@
 package io.raftkv.protocol;
 
 import static io.raftkv.protocol.KeyUse.NO_KEY;
+import static io.raftkv.protocol.Sharing.SHARED;
+import static io.raftkv.protocol.Sharing.SUBSCRIPTION;
 
 import io.raftkv.resp.CommandSpec;
 import java.util.List;
@@ -15,23 +17,31 @@ final class PubSubRows {
 
     static List<KvRow> all() {
         return new CommandRows("pubsub")
-                .add(row("subscribe", -2, FLAGS, "Receives the messages of channels."))
-                .add(row("unsubscribe", -1, FLAGS, "Ends subscriptions to channels, or to all."))
-                .add(row("psubscribe", -2, FLAGS, "Receives the messages of all channels that match a pattern."))
-                .add(row("punsubscribe", -1, FLAGS, "Ends subscriptions to patterns, or to all."))
-                .add(row("publish", 3, PUBLISH_FLAGS, "Sends a message to the subscribers at all servers."))
+                .add(row("subscribe", -2, FLAGS, "Receives the messages of channels."), SUBSCRIPTION)
+                .add(row("unsubscribe", -1, FLAGS, "Ends subscriptions to channels, or to all."), SUBSCRIPTION)
+                .add(
+                        row("psubscribe", -2, FLAGS, "Receives the messages of all channels that match a pattern."),
+                        SUBSCRIPTION)
+                .add(row("punsubscribe", -1, FLAGS, "Ends subscriptions to patterns, or to all."), SUBSCRIPTION)
+                .add(row("publish", 3, PUBLISH_FLAGS, "Sends a message to the subscribers at all servers."), SHARED)
                 .differs("In scripts, the reply is 0, because replicas do not know the subscribers.")
-                .add(row("pubsub", -2, Set.of(), "Returns channels and numbers of subscribers at this server."))
-                .add(shardRow("ssubscribe", -2, -1, FLAGS, "Receives the messages of channels of one slot."))
+                .add(row("pubsub", -2, Set.of(), "Returns channels and numbers of subscribers at this server."), SHARED)
+                .add(
+                        shardRow("ssubscribe", -2, -1, FLAGS, "Receives the messages of channels of one slot."),
+                        SUBSCRIPTION)
                 .uses(NO_KEY)
-                .add(shardRow("sunsubscribe", -1, -1, FLAGS, "Ends subscriptions to channels of a slot, or to all."))
+                .add(
+                        shardRow("sunsubscribe", -1, -1, FLAGS, "Ends subscriptions to channels of a slot, or to all."),
+                        SUBSCRIPTION)
                 .uses(NO_KEY)
-                .add(shardRow(
-                        "spublish",
-                        3,
-                        1,
-                        PUBLISH_FLAGS,
-                        "Sends a message to the subscribers at the leader of the slot."))
+                .add(
+                        shardRow(
+                                "spublish",
+                                3,
+                                1,
+                                PUBLISH_FLAGS,
+                                "Sends a message to the subscribers at the leader of the slot."),
+                        SHARED)
                 .uses(NO_KEY)
                 .all();
     }

@@ -11,14 +11,18 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class KvCommandsTest {
-    private static int[] keys(String command) {
-        byte[][] args = Arrays.stream(command.split(" "))
+    private static byte[][] args(String command) {
+        return Arrays.stream(command.split(" "))
                 .map(word -> word.getBytes(StandardCharsets.UTF_8))
                 .toArray(byte[][]::new);
-        return KvCommands.get(command.split(" ")[0]).keys(args);
+    }
+
+    private static int[] keys(String command) {
+        return KvCommands.get(command.split(" ")[0]).keys(args(command));
     }
 
     @Test
@@ -44,6 +48,20 @@ class KvCommandsTest {
         assertThatThrownBy(() ->
                         new CommandRows("string").write("new", 2, "Writes.").all())
                 .hasMessageContaining("new");
+    }
+
+    @Test
+    void aSharedConnectionMaySendAllButTheCommandsThatChangeIt() {
+        Stream<String> refused = KvCommands.all().stream()
+                .flatMap(row -> Stream.concat(Stream.of(row), row.details().subcommands().stream()))
+                .map(CommandSpec::name)
+                .filter(name -> KvCommands.whyNotShared(args(name.replace('|', ' ') + " x")) != null);
+        assertThat(refused).containsExactlyInAnyOrder("""
+                multi exec discard watch unwatch subscribe unsubscribe psubscribe punsubscribe ssubscribe sunsubscribe
+                auth hello quit reset monitor readonly client|reply client|tracking client|caching rkv.forward""".split("\\s"));
+        assertThat(KvCommands.whyNotShared(args("HELLO"))).isNull();
+        assertThat(KvCommands.whyNotShared(args("CLIENT"))).isNull();
+        assertThat(KvCommands.whyNotShared(args("something.new"))).isNull();
     }
 
     @Test
