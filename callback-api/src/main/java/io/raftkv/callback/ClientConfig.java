@@ -10,7 +10,8 @@ import io.raftkv.config.units.Unit;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
+import org.slf4j.LoggerFactory;
 
 /**
  * How a client reaches the coordinator. {@code config/REFERENCE.md} lists ranges and defaults.
@@ -51,6 +52,9 @@ public record ClientConfig(
     /** The table of all settings. */
     public static final ConfigTable<ClientConfig> SETTINGS =
             new ConfigTable<>(ClientConfig.class, "the client", List.of("hosts", "host"), Map.of());
+
+    /** The last line that {@link #fromEnvironment} has logged in this process. */
+    private static final AtomicReference<String> lastLogged = new AtomicReference<>("");
 
     /** Checks the range of each value. */
     public ClientConfig {
@@ -96,18 +100,41 @@ public record ClientConfig(
     }
 
     /**
-     * Returns the settings in the file that the system property {@code raftkv.config} names. Without it, returns the defaults with the
-     * coordinators in the environment variable {@code RAFTKV_COORDINATORS}, or else with those of {@code FastTest/start.sh}.
+     * Returns the settings from the first of these sources, and logs the source once:
+     *
+     * <ol>
+     *   <li>the file that the system property {@code raftkv.config} names
+     *   <li>the file that the environment variable {@code RAFTKV_CONFIG} names
+     *   <li>the defaults, with the coordinators in the environment variable {@code RAFTKV_COORDINATORS}
+     *   <li>the defaults, with the coordinators of {@code FastTest/start.sh}
+     * </ol>
      *
      * @throws ConfigException if the file or the variable is not valid
      */
     public static ClientConfig fromEnvironment() {
-        String file = System.getProperty("raftkv.config", "");
-        String addresses = Objects.requireNonNullElse(System.getenv("RAFTKV_COORDINATORS"), "");
-        if (!file.isEmpty()) {
-            return load(Path.of(file));
+        return fromEnvironment(System.getProperty("raftkv.config", ""), System.getenv());
+    }
+
+    static ClientConfig fromEnvironment(String property, Map<String, String> variables) {
+        String file = variables.getOrDefault("RAFTKV_CONFIG", "").strip();
+        String addresses = variables.getOrDefault("RAFTKV_COORDINATORS", "").strip();
+        if (!property.isEmpty()) {
+            return load(Path.of(property)).logged(property + ", which the system property raftkv.config names");
+        } else if (!file.isEmpty()) {
+            return load(Path.of(file)).logged(file + ", which RAFTKV_CONFIG names");
+        } else if (!addresses.isEmpty()) {
+            return of(addresses).logged("RAFTKV_COORDINATORS");
         }
-        return of(addresses.isBlank() ? ":50000,:50001,:50002" : addresses);
+        return of(":50000,:50001,:50002").logged("the defaults; set RAFTKV_CONFIG or RAFTKV_COORDINATORS for others");
+    }
+
+    private ClientConfig logged(String source) {
+        String line = "the client takes the addresses " + coordinators + " from " + source;
+        if (!line.equals(lastLogged.getAndSet(line))) {
+            // No static logger: other uses of this class must not start the logging.
+            LoggerFactory.getLogger(ClientConfig.class).info("{}", line);
+        }
+        return this;
     }
 
     /** Returns a copy with other coordinators. */
