@@ -9,11 +9,13 @@ import io.raftkv.net.SocketIo;
 import io.raftkv.protocol.BalanceSettings;
 import io.raftkv.protocol.ClusterInfo;
 import io.raftkv.protocol.ClusterKey;
+import io.raftkv.protocol.CoordinatorCommands;
 import io.raftkv.protocol.CoordinatorNodes;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.FeatureLevels;
 import io.raftkv.protocol.Fence;
 import io.raftkv.protocol.Genesis;
+import io.raftkv.protocol.KvCommands;
 import io.raftkv.protocol.Member;
 import io.raftkv.protocol.Placement;
 import io.raftkv.protocol.Plan;
@@ -25,7 +27,9 @@ import io.raftkv.protocol.SlotRange;
 import io.raftkv.protocol.UserLines;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -184,7 +188,7 @@ public final class CoordinatorClient implements AutoCloseable {
      * @param service the service in whose slots the leaders of the shards register
      */
     public CompletableFuture<ShardRouting> routing(String service) {
-        return call("ROUTING", service).thenApply(ShardRouting::of);
+        return askAsync(ListenerCalls.THREADS, ShardRouting::of, "ROUTING", service);
     }
 
     /**
@@ -510,9 +514,20 @@ public final class CoordinatorClient implements AutoCloseable {
 
     /**
      * Sends any command, without blocking. The future fails with a {@link CoordinatorException}, also after an error reply. It
-     * completes on another thread, so its callbacks may call blocking methods of this client.
+     * completes on another thread, so its callbacks may call blocking methods of this client. A command that would change the shared
+     * connection, such as AUTH or CLIENT REPLY, is not sent, and fails with the code REFUSED.
      */
     public CompletableFuture<RespValue> call(String... args) {
+        if (args.length > 0 && CoordinatorCommands.find(args[0]) == null) {
+            // The coordinator has the same commands about connections as the KV servers.
+            String refusal = KvCommands.whyNotShared(Arrays.stream(args)
+                    .map(arg -> arg.getBytes(StandardCharsets.UTF_8))
+                    .toArray(byte[][]::new));
+            if (refusal != null) {
+                return CompletableFuture.failedFuture(
+                        new CoordinatorException(CoordinatorException.REFUSED, refusal, false));
+            }
+        }
         return askAsync(ListenerCalls.THREADS, reply -> reply, args.clone());
     }
 

@@ -76,6 +76,29 @@ class CoordinatorClientTest {
     }
 
     @Test
+    void aCommandThatChangesTheConnectionIsNotSent() {
+        client.setSlot("s", 0, "a", false);
+        assertThatExceptionOfType(CompletionException.class)
+                .isThrownBy(client.call("CLIENT", "REPLY", "SKIP")::join)
+                .withCauseInstanceOf(CoordinatorException.class)
+                .withMessageContaining("CLIENT REPLY was not sent");
+        assertThat(client.slots("s")).containsExactly("a");
+    }
+
+    @Test
+    void callbacksMayWaitForOtherFutures() throws Exception {
+        client.setSlot("s", 0, "a", false);
+        List<CompletableFuture<RespValue>> nested = new ArrayList<>();
+        for (int i = 0; i < 20; i++) {
+            nested.add(client.call("SLOTS", "s")
+                    .thenApply(first -> client.call("SLOTS", "s").join()));
+        }
+        for (CompletableFuture<RespValue> second : nested) {
+            assertThat(Patience.get(second).asList()).containsExactly(RespValue.bulk("a"));
+        }
+    }
+
+    @Test
     void understandsEveryAnswer() {
         assertThat(client.join(new TreeMap<>(Map.of(1, List.of(":1", ":2"), 2, List.of(":3")))))
                 .isEqualTo(5);
