@@ -63,6 +63,8 @@ record CommandInfo(int keyIndex, boolean readOnly, boolean isNumbered, long wait
         for (int i = 1; i + 1 < args.length && !text(args[i]).equalsIgnoreCase("streams"); i++) {
             if (text(args[i]).equalsIgnoreCase("block")) {
                 return ms(args[i + 1], 1);
+            } else if (text(args[i]).equalsIgnoreCase("group")) {
+                i += 2; // A group or a consumer may have the name of an option.
             }
         }
         return NEVER;

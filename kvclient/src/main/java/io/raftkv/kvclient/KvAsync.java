@@ -1,11 +1,11 @@
 package io.raftkv.kvclient;
 
+import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -18,30 +18,33 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The caller must not change an array before the future has completed.
  *
- * <p>Threads: any. Callbacks of the futures run on the client's callback thread, never on its event loop.
+ * <p>Threads: any. The futures complete on threads of the client, never on its event loop: one at a time, in the order of the replies. If
+ * a callback blocks for 100 ms, or slow callbacks delay a future beyond its deadline, the waiting futures complete side by side. So a
+ * callback may wait for another future, and each future ends at most about 100 ms after its deadline or after {@link KvClient#close}.
  */
 public final class KvAsync {
-    private final Function<byte[][], CompletableFuture<RespValue>> calls;
-    private final Executor callbacks;
+    private final KvDispatcher dispatcher;
+    private final @Nullable Completions completions;
 
-    KvAsync(Function<byte[][], CompletableFuture<RespValue>> calls, Executor callbacks) {
-        this.calls = calls;
-        this.callbacks = callbacks;
+    /** @param completions null for the blocking calls of {@link KvClient}: they wait for room, and their futures have no callbacks */
+    KvAsync(KvDispatcher dispatcher, @Nullable Completions completions) {
+        this.dispatcher = dispatcher;
+        this.completions = completions;
     }
 
     /** Returns the value of a key; null if the key does not exist. */
     public CompletableFuture<byte @Nullable []> get(byte[] key) {
-        return typed(KvAsync::bytesOrNull, bytes("GET"), key);
+        return typed(ReplyTypes::bytesOrNull, bytes("GET"), key);
     }
 
     /** Returns the value of a key as UTF-8 text; null if the key does not exist. */
     public CompletableFuture<@Nullable String> get(String key) {
-        return typed(RespValue::asNullableText, bytes("GET"), bytes(key));
+        return typed(ReplyTypes::textOrNull, bytes("GET"), bytes(key));
     }
 
     /** Sets the value of a key. */
     public CompletableFuture<Void> put(byte[] key, byte[] value) {
-        return typed(reply -> null, bytes("SET"), key, value);
+        return typed(ReplyTypes::ok, bytes("SET"), key, value);
     }
 
     /** Sets the value of a key. */
@@ -51,7 +54,7 @@ public final class KvAsync {
 
     /** Appends to the value of a key. The result is the new length in bytes. A missing key counts as an empty value. */
     public CompletableFuture<Long> append(byte[] key, byte[] suffix) {
-        return typed(RespValue::asLong, bytes("APPEND"), key, suffix);
+        return typed(ReplyTypes::integer, bytes("APPEND"), key, suffix);
     }
 
     /** Appends to the value of a key. The result is the new length in bytes. A missing key counts as an empty value. */
@@ -61,7 +64,7 @@ public final class KvAsync {
 
     /** Deletes a key. Returns whether the key existed. */
     public CompletableFuture<Boolean> delete(byte[] key) {
-        return typed(reply -> reply.asLong() > 0, bytes("DEL"), key);
+        return typed(reply -> ReplyTypes.integer(reply) > 0, bytes("DEL"), key);
     }
 
     /** Deletes a key. Returns whether the key existed. */
@@ -71,7 +74,7 @@ public final class KvAsync {
 
     /** Adds to the number at a key. Returns the new number. A missing key counts as 0. */
     public CompletableFuture<Long> increment(byte[] key, long by) {
-        return typed(RespValue::asLong, bytes("INCRBY"), key, bytes(Long.toString(by)));
+        return typed(ReplyTypes::integer, bytes("INCRBY"), key, bytes(Long.toString(by)));
     }
 
     /** Adds to the number at a key. Returns the new number. A missing key counts as 0. */
@@ -81,7 +84,7 @@ public final class KvAsync {
 
     /** Returns whether a key exists. */
     public CompletableFuture<Boolean> exists(byte[] key) {
-        return typed(reply -> reply.asLong() > 0, bytes("EXISTS"), key);
+        return typed(reply -> ReplyTypes.integer(reply) > 0, bytes("EXISTS"), key);
     }
 
     /** Returns whether a key exists. */
@@ -91,14 +94,22 @@ public final class KvAsync {
 
     /**
      * Sends any command to the leader of the first key's shard, or to any server if the command has no key. An error reply is a
-     * result of the type {@link RespValue.Error}, and does not fail the future.
+     * result of the type {@link RespValue.Error}, and does not fail the future. A command that needs a connection of its own, such as MULTI, fails
+     * with {@link KvException#REFUSED}.
      */
     public CompletableFuture<RespValue> command(byte[]... args) {
         if (args.length == 0) {
             throw new IllegalArgumentException("a command needs a name");
         }
-        CompletableFuture<RespValue> reply = calls.apply(args);
-        CompletableFuture<RespValue> mine = onCallbackThread(reply, Function.identity());
+        String refusal = KvCommands.whyNotShared(args);
+        return refusal == null
+                ? uncheckedCommand(args)
+                : CompletableFuture.failedFuture(new KvException(KvException.REFUSED, refusal, false));
+    }
+
+    CompletableFuture<RespValue> uncheckedCommand(byte[][] args) {
+        CompletableFuture<RespValue> reply = send(args);
+        CompletableFuture<RespValue> mine = forCaller(reply, Function.identity());
         if (CommandInfo.of(args).waits()) {
             mine.whenComplete((value, failure) -> {
                 if (mine.isCancelled()) {
@@ -122,34 +133,34 @@ public final class KvAsync {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    static byte @Nullable [] bytesOrNull(RespValue reply) {
-        if (reply.isNull()) {
-            return null;
+    private <T extends @Nullable Object> CompletableFuture<T> typed(Function<RespValue, T> reader, byte[]... args) {
+        return forCaller(send(args), reply -> ReplyTypes.read(args, reply, reader));
+    }
+
+    private CompletableFuture<RespValue> send(byte[][] args) {
+        if (completions == null) {
+            return dispatcher.callWaiting(args);
+        } else if (completions.isFull()) {
+            String text =
+                    "too many callbacks of this client's futures have not returned; move their work to an executor";
+            return CompletableFuture.failedFuture(new KvException(KvException.BUSY, text, false));
         }
-        return reply instanceof RespValue.Bulk bulk ? bulk.bytes() : bytes(reply.asText());
+        return dispatcher.call(args);
     }
 
-    static RespValue refuseErrors(RespValue reply) {
-        if (reply instanceof RespValue.Error error) {
-            throw new KvException(error.code(), error.message(), false);
-        }
-        return reply;
-    }
-
-    private <T extends @Nullable Object> CompletableFuture<T> typed(Function<RespValue, T> decode, byte[]... args) {
-        return onCallbackThread(calls.apply(args), reply -> decode.apply(refuseErrors(reply)));
-    }
-
-    // The user gets another future, which completes on the callback thread. So user code cannot block the event loop.
-    private <T extends @Nullable Object> CompletableFuture<T> onCallbackThread(
+    // The caller gets another future, which does not complete on the event loop. So user code cannot block the loop.
+    private <T extends @Nullable Object> CompletableFuture<T> forCaller(
             CompletableFuture<RespValue> reply, Function<RespValue, T> decode) {
         CompletableFuture<T> mine = new CompletableFuture<>();
+        long deadlineNanos = System.nanoTime()
+                + TimeUnit.MILLISECONDS.toNanos(dispatcher.config().requestTimeoutMs());
+        // A refused call needs no thread: its future has no callbacks yet.
+        Completions later = reply.isCompletedExceptionally() ? null : completions;
         reply.whenComplete((value, failure) -> {
-            Runnable complete = () -> complete(mine, value, failure, decode);
-            try {
-                callbacks.execute(complete);
-            } catch (RejectedExecutionException closed) {
-                complete.run(); // close() has ended the callback thread. The future must complete nevertheless.
+            if (later == null) {
+                complete(mine, value, failure, decode);
+            } else {
+                later.add(() -> complete(mine, value, failure, decode), deadlineNanos);
             }
         });
         return mine;

@@ -1,14 +1,12 @@
 package io.raftkv.kvclient;
 
 import io.raftkv.callback.ClientConfig;
+import io.raftkv.config.Internal;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -43,21 +41,29 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: any. Share one client between all threads: they then use the same connections.
  */
 public final class KvClient implements AutoCloseable {
+    /** Callbacks that may block at the same time, also if {@code maxInFlight} is smaller. */
+    private static final int MIN_CALLBACKS = 1_024;
+
     private final KvDispatcher dispatcher;
-    private final ExecutorService callbacks;
+    private final Completions completions;
     private final KvAsync async;
     private final KvAsync waiting;
 
     private KvClient(KvDispatcher dispatcher) {
         this.dispatcher = dispatcher;
-        // One thread keeps the futures in the order of their replies. maxInFlight bounds the queue.
-        this.callbacks = new ThreadPoolExecutor(0, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-            Thread thread = new Thread(task, "raftkv-kvclient-callback-0");
-            thread.setDaemon(true);
-            return thread;
-        });
-        this.async = new KvAsync(dispatcher::call, callbacks);
-        this.waiting = new KvAsync(dispatcher::callWaiting, Runnable::run);
+        this.completions =
+                new Completions(Math.max(MIN_CALLBACKS, dispatcher.config().maxInFlight()));
+        this.async = new KvAsync(dispatcher, completions);
+        this.waiting = new KvAsync(dispatcher, null);
+    }
+
+    /**
+     * Connects with the settings of {@link ClientConfig#fromEnvironment}.
+     *
+     * @throws KvException as {@link #connect(KvClientConfig)}
+     */
+    public static KvClient connect() {
+        return connect(ClientConfig.fromEnvironment());
     }
 
     /**
@@ -204,6 +210,8 @@ public final class KvClient implements AutoCloseable {
     /**
      * Sends any command to the leader of the first key's shard, or to any server if the command has no key. RKV.SCAN goes to the
      * shard of its cursor. Returns error replies as a {@link RespValue.Error}.
+     *
+     * @throws KvException with the code REFUSED if the command needs a connection of its own, such as MULTI, SUBSCRIBE or AUTH
      */
     public RespValue command(byte[]... args) {
         return await(waiting.command(args));
@@ -214,6 +222,12 @@ public final class KvClient implements AutoCloseable {
         return await(waiting.command(args));
     }
 
+    /** Like {@link #command(byte[]...)}, but refuses no command. For the shell, whose user is the only caller of its client. */
+    @Internal
+    public RespValue uncheckedCommand(byte[]... args) {
+        return await(waiting.uncheckedCommand(args));
+    }
+
     /**
      * Ends all open calls with {@link KvException#CLOSED}, and closes the sessions and connections. Waits for the sessions for half
      * a second at most.
@@ -221,7 +235,7 @@ public final class KvClient implements AutoCloseable {
     @Override
     public void close() {
         dispatcher.close();
-        callbacks.shutdown();
+        completions.close();
     }
 
     // The engine ends each call at its deadline, so this needs no time limit.

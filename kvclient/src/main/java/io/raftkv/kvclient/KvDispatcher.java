@@ -2,6 +2,7 @@ package io.raftkv.kvclient;
 
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.Promise;
 import io.raftkv.client.Backoff;
 import io.raftkv.client.RequestEngine;
 import io.raftkv.config.HostPort;
@@ -46,6 +47,7 @@ final class KvDispatcher implements AutoCloseable {
     private final ServerConnections questions;
 
     private final WaitingConnections waitingConnections;
+    private final CompletableFuture<Void> closed = new CompletableFuture<>();
     private int watches;
 
     /** The queues by shard. Belongs to the loop. */
@@ -125,6 +127,11 @@ final class KvDispatcher implements AutoCloseable {
         return questions;
     }
 
+    /** Returns a future that completes when {@link #close} has ended the open requests. */
+    CompletableFuture<Void> closed() {
+        return closed;
+    }
+
     /** Returns the queue of a shard. Threads: the loop. */
     ShardQueue queue(int shard) {
         return queues.computeIfAbsent(shard, number -> new ShardQueue(this, number));
@@ -153,15 +160,17 @@ final class KvDispatcher implements AutoCloseable {
 
     @Override
     public void close() {
-        CompletableFuture<Void> ended = new CompletableFuture<>();
+        // Not the timer of CompletableFuture: a callback of the program may block its only thread.
+        Promise<Boolean> ended = engine.loop().newPromise();
         boolean isOpen = engine.run(() -> {
             engine.close();
-            closeSessions().whenComplete((all, failure) -> ended.complete(null));
+            closed.complete(null);
+            closeSessions().whenComplete((all, failure) -> ended.trySuccess(true));
         });
         if (!isOpen) {
             return;
         }
-        ended.completeOnTimeout(null, CLOSING_MS, TimeUnit.MILLISECONDS).join();
+        ended.awaitUninterruptibly(CLOSING_MS);
         loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
         engine.close(); // Ends the requests that reached the loop too late.
     }

@@ -24,7 +24,11 @@ public final class KvException extends RuntimeException {
     public static final String SESSION_EXPIRED = "SESSIONEXPIRED";
     /** The write was executed once. Its reply was lost, and the shard no longer had the reply when the write was repeated. */
     public static final String REPLY_DROPPED = "REPLYDROPPED";
-    /** Too many calls are open in this client. Wait for some of them, or raise {@link KvClientConfig#maxInFlight}. */
+    /** The command was not sent, because it needs a connection of its own. The message says what to use instead. */
+    public static final String REFUSED = "REFUSED";
+    /** The reply has a type that the command never returns. */
+    public static final String UNEXPECTED_REPLY = "UNEXPECTEDREPLY";
+    /** Too many calls are open in this client, or too many callbacks block. Wait for some of them, or raise {@link KvClientConfig#maxInFlight}. */
     public static final String BUSY = "BUSY";
     /** The client was closed. */
     public static final String CLOSED = "CLOSED";

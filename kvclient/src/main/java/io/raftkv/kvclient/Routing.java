@@ -10,8 +10,10 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -187,11 +189,11 @@ final class Routing {
 
     /**
      * Returns whether a shard never had a leader, and therefore has no keys. Only the coordinator's leader can confirm
-     * this. If that leader does not reply, the result is false.
+     * this. If that leader does not reply, the result is false. Blocks, so the loop must not call it.
      */
-    CompletableFuture<Boolean> wasNeverLed(int shard) {
+    boolean wasNeverLed(int shard) {
         CompletableFuture<Boolean> result = new CompletableFuture<>();
-        boolean isOpen = dispatcher.engine().run(() -> {
+        dispatcher.engine().run(() -> {
             if (map.shards().get(shard).wasLed()) {
                 result.complete(false);
                 return;
@@ -205,9 +207,15 @@ final class Routing {
                         && !fresh.shards().get(shard).wasLed());
             });
         });
-        // A lookup does not end if the client is closed meanwhile.
-        return isOpen
-                ? result.completeOnTimeout(false, dispatcher.config().requestTimeoutMs(), TimeUnit.MILLISECONDS)
-                : CompletableFuture.completedFuture(false);
+        try {
+            // A lookup does not end if the client is closed meanwhile.
+            CompletableFuture.anyOf(result, dispatcher.closed())
+                    .get(dispatcher.config().requestTimeoutMs(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt(); // The next request reports it.
+        } catch (ExecutionException | TimeoutException e) {
+            log.debug("the coordinator did not report whether shard {} ever had a leader", shard, e);
+        }
+        return result.getNow(false);
     }
 }

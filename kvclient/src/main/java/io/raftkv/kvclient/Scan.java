@@ -24,6 +24,13 @@ final class Scan implements Iterator<byte[]> {
     /** The bits of the cursor below the hash slot. */
     private static final int HASH_BITS = 48;
 
+    private record Page(long cursor, List<byte[]> keys) {
+        static Page of(RespValue reply) {
+            List<RespValue> row = reply.asRow(2);
+            return new Page(row.get(0).asLong(), row.get(1).asList(ReplyTypes::bytes));
+        }
+    }
+
     private final KvDispatcher dispatcher;
     private final byte[] pattern;
     private final Function<CompletableFuture<RespValue>, RespValue> await;
@@ -68,18 +75,15 @@ final class Scan implements Iterator<byte[]> {
 
     private void readPage() {
         SlotRange slots = dispatcher.routing().owners().rangeAt((int) (cursor >>> HASH_BITS));
-        if (slots.epoch() == 0
-                && dispatcher.routing().wasNeverLed(slots.shard()).join()) {
+        if (slots.epoch() == 0 && dispatcher.routing().wasNeverLed(slots.shard())) {
             cursor = (slots.last() + 1L) << HASH_BITS;
             ended = slots.last() + 1 == KeySlot.SLOTS;
             return;
         }
-        List<RespValue> reply = KvAsync.refuseErrors(await.apply(dispatcher.callWaiting(request())))
-                .asList();
-        for (RespValue key : reply.get(1).asList()) {
-            page.add(key instanceof RespValue.Bulk bulk ? bulk.bytes() : KvAsync.bytes(key.asText()));
-        }
-        cursor = reply.get(0).asLong();
+        byte[][] request = request();
+        Page next = ReplyTypes.read(request, await.apply(dispatcher.callWaiting(request)), Page::of);
+        page.addAll(next.keys());
+        cursor = next.cursor();
         ended = cursor == 0;
     }
 

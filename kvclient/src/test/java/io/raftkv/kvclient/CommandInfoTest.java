@@ -53,6 +53,9 @@ class CommandInfoTest {
         assertThat(of("XREAD", "COUNT", "1", "block", "70", "STREAMS", "k", "$").waitMs())
                 .isEqualTo(70);
         assertThat(of("XREAD", "STREAMS", "block", "0").waitMs()).isEqualTo(CommandInfo.NEVER);
+        assertThat(of("XREADGROUP GROUP streams block BLOCK 70 STREAMS k >".split(" "))
+                        .waitMs())
+                .isEqualTo(70);
         assertThat(of("BLPOP", "k", "-1").waitMs()).isEqualTo(CommandInfo.NEVER);
         assertThat(of("BLPOP", "k", "x").waitMs()).isEqualTo(CommandInfo.NEVER);
         assertThat(of("BLPOP", "k", "1e300").waitMs()).isPositive();

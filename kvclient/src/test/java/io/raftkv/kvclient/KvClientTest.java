@@ -436,9 +436,8 @@ class KvClientTest {
                         value + client.get("k") + Thread.currentThread().getName());
         // If the reply arrives before thenApply, the calling thread runs the function.
         assertThat(Patience.get(nested))
-                .isIn(
-                        "vvraftkv-kvclient-callback-0",
-                        "vv" + Thread.currentThread().getName());
+                .matches("vv(raftkv-kvclient-callback-.*|"
+                        + Thread.currentThread().getName() + ")");
     }
 
     @Test
