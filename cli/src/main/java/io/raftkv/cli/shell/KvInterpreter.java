@@ -64,7 +64,7 @@ public final class KvInterpreter implements LineLoop.Interpreter, AutoCloseable 
     }
 
     private int command(byte[][] args) {
-        RespValue reply = client().command(args);
+        RespValue reply = client().uncheckedCommand(args);
         boolean isTypingError = reply.isError()
                 && reply.errorMessage().startsWith("ERR unknown command")
                 && !reply.errorMessage().contains("does not support");
