@@ -65,6 +65,11 @@
                   <mapper><type>perm</type><prefix>/usr/share/raftkv/bin</prefix><filemode>755</filemode></mapper>
                 </data>
                 <data>
+                  <type>file</type>
+                  <src>${project.basedir}/../bin/role.sh</src>
+                  <mapper><type>perm</type><prefix>/usr/share/raftkv/bin</prefix><filemode>644</filemode></mapper>
+                </data>
+                <data>
                   <type>link</type>
                   <linkName>/usr/bin/raftkv</linkName>
                   <linkTarget>../share/raftkv/bin/raftkv</linkTarget>

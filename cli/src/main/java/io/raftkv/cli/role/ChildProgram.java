@@ -2,150 +2,92 @@ package io.raftkv.cli.role;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.LinkedHashSet;
+import java.util.Collections;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.function.Supplier;
 
 /**
- * A program of the user, with the processes that it has started. None of them outlives this object or this process. A process that loses its
- * parent within its first second can be missed.
+ * One run of the user's program. No process of it outlives this object.
+ *
+ * <p>The waiting methods ask for their time again and again: a lease grows with each heartbeat, and falls to zero if the session is lost.
  *
  * <p>Threads: one.
  */
 final class ChildProgram implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(ChildProgram.class);
+    private static final Duration STEP = Duration.ofMillis(50);
 
-    /**
-     * Kills the program and its descendants if this process dies, because its input then ends without a line. Each process is stopped first,
-     * so that it starts no further one.
-     */
-    private static final String WATCHDOG = """
-            trap '' HUP INT QUIT TERM
-            end() {
-                kill -STOP "$1"
-                for child in $(cat /proc/"$1"/task/*/children || pgrep -P "$1"); do end "$child"; done
-                kill -KILL "$1"
-            }
-            read -r program && { read -r _ || end "$program"; }
-            """;
+    private final ProcessFamily family = new ProcessFamily();
+    private final CountDownLatch exited = new CountDownLatch(1);
+    private final Launcher.Run run;
+    private boolean isInFamily;
 
-    private static final int MAX_ROUNDS = 5;
-    private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-    private final Process watchdog;
-    private final Process program;
-    /** The program and its descendants, as far as they are known. Their parents may have ended. */
-    private final Set<ProcessHandle> known = new LinkedHashSet<>();
-
-    private long searchedNanos = System.nanoTime();
-    private boolean isTerminated;
-
-    /** Starts the program, with the standard streams of this process. */
-    ChildProgram(List<String> command, Map<String, String> environment) throws IOException {
-        watchdog = quiet(List.of("sh", "-c", WATCHDOG, "raftkv-watchdog"));
-        ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
-        builder.environment().putAll(environment);
+    /** Starts the program, with these further entries NAME=VALUE in its environment. */
+    ChildProgram(Launcher launcher, List<String> variables) throws IOException, InterruptedException {
         try {
-            program = builder.start();
-        } catch (IOException e) {
-            watchdog.destroyForcibly();
+            run = launcher.start(family.mark(), variables);
+        } catch (IOException | InterruptedException e) {
+            family.close();
             throw e;
         }
-        try {
-            watchdog.outputWriter().append(program.pid() + "\n").flush();
-        } catch (IOException e) {
-            close();
-            throw e;
-        }
+        run.exitCode().thenRun(exited::countDown);
     }
 
-    /** Waits until the program has ended, and all processes that {@link #terminate} has reached. Returns whether they have. */
-    boolean awaitEnd(Duration timeout) throws InterruptedException {
-        long deadlineNanos = System.nanoTime() + timeout.toNanos();
-        if (System.nanoTime() - searchedNanos > SEARCH_NANOS) {
-            search();
+    /** Waits for the end of the program itself. Returns false if the time is over before. */
+    boolean exitsWithin(Supplier<Duration> time) throws InterruptedException {
+        for (Duration rest = time.get(); isLeft(rest); rest = time.get()) {
+            if (run.pid().isDone()) {
+                joinFamily();
+            }
+            family.follow();
+            if (exited.await(step(rest).toNanos(), TimeUnit.NANOSECONDS)) {
+                return true;
+            }
         }
-        if (!program.waitFor(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
-            return false;
+        return false;
+    }
+
+    /** Waits for the end of all its processes. Returns false if the time is over before. */
+    boolean allEndWithin(Supplier<Duration> time) throws InterruptedException {
+        for (Duration rest = time.get(); isLeft(rest); rest = time.get()) {
+            if (family.hasEnded(step(rest))) {
+                return true;
+            }
         }
-        Set<ProcessHandle> ending = isTerminated ? known : Set.of();
-        CountDownLatch running = new CountDownLatch(ending.size());
-        ending.forEach(process -> process.onExit().thenRun(running::countDown));
-        return running.await(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+        return false;
+    }
+
+    private static boolean isLeft(Duration rest) {
+        return rest.compareTo(Duration.ZERO) > 0;
+    }
+
+    private static Duration step(Duration rest) {
+        return Collections.min(List.of(rest, STEP));
+    }
+
+    private void joinFamily() {
+        if (!isInFamily) {
+            isInFamily = true;
+            // After the end of the program, its number can belong to another process.
+            run.pid().join().filter(pid -> !run.exitCode().isDone()).ifPresent(family::add);
+        }
     }
 
     /** Returns the exit code of the program that has ended; 128 + n after signal n. */
     int exitCode() {
-        return program.exitValue();
+        return run.exitCode().join();
     }
 
-    /** Sends SIGTERM to the program and its descendants. */
-    void terminate() {
-        isTerminated = true;
-        freeze();
-        known.forEach(ProcessHandle::destroy);
-        signal("CONT");
+    /** Sends SIGTERM to all its processes. */
+    void terminateAll() {
+        family.terminate();
     }
 
-    /** Returns whether it has found a further process. */
-    private boolean search() {
-        searchedNanos = System.nanoTime();
-        Set<ProcessHandle> found = new LinkedHashSet<>();
-        for (ProcessHandle root :
-                Stream.concat(Stream.of(program.toHandle()), known.stream()).toList()) {
-            if (!found.contains(root) && root.isAlive()) {
-                found.add(root);
-                root.descendants().forEach(found::add);
-            }
-        }
-        known.retainAll(found);
-        return known.addAll(found);
-    }
-
-    /** Stops all processes, so that none starts another one between the search and the signal. */
-    private void freeze() {
-        search();
-        // A process of another user ignores the signal, and could start further ones for ever.
-        for (int round = 0; round < MAX_ROUNDS && !known.isEmpty(); round++) {
-            signal("STOP");
-            if (!search()) {
-                return;
-            }
-        }
-    }
-
-    /** Sends a signal that Java does not know. Some of the processes may have ended, so the exit code says nothing. */
-    private void signal(String name) {
-        List<String> kill = new ArrayList<>(List.of("sh", "-c", "kill -" + name + " \"$@\"", "sh"));
-        known.forEach(process -> kill.add(Long.toString(process.pid())));
-        try {
-            quiet(kill).onExit().join();
-        } catch (IOException e) {
-            LOG.warn("cannot send SIG{}: {}", name, e.getMessage());
-        }
-    }
-
-    private static Process quiet(List<String> command) throws IOException {
-        return new ProcessBuilder(command)
-                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                .redirectError(ProcessBuilder.Redirect.DISCARD)
-                .start();
-    }
-
-    /** Sends SIGKILL to all that still run, and waits for the end of the program. */
+    /** Sends SIGKILL to all its processes. If the program is still about to start, this method waits for that. */
     @Override
     public void close() {
-        freeze();
-        known.forEach(ProcessHandle::destroyForcibly);
-        program.onExit().join();
-        watchdog.toHandle().destroyForcibly(); // Its input must not end before.
-        watchdog.onExit().join();
+        joinFamily();
+        family.close();
     }
 }

@@ -18,7 +18,8 @@ import picocli.CommandLine.Command;
         },
         footer = {
             "",
-            "Ends when the program does, with its exit code. 124: --wait has passed before the first win. 127: the program cannot be started.",
+            "Ends when the program does, with its exit code. 123: the coordinator refuses, or has not replied within --wait."
+                    + " 124: --wait has passed before the first win. 127: the program cannot be started.",
             "Example: raftkv elect scheduler -- ./scheduler --port 9000"
         })
 public final class ElectCommand extends RoleCommand {

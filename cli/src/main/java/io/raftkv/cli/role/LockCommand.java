@@ -17,7 +17,8 @@ import picocli.CommandLine.Command;
         },
         footer = {
             "",
-            "The exit code is that of the program. 124: --wait has passed. 125: the lock was lost, and the program was stopped."
+            "The exit code is that of the program. 123: the coordinator refuses, or has not replied within --wait. 124: another process"
+                    + " held the lock until --wait had passed. 125: the lock was lost, and the program was stopped."
                     + " 127: the program cannot be started.",
             "Example: raftkv lock --wait 0 nightly -- ./backup.sh --full"
         })

@@ -19,8 +19,11 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs {@code raftkv elect}, {@code raftkv lock} and {@code ctl watch} as processes, with real signals. */
 @Tag("full")
 class RoleCommandsIT {
-    /** Ignores SIGTERM, and notes its token and the id of a process that it has started. */
-    private static final String STUBBORN = "trap '' TERM; sleep 600 & echo \"$RAFTKV_TOKEN $!\" >> \"$0\"; wait";
+    /** Ignores SIGTERM. Notes its token and the id of a daemon, which has lost its parent, its session and its environment. */
+    private static final String DAEMON =
+            "trap '' TERM; (env -i setsid sleep 600 & echo \"$RAFTKV_TOKEN $!\" >> \"$0\")";
+
+    private static final String STUBBORN = DAEMON + "; sleep 600";
 
     @TempDir
     Path folder;
@@ -120,12 +123,58 @@ class RoleCommandsIT {
     @Test
     void noProcessEscapesWhileTheProgramStartsMany() throws Exception {
         Path starts = folder.resolve("starts");
-        String forks = "while :; do sleep 20 & echo \"0 $!\" >> \"$0\"; sleep 0.005; done";
+        String forks = "while :; do sleep 600 & echo \"0 $!\" >> \"$0\"; sleep 0.005; done";
         Process lock = raftkv("lock", "job", "--", "sh", "-c", forks, starts.toString());
         patiently().until(() -> Files.readAllLines(starts).size() > 10);
         lock.destroy();
         assertThat(exitCode(lock)).isEqualTo(143);
         assertThat(awaitStarts(Files.readAllLines(starts).size())).noneMatch(Start::runs);
+    }
+
+    @Test
+    void noProcessOutlivesTheNormalEndOfTheProgram() throws Exception {
+        String starts = folder.resolve("starts").toString();
+        Process lock = raftkv("lock", "--grace", "200ms", "job", "--", "sh", "-c", DAEMON + "; exit 4", starts);
+        assertThat(exitCode(lock)).isEqualTo(4);
+        assertThat(awaitStarts(1)).noneMatch(Start::runs);
+    }
+
+    @Test
+    void noProcessOutlivesJava() throws Exception {
+        Process lock = stubborn("lock");
+        Start start = awaitStarts(1).get(0);
+        lock.children().forEach(ProcessHandle::destroyForcibly);
+        assertThat(exitCode(lock)).isEqualTo(137);
+        patiently().until(() -> !start.runs());
+    }
+
+    @Test
+    void anInnerLockEndsOnlyItsOwnProcessesAndAnOuterLockEndsAll() throws Exception {
+        String inner = Build.PRESENT.home().resolve("bin/raftkv") + " lock --coordinators " + cluster.coordinators()
+                + " inner -- ";
+        String script = DAEMON + "; " + inner + "true; " + inner + "sh -c \"$1\" \"$0\"";
+        Process outer = raftkv(
+                "lock", "outer", "--", "sh", "-c", script, folder.resolve("starts").toString(), STUBBORN);
+        List<Start> starts = awaitStarts(2);
+        assertThat(starts).allMatch(Start::runs);
+        outer.destroyForcibly();
+        patiently().until(() -> starts.stream().noneMatch(Start::runs));
+    }
+
+    @Test
+    void theWaitCoversACoordinatorThatIsNotUp() throws Exception {
+        cluster.killAll();
+        Process patient = raftkv("elect", "--timeout", "3s", "job", "--", "sh", "-c", "exit 5");
+        Process stopped = raftkv("lock", "job", "--", "true");
+        assertThat(exitCode(raftkv("lock", "--wait", "0", "job", "--", "true"))).isEqualTo(123);
+        patiently().until(() -> output(stopped).contains("waiting for the coordinator"));
+        stopped.destroy();
+        assertThat(exitCode(stopped)).isEqualTo(143);
+
+        patiently().until(() -> output(patient).contains("waiting for the coordinator"));
+        cluster.startCoordinators();
+        assertThat(exitCode(patient)).isEqualTo(5);
+        assertThat(output(patient)).contains("add --wait");
     }
 
     @Test
