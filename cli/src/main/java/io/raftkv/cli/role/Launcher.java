@@ -39,7 +39,7 @@ final class Launcher {
     /**
      * One start of the program.
      *
-     * @param pid nothing if the shells were killed before
+     * @param pid nothing if the program has never started
      * @param exitCode 128 + n after signal n
      */
     record Run(CompletableFuture<Optional<Long>> pid, CompletableFuture<Integer> exitCode) {}
@@ -131,6 +131,7 @@ final class Launcher {
         return exitCode;
     }
 
+    /** The events are: awake; started PID; ended CODE; signal NAME group|alone. */
     private synchronized void onEvent(String[] words) {
         if (words[0].equals("awake")) {
             awake.release();
@@ -143,14 +144,21 @@ final class Launcher {
         } else if (words[0].equals("ended")) {
             run.pid().complete(Optional.empty());
             run.exitCode().complete(Integer.valueOf(words[1]));
-        } else if (!run.exitCode().isDone()) {
-            if (words[1].equals("TERM") && terminatedNanos == null) {
-                terminatedNanos = System.nanoTime();
-            }
-            run.pid().thenAccept(pid -> pid.ifPresent(program -> pass(words[1], words[2].equals("group"), program)));
+        } else {
+            onSignal(run, words[1], words[2].equals("group"));
         }
     }
 
+    private synchronized void onSignal(Run target, String signal, boolean wentToGroup) {
+        if (signal.equals("TERM") && terminatedNanos == null) {
+            terminatedNanos = System.nanoTime();
+        }
+        if (!target.exitCode().isDone()) {
+            target.pid().thenAccept(pid -> pid.ifPresent(program -> pass(signal, wentToGroup, program)));
+        }
+    }
+
+    /** A signal to the group has reached the program already, unless the program has left the group. */
     private void pass(String signal, boolean wentToGroup, long program) {
         if (wentToGroup && ProcFiles.group(program).equals(ProcFiles.group(shellPid))) {
             return;

@@ -116,7 +116,8 @@ final class ProcessFamily implements AutoCloseable {
             process.parent().ifPresent(parent -> put(children, parent, process));
             markOf(process).ifPresent(found -> put(marked, found, process));
         });
-        // With one raftkv lock inside another, the inner mark belongs to the outer family, but not the outer mark to the inner one.
+        // With one raftkv lock inside another, the inner mark belongs to the outer family, but not the outer mark to
+        // the inner one.
         markOf(ProcessHandle.current()).ifPresent(marked::remove);
 
         Set<ProcessHandle> members = new LinkedHashSet<>();

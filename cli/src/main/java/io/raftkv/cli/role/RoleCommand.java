@@ -95,7 +95,7 @@ abstract class RoleCommand implements Callable<Integer> {
             paramLabel = "TIME",
             description =
                     "The time between SIGTERM and SIGKILL: for the program after raftkv has got SIGTERM, and for processes that"
- + " the program leaves behind. Default: 10s.")
+                            + " the program leaves behind. Default: 10s.")
     private String grace = "10s";
 
     @Parameters(index = "0", paramLabel = "NAME", description = "Up to 256 bytes.")

@@ -154,7 +154,14 @@ class RoleCommandsIT {
                 + " inner -- ";
         String script = DAEMON + "; " + inner + "true; " + inner + "sh -c \"$1\" \"$0\"";
         Process outer = raftkv(
-                "lock", "outer", "--", "sh", "-c", script, folder.resolve("starts").toString(), STUBBORN);
+                "lock",
+                "outer",
+                "--",
+                "sh",
+                "-c",
+                script,
+                folder.resolve("starts").toString(),
+                STUBBORN);
         List<Start> starts = awaitStarts(2);
         assertThat(starts).allMatch(Start::runs);
         outer.destroyForcibly();
