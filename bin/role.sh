@@ -46,7 +46,7 @@ raftkv_become_java() {
 raftkv_witness='
     for signal; do trap "woken=1 got_$signal=group" "$signal"; eval "got_$signal=alone"; done
     kill -s KILL "$PPID"
-    while woken=; read -r signal || [ -n "$woken" ]; do
+    while woken= signal=; read -r signal || [ -n "$woken" ]; do
         [ -z "$signal" ] || eval "echo signal $signal \$got_$signal; got_$signal=alone"
     done'
 
@@ -56,7 +56,8 @@ raftkv_runner() {
     kill -s KILL "$raftkv_subshell"
     while [ "$1" != -- ]; do shift; done
     shift
-    while raftkv_woken=; read -r raftkv_order raftkv_mark raftkv_changes <&"$raftkv_orders" || [ -n "$raftkv_woken" ]; do
+    # A signal interrupts read, and bash then leaves the old line in the variables.
+    while raftkv_woken='' raftkv_order=''; read -r raftkv_order raftkv_mark raftkv_changes <&"$raftkv_orders" || [ -n "$raftkv_woken" ]; do
         case $raftkv_order in
             ping) echo awake >&"$raftkv_events" ;;
             start)
