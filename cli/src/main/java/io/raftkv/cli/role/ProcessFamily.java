@@ -1,6 +1,7 @@
 package io.raftkv.cli.role;
 
 import java.io.IOException;
+import java.io.Writer;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -33,14 +34,21 @@ import org.slf4j.LoggerFactory;
 final class ProcessFamily implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ProcessFamily.class);
 
-    /** Kills the family if this process dies, because its input then ends. Each line of the input lists the known processes. */
+    /**
+     * Kills the family if this process dies, because its input then ends without the word "over". Other lines list the known processes. It
+     * leaves the tree of processes, because some supervisors kill that whole tree, and the program is not in it.
+     */
     private static final String WATCHDOG = """
-            while read -r line; do known=$line; done
-            for pause in 0 0 0 0 1; do
-                sleep $pause
-                kill -s KILL $known $(grep -l "^Max file locks  *$1 " /proc/[0-9]*/limits | cut -d / -f 3)
-                known=
-            done
+            watch() {
+                while read -r line; do known=$line; done
+                [ "$known" != over ] || exit
+                for pause in 0 0 0 0 1; do
+                    sleep $pause
+                    kill -s KILL $known $(grep -l "^Max file locks  *$1 " /proc/[0-9]*/limits | cut -d / -f 3)
+                    known=
+                done
+            }
+            cat | { exec 3<&0; watch "$1" <&3 & }
             """;
 
     private static final long LEAST_MARK = 100_000_000_000_000_000L;
@@ -170,7 +178,11 @@ final class ProcessFamily implements AutoCloseable {
     @Override
     public void close() {
         kill();
-        watchdog.toHandle().destroyForcibly(); // Its input must not end before.
+        try (Writer input = watchdog.outputWriter()) {
+            input.write("over\n");
+        } catch (IOException e) {
+            LOG.debug("the watchdog has ended already: {}", e.getMessage());
+        }
         watchdog.onExit().join();
     }
 }

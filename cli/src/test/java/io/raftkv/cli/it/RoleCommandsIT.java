@@ -140,10 +140,10 @@ class RoleCommandsIT {
     }
 
     @Test
-    void noProcessOutlivesJava() throws Exception {
+    void noProcessOutlivesTheKilledDescendantsOfRaftkv() throws Exception {
         Process lock = stubborn("lock");
         Start start = awaitStarts(1).get(0);
-        lock.children().forEach(ProcessHandle::destroyForcibly);
+        lock.descendants().toList().forEach(ProcessHandle::destroyForcibly);
         assertThat(exitCode(lock)).isEqualTo(137);
         patiently().until(() -> !start.runs());
     }
