@@ -1,5 +1,8 @@
 package io.raftkv.cli.role;
 
+import picocli.CommandLine.Option;
+import org.jspecify.annotations.Nullable;
+import io.raftkv.cli.ClusterOptions;
 import io.raftkv.callback.FencedLock;
 import io.raftkv.callback.ServiceClient;
 import io.raftkv.cli.Console;
@@ -23,8 +26,19 @@ import picocli.CommandLine.Command;
             "Example: raftkv lock --wait 0 nightly -- ./backup.sh --full"
         })
 public final class LockCommand extends RoleCommand {
+    private @Nullable Duration period;
+
     public LockCommand(Console console) {
         super(console);
+    }
+
+    @Option(
+            names = "--once-in",
+            paramLabel = "TIME",
+            description = "End with 0 and without a run if any process has begun a run within this time. For a job that cron"
+                    + " starts on all machines; choose a little less than its interval.")
+    void onceIn(String time) {
+        period = ClusterOptions.duration("--once-in", time);
     }
 
     @Override
@@ -33,6 +47,9 @@ public final class LockCommand extends RoleCommand {
         if (lock.isEmpty()) {
             say("another process holds lock " + name);
             return NOT_IN_TIME;
+        }
+        if (period != null && !client.beginPeriod(name, period)) {
+            return 0; // Silently, because cron sends each output by mail.
         }
         return supervise(lock.get().token(), lock.get()::remaining).orElse(LOST);
     }

@@ -102,6 +102,15 @@ class RoleCommandsIT {
     }
 
     @Test
+    void aJobRunsOnceInItsPeriod() throws Exception {
+        for (String expected : List.of("ran\n", "")) {
+            Process lock = raftkv("lock", "--once-in", "30d", "job", "--", "echo", "ran");
+            assertThat(exitCode(lock)).isZero();
+            assertThat(output(lock)).isEqualTo(expected);
+        }
+    }
+
+    @Test
     void theProgramOfALeaderIsGoneBeforeTheNextOneStarts() throws Exception {
         Process first = stubborn("elect");
         awaitStarts(1);
