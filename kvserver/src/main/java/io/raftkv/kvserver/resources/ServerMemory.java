@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *   a tenth of the limit of the data      a cache evicts
  *   the room for work                     writes that need memory are refused: FULL
  *   half of that room                     all writes that would add data are refused: EXHAUSTED
- *   two thirds of the collector's room    the replica that grows is closed
+ *   five sixths of the collector's room   the replica that grows is closed
  * </pre>
  *
  * <p>Threads: any. All methods are cheap.
@@ -245,10 +245,14 @@ public final class ServerMemory {
         return ledger.freeBytes() < workBytes / 4 && oldPages.usedBytes() + longWrites.usedBytes() > workBytes / 4;
     }
 
-    /** Returns by how much the replicas can grow before one is closed. Reservations do not count: most of them are not in use. */
+    /**
+     * Returns by how much the replicas can grow before one is closed. Caches count, because entries that are not applied cannot be dropped.
+     * Reservations do not: most of them are not in use.
+     */
     long bytesUntilClosing() {
-        long ofCollector = (heapBytes() - ledger.capacity()) / 3;
-        return ledger.lastingFreeBytes() + ofCollector - oldPages.usedBytes() - longWrites.usedBytes();
+        long ofCollector = (heapBytes() - ledger.capacity()) / 6;
+        long others = oldPages.usedBytes() + longWrites.usedBytes() + ledger.borrowedBytes(Kind.CACHE);
+        return ledger.lastingFreeBytes() + ofCollector - others;
     }
 
     /**
