@@ -29,6 +29,7 @@
     <module>kvclient</module>
     <module>kvserver</module>
     <module>cli</module>
+    <module>testing</module>
     <module>examples</module>
   </modules>
 
@@ -90,6 +91,7 @@
       <dependency><groupId>io.raftkv</groupId><artifactId>ledger</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftkv</groupId><artifactId>kvclient</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftkv</groupId><artifactId>kvserver</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.raftkv</groupId><artifactId>testing</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>1.0.0</version></dependency>
@@ -329,7 +331,7 @@
           </executions>
         </plugin>
         <plugin>
-          <!-- ./mvnw -pl lib/raft,kvclient -am -DskipTests package javadoc:javadoc -->
+          <!-- ./mvnw -pl lib/raft,testing,spring-boot -am -DskipTests package javadoc:javadoc -->
           <artifactId>maven-javadoc-plugin</artifactId>
           <version>3.11.3</version>
           <configuration>

@@ -14,8 +14,7 @@
     <dependency><groupId>io.raftkv</groupId><artifactId>callback-api</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>kvclient</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>resp</artifactId></dependency>
-    <dependency><groupId>io.raftkv</groupId><artifactId>coordinator</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>io.raftkv</groupId><artifactId>kvserver</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.raftkv</groupId><artifactId>testing</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>testkit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>

@@ -8,42 +8,26 @@ import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.callback.Leadership;
 import io.raftkv.callback.RaftClient;
 import io.raftkv.callback.ServiceClient;
-import io.raftkv.config.CoordinatorConfig;
-import io.raftkv.config.HostPort;
-import io.raftkv.coordinator.Coordinator;
+import io.raftkv.testing.RaftKvExtension;
+import io.raftkv.testing.TestingCoordinator;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 @Timeout(180)
+@ExtendWith(RaftKvExtension.class)
 class LeaderServiceTest {
     private static final String SERVICE = "leader-example";
-
-    @TempDir
-    Path folder;
-
-    private Coordinator startCoordinator() throws IOException, InterruptedException {
-        Coordinator coordinator = Coordinator.start(CoordinatorConfig.builder()
-                .set("ip", new HostPort("127.0.0.1", 0))
-                .set("clusterSize", 1)
-                .set("clusterName", "test-" + UUID.randomUUID())
-                .set("jgroupsPort", 0)
-                .set("data", folder)
-                .build());
-        assertThat(coordinator.awaitReady(Duration.ofSeconds(30))).isTrue();
-        return coordinator;
-    }
 
     /** An instance and its output. */
     private static final class Instance implements AutoCloseable {
@@ -71,15 +55,8 @@ class LeaderServiceTest {
     }
 
     @Test
-    void theNextInstanceTakesOverWhenTheLeaderLeaves() throws Exception {
-        try (Coordinator coordinator = startCoordinator()) {
-            takesOver(ClientConfig.of(List.of(coordinator.address()))
-                    .withService(SERVICE)
-                    .withSessionTimeoutMs(60_000)); // No instance leaves by itself.
-        }
-    }
-
-    private static void takesOver(ClientConfig config) {
+    void theNextInstanceTakesOverWhenTheLeaderLeaves(TestingCoordinator coordinator) {
+        ClientConfig config = coordinator.clientConfig().withService(SERVICE).withSessionTimeoutMs(60_000); // No instance leaves by itself.
         try (Instance a = new Instance(config, 0, "127.0.0.1:9000");
                 CoordinatorClient client = CoordinatorClient.open(config)) {
             a.prints("onBecomeLeader: I lead in epoch 1", "onSlotChanged: slot 0 is 127.0.0.1:9000");
@@ -109,11 +86,10 @@ class LeaderServiceTest {
     }
 
     @Test
-    void workersElectALeaderAtEachStart() throws Exception {
-        try (Coordinator coordinator = startCoordinator()) {
-            Path settings = Files.writeString(
-                    folder.resolve("client.yaml"), "ip: " + coordinator.address() + "\nsessionTimeoutMs: 60000");
-            System.setProperty("raftkv.config", settings.toString());
+    void workersElectALeaderAtEachStart(TestingCoordinator coordinator) throws IOException {
+        Path settings = Files.writeString(coordinator.configFile(), "sessionTimeoutMs: 60000", StandardOpenOption.APPEND);
+        System.setProperty("raftkv.config", settings.toString());
+        try {
             for (int epoch = 1; epoch <= 2; epoch++) {
                 Worker worker = new Worker();
                 try (RaftClient client = worker.client) {
@@ -128,10 +104,8 @@ class LeaderServiceTest {
     }
 
     @Test
-    void theRecipesWork() throws Exception {
-        try (Coordinator coordinator = startCoordinator();
-                ServiceClient service = ServiceClient.connect(
-                        ClientConfig.of(List.of(coordinator.address())).withSessionTimeoutMs(60_000))) {
+    void theRecipesWork(TestingCoordinator coordinator) throws Exception {
+        try (ServiceClient service = ServiceClient.connect(coordinator.clientConfig().withSessionTimeoutMs(60_000))) {
             List<String> leaders = new ArrayList<>();
             Runnable job =
                     () -> leaders.add(service.leader("scheduler").orElseThrow().label());

@@ -2,15 +2,9 @@ package io.raftkv.examples.kv;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.callback.ClientConfig;
-import io.raftkv.callback.CoordinatorClient;
-import io.raftkv.config.CoordinatorConfig;
-import io.raftkv.config.HostPort;
-import io.raftkv.config.ServerConfig;
-import io.raftkv.coordinator.Coordinator;
 import io.raftkv.kvclient.KvClient;
-import io.raftkv.kvserver.KvServer;
-import io.raftkv.testkit.FreePorts;
+import io.raftkv.testing.RaftKvExtension;
+import io.raftkv.testing.TestingCluster;
 import io.raftkv.testkit.Project;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -19,47 +13,22 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.UUID;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 @Timeout(180)
+@ExtendWith(RaftKvExtension.class)
 class KeyValueTest {
-    @TempDir
-    Path folder;
-
-    /** The second run uses only the address of a KV server, while all coordinators are stopped. */
+    /** The second run uses only the address of a KV server, while the coordinator is stopped. */
     @Test
-    void runsWithTheAddressOfAnyNode() throws Exception {
-        HostPort address = new HostPort("127.0.0.1", FreePorts.next());
-        Coordinator coordinator = Coordinator.start(CoordinatorConfig.builder()
-                .set("ip", new HostPort("127.0.0.1", 0))
-                .set("clusterSize", 1)
-                .set("clusterName", "test-" + UUID.randomUUID())
-                .set("jgroupsPort", 0)
-                .set("shards", 2)
-                .set("data", folder.resolve("coordinator"))
-                .build());
-        try (KvServer server = KvServer.start(ServerConfig.builder()
-                .set("ip", address)
-                .set("coordinator", List.of(coordinator.address()))
-                .set("data", folder.resolve("server"))
-                .build())) {
-            try (CoordinatorClient client = CoordinatorClient.open(ClientConfig.of(List.of(coordinator.address())))) {
-                client.join(new TreeMap<>(Map.of(1, List.of(address.toString()))));
-            }
-            assertThat(run(coordinator.address())).isEqualTo(printed(1));
-            followTheManual(coordinator.address().toString());
-            coordinator.close();
-            assertThat(run(address)).isEqualTo(printed(2));
-            assertThat(server.failure()).isNotDone();
-        } finally {
-            coordinator.close();
-        }
+    void runsWithTheAddressOfAnyNode(TestingCluster cluster) {
+        String coordinator = cluster.coordinator().addresses();
+        assertThat(run(coordinator)).isEqualTo(printed(1));
+        followTheManual(coordinator);
+        cluster.coordinator().stopLeader();
+        assertThat(run(cluster.serverAddresses().get(0).toString())).isEqualTo(printed(2));
     }
 
     private static void followTheManual(String addresses) {
@@ -93,10 +62,10 @@ class KeyValueTest {
                 .toList();
     }
 
-    private static String run(HostPort address) {
+    private static String run(String address) {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         PrintStream stream = new PrintStream(printed, true, StandardCharsets.UTF_8);
-        KeyValue.run(new String[] {address.toString()}, stream, stream);
+        KeyValue.run(new String[] {address}, stream, stream);
         return printed.toString(StandardCharsets.UTF_8);
     }
 
