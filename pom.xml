@@ -30,6 +30,7 @@
     <module>kvserver</module>
     <module>cli</module>
     <module>testing</module>
+    <module>spring-boot</module>
     <module>examples</module>
   </modules>
 

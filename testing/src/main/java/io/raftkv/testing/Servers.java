@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -46,7 +47,7 @@ final class Servers<S> {
         this.starter = starter;
         this.stopper = stopper;
         this.failure = failure;
-        addresses.forEach(address -> sandbox.own(() -> stop(address)));
+        sandbox.own(this::stopAll);
     }
 
     /** Starts all servers that do not run. */
@@ -67,6 +68,16 @@ final class Servers<S> {
         if (server != null) {
             stopper.accept(server);
         }
+    }
+
+    /** Stops the servers together. One after the other, each would wait for a successor as leader. */
+    private void stopAll() {
+        Executor threads = task -> new Thread(task, "raftkv-testing-stop").start();
+        CompletableFuture<?>[] stopped = running.values().stream()
+                .map(server -> CompletableFuture.runAsync(() -> stopper.accept(server), threads))
+                .toArray(CompletableFuture<?>[]::new);
+        running.clear();
+        CompletableFuture.allOf(stopped).join();
     }
 
     /** Returns the running servers, the longest running one first. */
