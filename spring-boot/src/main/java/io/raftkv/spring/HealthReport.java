@@ -44,8 +44,10 @@ record HealthReport(Map<String, String> details) {
                 replies.put(
                         name,
                         question.apply(beans.getBean(name, type))
-                                .exceptionally(failure -> String.valueOf(RespClient.causeOf(failure).getMessage()))
-                                .completeOnTimeout("no reply within " + LIMIT_MS + " ms", LIMIT_MS, TimeUnit.MILLISECONDS));
+                                .exceptionally(failure -> String.valueOf(
+                                        RespClient.causeOf(failure).getMessage()))
+                                .completeOnTimeout(
+                                        "no reply within " + LIMIT_MS + " ms", LIMIT_MS, TimeUnit.MILLISECONDS));
             }
         }
     }

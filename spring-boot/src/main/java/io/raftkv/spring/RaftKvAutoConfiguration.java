@@ -73,7 +73,9 @@ public final class RaftKvAutoConfiguration {
         HealthIndicator raftkvHealthIndicator(ConfigurableListableBeanFactory beans) {
             return () -> {
                 HealthReport report = HealthReport.ask(beans);
-                return Health.status(report.status()).withDetails(report.details()).build();
+                return Health.status(report.status())
+                        .withDetails(report.details())
+                        .build();
             };
         }
     }
@@ -86,7 +88,8 @@ public final class RaftKvAutoConfiguration {
     static final class Boot3Health {
         @Bean
         @ConditionalOnMissingBean(name = "raftkvHealthIndicator")
-        org.springframework.boot.actuate.health.HealthIndicator raftkvHealthIndicator(ConfigurableListableBeanFactory beans) {
+        org.springframework.boot.actuate.health.HealthIndicator raftkvHealthIndicator(
+                ConfigurableListableBeanFactory beans) {
             return () -> {
                 HealthReport report = HealthReport.ask(beans);
                 return org.springframework.boot.actuate.health.Health.status(report.status())

@@ -71,7 +71,8 @@ public record RaftKvProperties(
         return settings.build();
     }
 
-    private static void set(ConfigBuilder<ClientConfig> settings, String property, String name, @Nullable Object value) {
+    private static void set(
+            ConfigBuilder<ClientConfig> settings, String property, String name, @Nullable Object value) {
         try {
             if (value != null) {
                 settings.set(name, value.toString());

@@ -51,6 +51,7 @@ class ArchitectureTest {
         assertThat(Project.modules())
                 .filteredOn(module -> !module.endsWith("spring-boot"))
                 .isNotEmpty()
-                .allSatisfy(module -> assertThat(module.resolve("pom.xml")).content().doesNotContain("spring"));
+                .allSatisfy(module ->
+                        assertThat(module.resolve("pom.xml")).content().doesNotContain("spring"));
     }
 }

@@ -42,14 +42,17 @@ class RaftKvAutoConfigurationTest {
                 .withPropertyValues("spring.application.name=billing", "raftkv.coordinators=:1")
                 .run(context -> {
                     assertThat(context.getBean(ClientConfig.class))
-                            .isEqualTo(ClientConfig.of(":1").withService("billing").withSessionTimeoutMs(10_000));
-                    assertThat(context.getBean(HealthIndicator.class).health().getStatus()).isEqualTo(Status.UNKNOWN);
+                            .isEqualTo(
+                                    ClientConfig.of(":1").withService("billing").withSessionTimeoutMs(10_000));
+                    assertThat(context.getBean(HealthIndicator.class).health().getStatus())
+                            .isEqualTo(Status.UNKNOWN);
                 });
     }
 
     @Test
     void eachPropertyOverridesTheFile(@TempDir Path folder) throws IOException {
-        Path file = Files.writeString(folder.resolve("client.yaml"), "ip: 127.0.0.1:1\nservice: old\npassword-file: old");
+        Path file =
+                Files.writeString(folder.resolve("client.yaml"), "ip: 127.0.0.1:1\nservice: old\npassword-file: old");
         ApplicationContextRunner withFile =
                 withoutShedLock.withPropertyValues("raftkv.config=" + file, "spring.application.name=billing");
         withFile.run(context -> assertThat(context.getBean(ClientConfig.class)).isEqualTo(ClientConfig.load(file)));
@@ -76,15 +79,17 @@ class RaftKvAutoConfigurationTest {
                                     .withSessionTimeoutMs(60_000)
                                     .withRequestTimeoutMs(500)
                                     .withAccess(access));
-                    assertThat(context.getBean(RaftKvProperties.class)).asString().doesNotContain("s3cret");
+                    assertThat(context.getBean(RaftKvProperties.class))
+                            .asString()
+                            .doesNotContain("s3cret");
                 });
     }
 
     @Test
     void anErrorNamesItsProperty() {
-        withoutShedLock.withPropertyValues("raftkv.session-timeout=1h").run(context -> assertThat(context)
-                .getFailure()
-                .hasMessageContaining("raftkv.session-timeout"));
+        withoutShedLock
+                .withPropertyValues("raftkv.session-timeout=1h")
+                .run(context -> assertThat(context).getFailure().hasMessageContaining("raftkv.session-timeout"));
     }
 
     @Test
@@ -95,7 +100,9 @@ class RaftKvAutoConfigurationTest {
                 .withBean(LockProvider.class, () -> config -> Optional.empty())
                 .withPropertyValues("management.health.defaults.enabled=false")
                 .run(context -> {
-                    assertThat(context).doesNotHaveBean(RaftKvLockProvider.class).doesNotHaveBean(HealthIndicator.class);
+                    assertThat(context)
+                            .doesNotHaveBean(RaftKvLockProvider.class)
+                            .doesNotHaveBean(HealthIndicator.class);
                     assertThat(context.getBean(ClientConfig.class)).isSameAs(own);
                 });
     }
@@ -103,7 +110,8 @@ class RaftKvAutoConfigurationTest {
     @Test
     void theHealthFollowsTheCoordinatorAndTheServers(TestingCluster cluster) {
         application
-                .withPropertyValues("raftkv.coordinators=" + cluster.coordinator().addresses(), "raftkv.session-timeout=10m")
+                .withPropertyValues(
+                        "raftkv.coordinators=" + cluster.coordinator().addresses(), "raftkv.session-timeout=10m")
                 .run(context -> {
                     HealthIndicator indicator = context.getBean(HealthIndicator.class);
                     assertThat(awaitStatus(indicator, Status.UP).getDetails()).containsOnlyKeys("raftkvServiceClient");
@@ -131,9 +139,10 @@ class RaftKvAutoConfigurationTest {
     void springBoot3GetsItsOwnIndicator() {
         application
                 .withClassLoader(new FilteredClassLoader(LockProvider.class, HealthIndicator.class))
-                .run(context -> assertThat(context.getBean(org.springframework.boot.actuate.health.HealthIndicator.class)
-                                .health()
-                                .getStatus())
+                .run(context -> assertThat(
+                                context.getBean(org.springframework.boot.actuate.health.HealthIndicator.class)
+                                        .health()
+                                        .getStatus())
                         .hasToString("UNKNOWN"));
     }
 }

@@ -51,7 +51,9 @@ class RaftKvLockProviderTest {
     }
 
     private SimpleLock awaitSecondLock(Duration atLeast) {
-        return await().pollInSameThread().until(() -> lock(second, LONG, atLeast), Optional::isPresent).orElseThrow();
+        return await().pollInSameThread()
+                .until(() -> lock(second, LONG, atLeast), Optional::isPresent)
+                .orElseThrow();
     }
 
     @Test
@@ -97,7 +99,8 @@ class RaftKvLockProviderTest {
     void anExtensionReplacesLockAtMostFor() {
         Instant start = Instant.now();
         Duration initial = Duration.ofSeconds(3);
-        SimpleLock extended = lock(first, initial, NONE).orElseThrow().extend(LONG, NONE).orElseThrow();
+        SimpleLock extended =
+                lock(first, initial, NONE).orElseThrow().extend(LONG, NONE).orElseThrow();
         await().until(() -> Instant.now().isAfter(start.plus(initial).plus(SHORT)));
         assertThat(lock(second, LONG, NONE)).isEmpty();
         extended.unlock();

@@ -26,7 +26,8 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * <p>Threads: any.
  */
 public final class RaftKvExtension implements ParameterResolver, AfterEachCallback, AfterAllCallback {
-    private static final ExtensionContext.Namespace NAMESPACE = ExtensionContext.Namespace.create(RaftKvExtension.class);
+    private static final ExtensionContext.Namespace NAMESPACE =
+            ExtensionContext.Namespace.create(RaftKvExtension.class);
     private static final List<Class<?>> TYPES = List.of(TestingCoordinator.class, TestingCluster.class);
 
     private record Started(AutoCloseable servers, int size) {}
@@ -43,11 +44,12 @@ public final class RaftKvExtension implements ParameterResolver, AfterEachCallba
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
         Optional<Integer> size = parameter.findAnnotation(Nodes.class).map(Nodes::value);
         Class<?> type = parameter.getParameter().getType();
-        Started started =
-                context.getStore(NAMESPACE).getOrComputeIfAbsent(type, key -> start(type, size.orElse(1)), Started.class);
+        Started started = context.getStore(NAMESPACE)
+                .getOrComputeIfAbsent(type, key -> start(type, size.orElse(1)), Started.class);
         if (size.isPresent() && size.get() != started.size()) {
-            throw new ParameterResolutionException("@Nodes(" + size.get() + ") comes too late: an earlier method has started the "
-                    + type.getSimpleName() + " with " + started.size() + "; move the annotation there");
+            throw new ParameterResolutionException(
+                    "@Nodes(" + size.get() + ") comes too late: an earlier method has started the "
+                            + type.getSimpleName() + " with " + started.size() + "; move the annotation there");
         }
         return started.servers();
     }

@@ -154,7 +154,9 @@ public final class TestingCluster implements AutoCloseable {
         RespClient.Options options = RespClient.Options.DEFAULT.withConnectTimeoutMs(limitMs);
         try (RespClient client =
                 RespClient.connect(loop, server.host(), server.port(), options).join()) {
-            return client.send(command).orTimeout(limitMs, TimeUnit.MILLISECONDS).join();
+            return client.send(command)
+                    .orTimeout(limitMs, TimeUnit.MILLISECONDS)
+                    .join();
         }
     }
 

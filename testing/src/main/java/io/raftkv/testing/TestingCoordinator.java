@@ -69,8 +69,8 @@ public final class TestingCoordinator implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        operator = sandbox.own(
-                CoordinatorClient.open(ClientConfig.of(members).withRequestTimeoutMs((int) Servers.PATIENCE.toMillis())));
+        operator = sandbox.own(CoordinatorClient.open(
+                ClientConfig.of(members).withRequestTimeoutMs((int) Servers.PATIENCE.toMillis())));
         startStopped();
     }
 
@@ -90,7 +90,8 @@ public final class TestingCoordinator implements AutoCloseable {
 
     static TestingCoordinator start(int nodes, int shards) {
         if (nodes < 1 || nodes > MAX_NODES) {
-            throw new IllegalArgumentException("a coordinator cannot have " + nodes + " nodes; allowed: 1 to " + MAX_NODES);
+            throw new IllegalArgumentException(
+                    "a coordinator cannot have " + nodes + " nodes; allowed: 1 to " + MAX_NODES);
         }
         return Sandbox.open(sandbox -> new TestingCoordinator(sandbox, nodes, shards));
     }

@@ -31,8 +31,13 @@ class RaftKvExtensionTest {
         SEEN.clear();
         SummaryGeneratingListener listener = new SummaryGeneratingListener();
         LauncherFactory.create()
-                .execute(LauncherDiscoveryRequestBuilder.request().selectors(selectClass(tests)).build(), listener);
-        assertThat(SEEN).allSatisfy(coordinator -> assertThat(coordinator.configFile()).doesNotExist());
+                .execute(
+                        LauncherDiscoveryRequestBuilder.request()
+                                .selectors(selectClass(tests))
+                                .build(),
+                        listener);
+        assertThat(SEEN)
+                .allSatisfy(coordinator -> assertThat(coordinator.configFile()).doesNotExist());
         return listener.getSummary().getFailures().stream()
                 .map(TestExecutionSummary.Failure::getException)
                 .map(Throwable::getMessage)

@@ -83,7 +83,8 @@ class TestingCoordinatorTest {
             FencedLock lock = service.lock("invoice-7");
             coordinator.cutOff(service);
             var write = service.slots().setAsync(0, "late");
-            await().during(Duration.ofMillis(300)).until(() -> other.slots().get(0).isEmpty());
+            await().during(Duration.ofMillis(300))
+                    .until(() -> other.slots().get(0).isEmpty());
 
             coordinator.reconnect(service);
             assertThat(write.join().text()).isEqualTo("late");
@@ -95,7 +96,8 @@ class TestingCoordinatorTest {
     void aClientThatIsCutOffCannotCloseItsSession(TestingCoordinator coordinator) throws InterruptedException {
         try (CoordinatorClient observer = CoordinatorClient.open(patient(coordinator))) {
             long session;
-            try (ServiceClient service = ServiceClient.connect(patient(coordinator).withRequestTimeoutMs(2_000))) {
+            try (ServiceClient service =
+                    ServiceClient.connect(patient(coordinator).withRequestTimeoutMs(2_000))) {
                 service.lock("invoice-7");
                 session = service.sessionId();
                 coordinator.cutOff(session);
@@ -137,7 +139,9 @@ class TestingCoordinatorTest {
             assertThat(service.coordinator().info().term()).isGreaterThan(term);
 
             coordinator.stopLeader();
-            assertThatIllegalStateException().isThrownBy(coordinator::stopLeader).withMessageContaining("1 of 3");
+            assertThatIllegalStateException()
+                    .isThrownBy(coordinator::stopLeader)
+                    .withMessageContaining("1 of 3");
             coordinator.startStopped();
             assertThat(service.slots().get(7).orElseThrow().text()).isEqualTo("paid");
             assertThat(lock.isHeld()).isTrue();

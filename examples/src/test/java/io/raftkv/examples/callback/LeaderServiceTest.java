@@ -17,8 +17,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -56,7 +57,10 @@ class LeaderServiceTest {
 
     @Test
     void theNextInstanceTakesOverWhenTheLeaderLeaves(TestingCoordinator coordinator) {
-        ClientConfig config = coordinator.clientConfig().withService(SERVICE).withSessionTimeoutMs(60_000); // No instance leaves by itself.
+        ClientConfig config = coordinator
+                .clientConfig()
+                .withService(SERVICE)
+                .withSessionTimeoutMs(60_000); // No instance leaves by itself.
         try (Instance a = new Instance(config, 0, "127.0.0.1:9000");
                 CoordinatorClient client = CoordinatorClient.open(config)) {
             a.prints("onBecomeLeader: I lead in epoch 1", "onSlotChanged: slot 0 is 127.0.0.1:9000");
@@ -87,7 +91,8 @@ class LeaderServiceTest {
 
     @Test
     void workersElectALeaderAtEachStart(TestingCoordinator coordinator) throws IOException {
-        Path settings = Files.writeString(coordinator.configFile(), "sessionTimeoutMs: 60000", StandardOpenOption.APPEND);
+        Path settings =
+                Files.writeString(coordinator.configFile(), "sessionTimeoutMs: 60000", StandardOpenOption.APPEND);
         System.setProperty("raftkv.config", settings.toString());
         try {
             for (int epoch = 1; epoch <= 2; epoch++) {
@@ -105,12 +110,13 @@ class LeaderServiceTest {
 
     @Test
     void theRecipesWork(TestingCoordinator coordinator) throws Exception {
-        try (ServiceClient service = ServiceClient.connect(coordinator.clientConfig().withSessionTimeoutMs(60_000))) {
-            List<String> leaders = new ArrayList<>();
+        try (ServiceClient service =
+                ServiceClient.connect(coordinator.clientConfig().withSessionTimeoutMs(60_000))) {
+            List<String> leaders = new CopyOnWriteArrayList<>();
             Runnable job =
                     () -> leaders.add(service.leader("scheduler").orElseThrow().label());
-            Recipes.lead(service, "a:1", List.of(job, job).iterator());
-            assertThat(leaders).containsExactly("a:1", "a:1");
+            Recipes.lead(service, "a:1", new LinkedBlockingQueue<>(List.of(job, job)));
+            await().untilAsserted(() -> assertThat(leaders).containsExactly("a:1", "a:1"));
             assertThat(Recipes.register(service, "a:1")).containsExactly("a:1");
             Recipes.pay(service);
             assertThat(service.slots().get(7).orElseThrow().text()).isEqualTo("paid");
