@@ -52,7 +52,9 @@ final class Claim {
 
         String[] toArgs() {
             String kind = isElection ? "ELECTION" : "LOCK";
-            return limit == 1 ? new String[] {kind, name, label} : new String[] {kind, name, label, Integer.toString(limit)};
+            return limit == 1
+                    ? new String[] {kind, name, label}
+                    : new String[] {kind, name, label, Integer.toString(limit)};
         }
 
         private static void check(String what, String text, int least) {

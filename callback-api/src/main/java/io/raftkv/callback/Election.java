@@ -141,7 +141,8 @@ public final class Election implements AutoCloseable {
         synchronized (changes) {
             changes.notifyAll();
         }
-        CompletableFuture<Void> called = calls.wake(); // First: from then on, no call begins for a leadership that has ended.
+        CompletableFuture<Void> called =
+                calls.wake(); // First: from then on, no call begins for a leadership that has ended.
         Reported last = reported;
         if (last != null && !last.tenure.equals(tenure())) {
             last.interruption.request();

@@ -1,13 +1,13 @@
 package io.raftkv.callback;
 
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.List;
-import java.util.ArrayList;
-import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /**
  * A lock that this client has received from {@link ServiceClient#lock}, or a permit from {@link ServiceClient#acquire}.
@@ -163,7 +163,9 @@ public final class FencedLock implements AutoCloseable {
     /** Returns a future that completes when the work that runs now has ended. */
     private CompletableFuture<Void> changed() {
         Claim.Tenure now = claim.tenure();
-        if (claim.held.isDone() && !claim.held.isCompletedExceptionally() && !claim.held.join().equals(now)) {
+        if (claim.held.isDone()
+                && !claim.held.isCompletedExceptionally()
+                && !claim.held.join().equals(now)) {
             loss.report();
         }
         synchronized (runs) {

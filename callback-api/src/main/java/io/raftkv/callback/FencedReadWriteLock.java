@@ -11,4 +11,5 @@ import java.util.concurrent.locks.ReadWriteLock;
  * @param readLock a thread that holds only this one cannot take the other
  * @param writeLock a thread that holds this one may also take the other. Other readers then wait until it has released both
  */
-public record FencedReadWriteLock(ReentrantFencedLock readLock, ReentrantFencedLock writeLock) implements ReadWriteLock {}
+public record FencedReadWriteLock(ReentrantFencedLock readLock, ReentrantFencedLock writeLock)
+        implements ReadWriteLock {}

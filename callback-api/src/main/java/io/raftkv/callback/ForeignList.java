@@ -1,7 +1,7 @@
 package io.raftkv.callback;
 
-import java.util.concurrent.CompletableFuture;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * A list of another service. A session receives only the events of its own service, so the list has a client of its own.

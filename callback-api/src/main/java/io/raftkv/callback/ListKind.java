@@ -1,9 +1,9 @@
 package io.raftkv.callback;
 
-import java.util.stream.Stream;
 import io.raftkv.resp.RespValue;
 import java.util.List;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,9 +15,14 @@ import org.jspecify.annotations.Nullable;
  * @param <K> identifies an item
  */
 record ListKind<K extends Comparable<K>, T>(
-        String name, String command, List<String> options, Function<RespValue, T> row, Function<T, K> key, EventReader<K, T> events) {
-    static final ListKind<String, String> MEMBERS =
-            new ListKind<>("MEMBERS", "MEMBER.LIST", List.of(), RespValue::asText, address -> address, ListKind::member);
+        String name,
+        String command,
+        List<String> options,
+        Function<RespValue, T> row,
+        Function<T, K> key,
+        EventReader<K, T> events) {
+    static final ListKind<String, String> MEMBERS = new ListKind<>(
+            "MEMBERS", "MEMBER.LIST", List.of(), RespValue::asText, address -> address, ListKind::member);
     static final ListKind<String, Instance> INSTANCES = new ListKind<>(
             "MEMBERS", "MEMBER.LIST", List.of("WITHDATA"), ListKind::instanceOf, Instance::address, ListKind::instance);
     static final ListKind<Integer, Slot> SLOTS =

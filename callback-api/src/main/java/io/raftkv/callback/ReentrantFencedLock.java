@@ -132,7 +132,8 @@ public final class ReentrantFencedLock implements Lock {
             hold = new Hold(taken.get(), isForReading);
             holds.ofThread.get().put(name, hold);
         } else if (hold.isShared && !isForReading) {
-            throw new IllegalStateException("this thread would wait for itself; release the read lock " + name + " first");
+            throw new IllegalStateException(
+                    "this thread would wait for itself; release the read lock " + name + " first");
         } else if (!hold.lock.isHeld()) {
             throw hold.lock.notHeld();
         }

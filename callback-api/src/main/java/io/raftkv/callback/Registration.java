@@ -1,8 +1,8 @@
 package io.raftkv.callback;
 
-import java.util.List;
-import java.util.ArrayList;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -138,8 +138,8 @@ public final class Registration implements AutoCloseable {
                 return;
             }
             CompletableFuture<Void> awaited = joined;
-            List<String> command =
-                    new ArrayList<>(List.of("MEMBER.JOIN", Long.toString(session.id()), Integer.toString(index), address));
+            List<String> command = new ArrayList<>(
+                    List.of("MEMBER.JOIN", Long.toString(session.id()), Integer.toString(index), address));
             if (!data.isEmpty()) {
                 command.add(data);
             }

@@ -1,17 +1,17 @@
 package io.raftkv.callback;
 
-import io.raftkv.resp.RespValue;
-import java.util.stream.Stream;
-import java.util.List;
 import io.netty.channel.EventLoopGroup;
+import io.raftkv.resp.RespValue;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -154,9 +154,10 @@ public final class ServiceClient implements AutoCloseable {
             return watch(ListKind.INSTANCES, listener);
         }
         coordinator.checkMayBlock("watchInstances");
-        Surroundings sameLoop = Surroundings.real(coordinator.requests().engine().loop());
-        ServiceClient other =
-                new ServiceClient(CoordinatorClient.open(coordinator.config().withService(service), sameLoop), executor);
+        Surroundings sameLoop =
+                Surroundings.real(coordinator.requests().engine().loop());
+        ServiceClient other = new ServiceClient(
+                CoordinatorClient.open(coordinator.config().withService(service), sameLoop), executor);
         try {
             ForeignList<Instance> list =
                     new ForeignList<>(keeper, other, other.connected().watch(ListKind.INSTANCES, listener));
@@ -211,7 +212,8 @@ public final class ServiceClient implements AutoCloseable {
     }
 
     private Election stand(String name, String label, Election.Listener listener, LeaderWork.@Nullable Runner runner) {
-        Election election = new Election(keeper, claims, new Claim.Role(true, name, label, 1), listener, executor, runner);
+        Election election =
+                new Election(keeper, claims, new Claim.Role(true, name, label, 1), listener, executor, runner);
         keeper.confirm("QUEUE.JOIN", election::start, election::close);
         return election;
     }
@@ -253,7 +255,8 @@ public final class ServiceClient implements AutoCloseable {
     private List<Long> beginPeriod(String... args) {
         String[] command = Stream.concat(Stream.of("PERIOD.BEGIN", keeper.service()), Stream.of(args))
                 .toArray(String[]::new);
-        return coordinator.ask(reply -> reply.asRow(2).stream().map(RespValue::asLong).toList(), command);
+        return coordinator.ask(
+                reply -> reply.asRow(2).stream().map(RespValue::asLong).toList(), command);
     }
 
     private static String checkedMs(Duration period) {

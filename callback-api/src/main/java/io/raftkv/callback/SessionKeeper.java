@@ -1,6 +1,5 @@
 package io.raftkv.callback;
 
-import java.util.concurrent.ConcurrentHashMap;
 import io.raftkv.client.ClientRequest;
 import io.raftkv.client.RequestEngine;
 import io.raftkv.resp.RespClient;
@@ -9,6 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -346,16 +346,20 @@ final class SessionKeeper implements EventSession.Listener {
             return stopped;
         }
         onLoop(() -> {
-            List<Dependent> all = List.copyOf(dependents);
-            return atMost(
-                    CompletableFuture.allOf(all.stream().map(Dependent::stop).toArray(CompletableFuture<?>[]::new)));
-        }).whenComplete((nothing, failure) -> stopped.complete(null)).thenCompose(nothing -> workEnded()).thenCompose(nothing -> onLoop(this::closeSession)).whenComplete((nothing, failure) -> {
-            if (failure != null) { // The loop has ended before, and callers may still wait.
-                each(Dependent::stop);
-            }
-            coordinator.close();
-            closed.complete(null);
-        });
+                    List<Dependent> all = List.copyOf(dependents);
+                    return atMost(CompletableFuture.allOf(
+                            all.stream().map(Dependent::stop).toArray(CompletableFuture<?>[]::new)));
+                })
+                .whenComplete((nothing, failure) -> stopped.complete(null))
+                .thenCompose(nothing -> workEnded())
+                .thenCompose(nothing -> onLoop(this::closeSession))
+                .whenComplete((nothing, failure) -> {
+                    if (failure != null) { // The loop has ended before, and callers may still wait.
+                        each(Dependent::stop);
+                    }
+                    coordinator.close();
+                    closed.complete(null);
+                });
         return stopped;
     }
 

@@ -161,7 +161,8 @@ public final class Slots {
     }
 
     private boolean delete(String index, List<String> options) {
-        List<String> inSession = Stream.concat(owner().stream(), options.stream()).toList();
+        List<String> inSession =
+                Stream.concat(owner().stream(), options.stream()).toList();
         try {
             return unlessChanged(write(inSession, "SLOT.DEL", service, index)).isPresent();
         } catch (CoordinatorException e) {

@@ -1,7 +1,5 @@
 package io.raftkv.callback;
 
-import java.util.function.Consumer;
-import java.util.function.BooleanSupplier;
 import io.netty.channel.EventLoop;
 import io.raftkv.client.ClientRequest;
 import io.raftkv.config.HostPort;
@@ -12,6 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -49,7 +49,8 @@ public final class NonBlocking {
         void start(BooleanSupplier isInterrupted, Consumer<Boolean> ended);
     }
 
-    public static Election elect(ServiceClient client, String label, Election.Listener listener, Executor executor, Runner work) {
+    public static Election elect(
+            ServiceClient client, String label, Election.Listener listener, Executor executor, Runner work) {
         Election election = new Election(
                 client.keeper(),
                 client.claims(),

@@ -1,20 +1,16 @@
 package io.raftkv.coordinator;
 
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.Future;
-import java.util.Optional;
-import io.netty.channel.EventLoopGroup;
-import io.raftkv.net.SocketIo;
-import io.raftkv.callback.Instance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.netty.channel.EventLoopGroup;
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.callback.CoordinatorException;
 import io.raftkv.callback.Election;
 import io.raftkv.callback.FencedLock;
 import io.raftkv.callback.Holder;
+import io.raftkv.callback.Instance;
 import io.raftkv.callback.LiveList;
 import io.raftkv.callback.Registration;
 import io.raftkv.callback.ServiceClient;
@@ -22,27 +18,25 @@ import io.raftkv.callback.ServiceSummary;
 import io.raftkv.callback.SessionState;
 import io.raftkv.callback.Slot;
 import io.raftkv.callback.Slots;
+import io.raftkv.net.SocketIo;
 import io.raftkv.protocol.Fence;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Uses {@link ServiceClient} as programs do, also careless ones. The simulation has the faults of the network. */
 class RecipesTest extends WithServiceClients {
@@ -272,7 +266,9 @@ class RecipesTest extends WithServiceClients {
         Slots owned = client.slots().owned();
         owned.set(0, "a");
         ServiceClient next = connect();
-        next.coordinator().call("SESSION.CLOSE", Long.toString(client.sessionId())).join();
+        next.coordinator()
+                .call("SESSION.CLOSE", Long.toString(client.sessionId()))
+                .join();
         next.slots().owned().set(0, "b");
 
         assertFails(CoordinatorException.SESSION_EXPIRED, () -> owned.clear(0));

@@ -22,7 +22,9 @@ class SharedLocksTest extends WithServiceClients {
         final FencedLock first = client.acquire("s", 2);
         FencedLock second = connect().acquire("s", 2);
         assertThat(client.tryAcquire("s", 2, Duration.ZERO)).isEmpty();
-        assertThat(client.tryAcquire("s", 3, Duration.ZERO)).as("the holders allow 2").isEmpty();
+        assertThat(client.tryAcquire("s", 3, Duration.ZERO))
+                .as("the holders allow 2")
+                .isEmpty();
         client.slots().fencedBy(second.token()).set(0, "by the second holder");
 
         Future<FencedLock> third = threads.submit(() -> client.acquire("s", 2));
@@ -41,7 +43,8 @@ class SharedLocksTest extends WithServiceClients {
         lock.unlock();
         assertThat(lock.current().token()).isEqualTo(token);
         assertThat(threads.submit(() -> lock.tryLock()).get()).isFalse();
-        assertThatThrownBy(() -> threads.submit(lock::unlock).get()).hasCauseInstanceOf(IllegalMonitorStateException.class);
+        assertThatThrownBy(() -> threads.submit(lock::unlock).get())
+                .hasCauseInstanceOf(IllegalMonitorStateException.class);
 
         loseSession(client);
         assertFails(CoordinatorException.LOST, lock::lock);

@@ -2,42 +2,23 @@ package io.raftkv.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
-import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorException;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import io.raftkv.callback.Election;
-import io.raftkv.callback.FencedLock;
-import io.raftkv.callback.Holder;
-import io.raftkv.callback.LiveList;
-import io.raftkv.callback.Registration;
 import io.raftkv.callback.ServiceClient;
 import io.raftkv.callback.ServiceSummary;
-import io.raftkv.callback.SessionState;
-import io.raftkv.callback.Slot;
-import io.raftkv.callback.Slots;
-import io.raftkv.protocol.Fence;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Function;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One coordinator node for a class of tests, and a service for each test. */

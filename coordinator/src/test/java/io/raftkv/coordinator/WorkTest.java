@@ -78,7 +78,8 @@ class WorkTest extends WithServiceClients {
         CompletableFuture.allOf(work.begun, listener.begun).get();
 
         loseSession(client);
-        assertThat(CompletableFuture.allOf(work.interrupted, listener.interrupted)).succeedsWithin(LONG);
+        assertThat(CompletableFuture.allOf(work.interrupted, listener.interrupted))
+                .succeedsWithin(LONG);
         work.mayEnd.complete(null);
         listener.mayEnd.complete(null);
     }

@@ -185,7 +185,8 @@ class EvictionTest {
         for (int i = 0; i < 200; i++) {
             assertThat(cache.set("k" + i, large, new SetParams().ex(10_000))).isEqualTo("OK");
         }
-        await().untilAsserted(() -> assertThat(cache.dbSize() - hashes).isBetween(1L, (long) MAX_BYTES / large.length()));
+        await().untilAsserted(
+                        () -> assertThat(cache.dbSize() - hashes).isBetween(1L, (long) MAX_BYTES / large.length()));
         assertThat(cache.exists(names("h", hashes + 1))).isEqualTo(hashes);
     }
 

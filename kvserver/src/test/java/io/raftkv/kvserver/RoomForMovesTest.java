@@ -142,7 +142,8 @@ class RoomForMovesTest {
         write(0, 260);
         write(1, 260);
         String script = "for i = 1, 5000 do redis.call('SET', KEYS[1] .. 'page' .. i, 'x', 'EX', 5000) end";
-        assertThat(clients.call(server(2), "EVAL", script, "1", TAGS.get(1)).isError()).isFalse();
+        assertThat(clients.call(server(2), "EVAL", script, "1", TAGS.get(1)).isError())
+                .isFalse();
         await().until(() -> control.plan().groups().stream().allMatch(group -> group.bytes() > 260L * VALUE.length()));
 
         assertThatThrownBy(() -> control.leave(List.of(2))).hasMessageContaining("that may not be evicted");

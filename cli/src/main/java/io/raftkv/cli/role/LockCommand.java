@@ -1,14 +1,14 @@
 package io.raftkv.cli.role;
 
-import picocli.CommandLine.Option;
-import org.jspecify.annotations.Nullable;
-import io.raftkv.cli.ClusterOptions;
 import io.raftkv.callback.FencedLock;
 import io.raftkv.callback.ServiceClient;
 import io.raftkv.cli.Console;
+import io.raftkv.config.units.Times;
 import java.time.Duration;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /** {@code raftkv lock}. */
 @Command(
@@ -26,23 +26,30 @@ import picocli.CommandLine.Command;
             "Example: raftkv lock --wait 0 nightly -- ./backup.sh --full"
         })
 public final class LockCommand extends RoleCommand {
-    private @Nullable Duration period;
+    @Option(
+            names = "--once-in",
+            paramLabel = "TIME",
+            description =
+                    "End with 0 and without a run if any process has begun a run within this time. For a job that cron"
+                            + " starts on all machines; choose a little less than its interval.")
+    private @Nullable String onceIn;
 
     public LockCommand(Console console) {
         super(console);
     }
 
-    @Option(
-            names = "--once-in",
-            paramLabel = "TIME",
-            description = "End with 0 and without a run if any process has begun a run within this time. For a job that cron"
-                    + " starts on all machines; choose a little less than its interval.")
-    void onceIn(String time) {
-        period = ClusterOptions.duration("--once-in", time);
+    /** Returns null without the option. */
+    private @Nullable Duration period() {
+        try {
+            return onceIn == null ? null : Times.parse(onceIn);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("--once-in: " + e.getMessage(), e);
+        }
     }
 
     @Override
     int run(ServiceClient client, String holder, Duration patience) throws InterruptedException {
+        Duration period = period();
         Optional<FencedLock> lock = client.tryLock(name, holder, patience);
         if (lock.isEmpty()) {
             say("another process holds lock " + name);

@@ -1,20 +1,20 @@
 package io.raftkv.coordinator.state;
 
-import org.jspecify.annotations.Nullable;
-import io.raftkv.protocol.Feature;
-import java.util.TreeSet;
-import java.util.Map;
 import io.raftkv.coordinator.wire.WireReader;
 import io.raftkv.coordinator.wire.WireWriter;
+import io.raftkv.protocol.Feature;
 import io.raftkv.raft.Bytes;
 import io.raftkv.resp.RespValue;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The elections and locks of a service. Each has a queue of claims in the order of the log, and the first claims hold the role.

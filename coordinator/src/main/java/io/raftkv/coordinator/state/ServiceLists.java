@@ -1,7 +1,7 @@
 package io.raftkv.coordinator.state;
 
-import io.raftkv.raft.Bytes;
 import io.raftkv.protocol.ShardRouting;
+import io.raftkv.raft.Bytes;
 import io.raftkv.resp.Fields;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;

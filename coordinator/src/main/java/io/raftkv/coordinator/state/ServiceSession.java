@@ -1,8 +1,8 @@
 package io.raftkv.coordinator.state;
 
-import io.raftkv.protocol.Feature;
 import io.raftkv.coordinator.wire.WireReader;
 import io.raftkv.coordinator.wire.WireWriter;
+import io.raftkv.protocol.Feature;
 import io.raftkv.raft.Bytes;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +49,8 @@ public record ServiceSession(
                 in.text(),
                 in.i32(),
                 in.optional(i -> new Member(
-                        i.i32(), i.bytes(), Feature.RECIPES.isIn(level) ? i.bytes().compact() : Bytes.EMPTY)));
+                        i.i32(),
+                        i.bytes(),
+                        Feature.RECIPES.isIn(level) ? i.bytes().compact() : Bytes.EMPTY)));
     }
 }

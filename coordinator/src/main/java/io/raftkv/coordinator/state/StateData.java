@@ -1,7 +1,5 @@
 package io.raftkv.coordinator.state;
 
-import org.jspecify.annotations.Nullable;
-import java.util.TreeSet;
 import io.raftkv.config.PlacementSettings;
 import io.raftkv.coordinator.wire.WireException;
 import io.raftkv.coordinator.wire.WireReader;
@@ -17,7 +15,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The whole replicated state, and its form in snapshots.

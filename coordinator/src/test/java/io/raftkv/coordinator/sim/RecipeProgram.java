@@ -1,8 +1,5 @@
 package io.raftkv.coordinator.sim;
 
-import io.raftkv.callback.SessionState;
-import java.util.function.Consumer;
-import java.util.function.BooleanSupplier;
 import io.raftkv.callback.Election;
 import io.raftkv.callback.FencedLock;
 import io.raftkv.callback.Holder;
@@ -10,6 +7,7 @@ import io.raftkv.callback.LiveList;
 import io.raftkv.callback.NonBlocking;
 import io.raftkv.callback.Registration;
 import io.raftkv.callback.ServiceClient;
+import io.raftkv.callback.SessionState;
 import io.raftkv.callback.Slot;
 import io.raftkv.callback.Slots;
 import java.util.Collection;
@@ -19,6 +17,8 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** Uses all recipes of a {@link ServiceClient} at random, with slow listeners. */

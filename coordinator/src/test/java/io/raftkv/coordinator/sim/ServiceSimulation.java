@@ -1,6 +1,5 @@
 package io.raftkv.coordinator.sim;
 
-import java.util.stream.Collectors;
 import io.raftkv.callback.ServiceSummary;
 import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.raft.sim.world.SimDisk;
@@ -17,6 +16,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -137,7 +137,8 @@ final class ServiceSimulation {
         checkRole("the lock", RecipeProgram::locksWith);
         checkOne("run the work of the leader", running(RecipeProgram.class).filter(RecipeProgram::works));
         running(RecipeProgram.class)
-                .collect(Collectors.groupingBy(program -> program.cluster, Collectors.summingInt(RecipeProgram::permits)))
+                .collect(Collectors.groupingBy(
+                        program -> program.cluster, Collectors.summingInt(RecipeProgram::permits)))
                 .forEach((of, permits) -> {
                     if (permits > RecipeProgram.PERMITS) {
                         throw world.failure("the semaphore has given " + permits + " permits");

@@ -79,7 +79,14 @@ class ServiceSimulationTest {
         System.out.println("service simulation: " + counts);
         assertThat(counts)
                 .containsKeys(
-                        "wins", "wins by epoch", "locks", "permits", "interrupted runs", "sessions SUSPENDED", "sessions LOST", "emptied folders");
+                        "wins",
+                        "wins by epoch",
+                        "locks",
+                        "permits",
+                        "interrupted runs",
+                        "sessions SUSPENDED",
+                        "sessions LOST",
+                        "emptied folders");
     }
 
     /** The search begins at a seed that has found the bug, and goes on if a change of the code has changed the runs. */

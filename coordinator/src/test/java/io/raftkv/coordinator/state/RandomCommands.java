@@ -85,7 +85,8 @@ public final class RandomCommands {
                         new Command.JoinMember(session, random.nextInt(2), Bytes.utf8("host:" + random.nextInt(9))),
                         Bytes.utf8("data " + random.nextInt(3)));
             case 44 ->
-                new Command.BeginPeriod(service, "j" + random.nextInt(3), 1 + random.nextInt(500_000), random.nextBoolean());
+                new Command.BeginPeriod(
+                        service, "j" + random.nextInt(3), 1 + random.nextInt(500_000), random.nextBoolean());
             default -> placeShard(random, shards);
         };
     }

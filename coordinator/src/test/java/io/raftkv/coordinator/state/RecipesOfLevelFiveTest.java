@@ -28,7 +28,8 @@ class RecipesOfLevelFiveTest {
             if (queue.size() > random.nextInt(12)) {
                 fixture.ok(new Command.LeaveQueue(session, queue.remove(random.nextInt(queue.size())).number));
             } else {
-                int limit = List.of(1, 3, 4, Integer.MAX_VALUE, Integer.MAX_VALUE).get(random.nextInt(5));
+                int limit =
+                        List.of(1, 3, 4, Integer.MAX_VALUE, Integer.MAX_VALUE).get(random.nextInt(5));
                 Command.JoinQueue join = new Command.JoinQueue(session, number, LOCK, Bytes.utf8("" + number));
                 fixture.apply(limit == 1 ? join : new Command.ShareLock(join, limit));
                 queue.add(new Claim(number, limit));
@@ -68,7 +69,8 @@ class RecipesOfLevelFiveTest {
     @Test
     void periodsAreLimitedAndForgottenAfterTheirEnd() {
         IntStream.range(0, Limits.MAX_PERIODS).forEach(job -> begin(0, "j" + job, 1_000, false));
-        assertThat(fixture.error(new Command.BeginPeriod("s", "more", 1, false))).startsWith("REFUSED");
+        assertThat(fixture.error(new Command.BeginPeriod("s", "more", 1, false)))
+                .startsWith("REFUSED");
         assertThat(begin(1_000, "more", 1, false)).containsExactly(1, 1);
         assertThat(fixture.snapshot()).hasSizeLessThan(1_000);
     }
@@ -92,7 +94,12 @@ class RecipesOfLevelFiveTest {
         List<String> expected = List.of("1", "2", "2", "2", "3", "4");
         for (int i = 0; i < steps.size(); i++) {
             steps.get(i).run();
-            assertThat(fixture.state.lists().membersWithData("s").asList().get(1).asList(StateFixture::texts))
+            assertThat(fixture.state
+                            .lists()
+                            .membersWithData("s")
+                            .asList()
+                            .get(1)
+                            .asList(StateFixture::texts))
                     .containsExactly(List.of("a", expected.get(i)));
             assertThat(fixture.events("s", watcher, 0))
                     .noneMatch(event -> event.startsWith("member-leave"))

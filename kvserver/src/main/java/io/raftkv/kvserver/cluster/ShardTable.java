@@ -295,9 +295,7 @@ public final class ShardTable implements ShardFinder {
         String registered = state.slot(shard);
         Departure departure = departures.get(shard);
         // The new leader may have registered before the replica here has learned of it.
-        if (departure != null
-                && Objects.equals(registered, departure.registered())
-                && !isWanted(shard, registered)) {
+        if (departure != null && Objects.equals(registered, departure.registered()) && !isWanted(shard, registered)) {
             return departure.leader();
         }
         return self.toString().equals(registered) ? null : registered;

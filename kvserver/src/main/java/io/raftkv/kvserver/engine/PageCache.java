@@ -1,8 +1,8 @@
 package io.raftkv.kvserver.engine;
 
-import java.util.Objects;
-import java.util.Arrays;
 import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -124,7 +124,12 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
     public synchronized void grew() {
         long left = memory.bytesUntilClosing();
         if (left < 0) {
-            long own = data.bytes() + freeSlots.bytes() + oldPages.bytes() + rest.bytes() + longWrite.bytes() + command.bytes();
+            long own = data.bytes()
+                    + freeSlots.bytes()
+                    + oldPages.bytes()
+                    + rest.bytes()
+                    + longWrite.bytes()
+                    + command.bytes();
             throw new NoRoomException(own, own + left);
         }
     }

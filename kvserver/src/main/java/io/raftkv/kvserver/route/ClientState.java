@@ -1,9 +1,8 @@
 package io.raftkv.kvserver.route;
 
-import io.raftkv.kvserver.command.CommandException;
-import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.access.User;
 import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.command.script.ScriptRights;
@@ -15,6 +14,7 @@ import io.raftkv.kvserver.pubsub.PlainCache;
 import io.raftkv.kvserver.pubsub.Subscriptions;
 import io.raftkv.kvserver.pubsub.Subscriptions.Kind;
 import io.raftkv.kvserver.pubsub.TrackedClient;
+import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.delivery.PipelineOrder;
 import io.raftkv.ledger.Account;
 import io.raftkv.protocol.KvCommands;

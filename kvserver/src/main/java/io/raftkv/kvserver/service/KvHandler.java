@@ -1,6 +1,5 @@
 package io.raftkv.kvserver.service;
 
-import io.raftkv.kvserver.shard.delivery.PipelineOrder;
 import io.netty.channel.EventLoop;
 import io.raftkv.access.AccessControl;
 import io.raftkv.access.User;
@@ -19,6 +18,7 @@ import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.route.Transaction;
 import io.raftkv.kvserver.sentinel.Sentinel;
+import io.raftkv.kvserver.shard.delivery.PipelineOrder;
 import io.raftkv.kvserver.shard.request.BlockingCall;
 import io.raftkv.kvserver.tools.ClientPause;
 import io.raftkv.kvserver.tools.ToolCommands;

@@ -1,6 +1,5 @@
 package io.raftkv.kvserver.cluster;
 
-import io.raftkv.raft.ReplicaId;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.config.HostPort;
@@ -11,6 +10,7 @@ import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.protocol.Genesis;
 import io.raftkv.protocol.ShardMap;
+import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.session.SessionExpiry;
 import io.raftkv.raft.session.SessionMachine;
 import io.raftkv.raft.sim.world.DirectEventLoop;

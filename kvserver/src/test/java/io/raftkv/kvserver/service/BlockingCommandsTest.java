@@ -1,6 +1,5 @@
 package io.raftkv.kvserver.service;
 
-import java.io.OutputStream;
 import static io.raftkv.testkit.Patience.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -9,6 +8,7 @@ import io.raftkv.kvserver.shard.FakeGroup;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -162,7 +162,8 @@ class BlockingCommandsTest {
         call("SET s " + "x".repeat(60_000));
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
             // The unread replies pause the connection, so its end arrives before BLPOP is executed.
-            socket.getOutputStream().write(("GET s\r\n".repeat(500) + "BLPOP l 0\r\n").getBytes(StandardCharsets.UTF_8));
+            socket.getOutputStream()
+                    .write(("GET s\r\n".repeat(500) + "BLPOP l 0\r\n").getBytes(StandardCharsets.UTF_8));
             socket.shutdownOutput();
             socket.setSoTimeout(30_000);
             await().until(() -> call("CLIENT LIST").asText().matches("(?s).* omem=[1-9].*"));
@@ -180,7 +181,8 @@ class BlockingCommandsTest {
         while (clients.stream().noneMatch(CompletableFuture::isDone)) {
             clients.add(send(large));
             await().pollInterval(Duration.ofMillis(1))
-                    .until(() -> blocked() == clients.size() || clients.get(clients.size() - 1).isDone());
+                    .until(() -> blocked() == clients.size()
+                            || clients.get(clients.size() - 1).isDone());
         }
         assertThat(clients).hasSizeGreaterThan(20);
         assertThat(get(clients.get(clients.size() - 1)).errorMessage()).contains("blocked-clients");

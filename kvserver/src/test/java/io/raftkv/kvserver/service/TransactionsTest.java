@@ -1,10 +1,10 @@
 package io.raftkv.kvserver.service;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
 import io.raftkv.kvserver.shard.FakeGroup;
 import io.raftkv.kvserver.shard.ShardGroup;
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.raftkv.raft.RaftException;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;

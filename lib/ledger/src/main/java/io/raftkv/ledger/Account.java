@@ -147,7 +147,8 @@ public final class Account {
         Account largest = ledger.accounts().stream()
                 .max(Comparator.comparingLong(Account::usedBytes))
                 .orElse(this);
-        return "the account '" + name + "' needs " + (bytes < 1 << 17 ? bytes + " bytes" : Ledger.text(bytes)) + " more, and has " + Ledger.text(usedBytes())
+        return "the account '" + name + "' needs " + (bytes < 1 << 17 ? bytes + " bytes" : Ledger.text(bytes))
+                + " more, and has " + Ledger.text(usedBytes())
                 + "; "
                 + Ledger.text(Math.max(0, ledger.freeBytes())) + " of the heap are free"
                 + (largest.name.equals(name)

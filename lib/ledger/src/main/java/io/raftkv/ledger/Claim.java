@@ -75,7 +75,8 @@ public final class Claim {
     /** Returns the borrowed bytes of the account for which the pool need not have as many again. */
     private long excusedBytes() {
         long borrowed = account.borrowedBytes();
-        boolean isSmall = account.kind() == Account.Kind.RESERVED && bytes + heldBytes <= ledger.capacity() / SMALL_PART;
+        boolean isSmall =
+                account.kind() == Account.Kind.RESERVED && bytes + heldBytes <= ledger.capacity() / SMALL_PART;
         return Math.max(Math.min(heldBytes, borrowed), isSmall ? borrowed - ledger.capacity() / LEFT_PART : 0);
     }
 

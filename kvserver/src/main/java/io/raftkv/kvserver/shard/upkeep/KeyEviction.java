@@ -1,10 +1,8 @@
 package io.raftkv.kvserver.shard.upkeep;
 
-import java.util.function.ToLongFunction;
 import io.raftkv.kvserver.apply.Evictions;
 import io.raftkv.kvserver.apply.Evictions.Scale;
 import io.raftkv.kvserver.apply.Evictions.Score;
-import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.KeyUsage;
 import io.raftkv.kvserver.resources.CacheBudget;
@@ -21,6 +19,7 @@ import io.raftkv.resp.RespValue;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,6 +1,5 @@
 package io.raftkv.kvserver.shard.upkeep;
 
-import java.util.concurrent.atomic.AtomicLongArray;
 import io.raftkv.config.EvictionPolicy;
 import io.raftkv.kvserver.apply.Evictions;
 import io.raftkv.kvserver.apply.Evictions.Scale;
@@ -18,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
