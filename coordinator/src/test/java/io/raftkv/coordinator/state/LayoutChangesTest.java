@@ -163,10 +163,18 @@ class LayoutChangesTest {
     }
 
     @Test
+    void aClusterOfLevelFourWritesTheThirdVersionOnlyIfItNeedsIt() {
+        StateFixture older = new StateFixture(2, new Node(1, ":101", 0, 4));
+        assertThat(older.snapshot()[4]).as("version").isEqualTo((byte) 2);
+        older.ok(new Command.SetBalance("balance", "on"));
+        older.load(older.snapshot());
+        assertThat(older.snapshot()[4]).as("version").isEqualTo((byte) 3);
+    }
+
+    @Test
     void snapshotsKeepLayoutsAndTheBalance() {
-        assertThat(fixture.snapshot()[4]).as("version").isEqualTo((byte) 2);
+        assertThat(fixture.snapshot()[4]).as("version").isEqualTo((byte) 4);
         fixture.ok(new Command.SetBalance("balance", "on"));
-        assertThat(fixture.snapshot()[4]).as("version").isEqualTo((byte) 3);
         mergeSecondIntoFirst();
         begin(new Command.PlannedMove(map().version(), 0, 1, "why"));
         begin(new Command.MoveShard(0, 1));
