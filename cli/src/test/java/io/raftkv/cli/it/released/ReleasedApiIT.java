@@ -68,7 +68,8 @@ class ReleasedApiIT {
         // A class that implements an abstract method behaves as before if the method gets a default.
         options.addOverrideCompatibilityChange(new JarArchiveComparatorOptions.OverrideCompatibilityChange(
                 JApiCompatibilityChangeType.METHOD_ABSTRACT_NOW_DEFAULT, true, true, JApiSemanticVersionLevel.MINOR));
-        BehaviorFilter isInternal = member -> member.hasAnnotation(Internal.class);
+        // The option above does not keep japicmp from judging a changed constructor that no program can call.
+        BehaviorFilter isInternal = member -> member.hasAnnotation(Internal.class) || !isVisible(member.getModifiers());
         options.getFilters().getExcludes().add(isInternal);
         options.getIgnoreMissingClasses()
                 .setIgnoreMissingClassRegularExpression(List.of(Pattern.compile("(?!io\\.raftkv\\.).*")));
