@@ -94,10 +94,10 @@ class ServiceSimulationTest {
     @Tag("full")
     @CsvSource({
         "session-ids-from-one, 1, both",
-        "leave-of-a-shared-address, 5, member",
-        "loss-behind-slow-callbacks, 24, both act as the leader by epoch",
-        "lease-from-the-reply, 2, both",
-        "no-list-after-a-gap, 15, should be",
+        "leave-of-a-shared-address, 17, member",
+        "loss-behind-slow-callbacks, 26, both act as the leader by epoch",
+        "lease-from-the-reply, 7, both",
+        "no-list-after-a-gap, 16, should be",
         "resignation-before-the-end-of-work, 1, both run the work",
         "limit-of-the-newcomer-alone, 1, the semaphore has given"
     })
