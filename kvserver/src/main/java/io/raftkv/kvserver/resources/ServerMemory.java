@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *   a tenth of the limit of the data      a cache evicts
  *   the room for work                     writes that need memory are refused: FULL
  *   half of that room                     all writes that would add data are refused: EXHAUSTED
- *   five sixths of the collector's room   the replica that grows is closed
+ *   two thirds of the collector's room    the replica that grows is closed
  * </pre>
  *
  * <p>Threads: any. All methods are cheap.
@@ -250,7 +250,7 @@ public final class ServerMemory {
      * Reservations do not: most of them are not in use.
      */
     long bytesUntilClosing() {
-        long ofCollector = (heapBytes() - ledger.capacity()) / 6;
+        long ofCollector = (heapBytes() - ledger.capacity()) / 3;
         long others = oldPages.usedBytes() + longWrites.usedBytes() + ledger.borrowedBytes(Kind.CACHE);
         return ledger.lastingFreeBytes() + ofCollector - others;
     }
