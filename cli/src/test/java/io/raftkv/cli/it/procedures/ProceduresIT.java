@@ -86,18 +86,21 @@ class ProceduresIT {
     }
 
     /** Returns a metric of the process with this port for operators. */
-    private double metric(String address, int port, String name) throws Exception {
+    /** Returns the sum of these metrics at one moment. */
+    private double metric(String address, int port, String... names) throws Exception {
         String login = Base64.getEncoder().encodeToString("monitor:metrics".getBytes(StandardCharsets.UTF_8));
         String page = run(address, """
                 exec 3<>/dev/tcp/$me/%d
                 printf 'GET /metrics HTTP/1.0\\r\\nHost: localhost\\r\\nAuthorization: Basic %s\\r\\n\\r\\n' >&3
                 cat <&3
                 """.formatted(port, login));
-        assertThat(page).contains("\n" + name + " ");
-        return Double.parseDouble(page.split(Pattern.quote("\n" + name + " "), -1)[1]
-                .lines()
-                .findFirst()
-                .orElseThrow());
+        double sum = 0;
+        for (String name : names) {
+            assertThat(page).contains("\n" + name + " ");
+            String rest = page.split(Pattern.quote("\n" + name + " "), -1)[1];
+            sum += Double.parseDouble(rest.lines().findFirst().orElseThrow());
+        }
+        return sum;
     }
 
     @BeforeAll
@@ -226,9 +229,10 @@ class ProceduresIT {
 
         assertThat(run(FIRST, blocks("recovery.md", "A data folder is lost").get(0)))
                 .isEqualTo("ok\nok\n");
-        assertThat(metric(lost, 9111, "raftkv_replicas{state=\"leader\"}")
-                        + metric(lost, 9111, "raftkv_replicas{state=\"follower\"}"))
-                .isEqualTo(16);
+        // The new server takes over its leaderships now. For a moment, each of these shards has no leader.
+        Processes.patiently().untilAsserted(() -> assertThat(
+                        metric(lost, 9111, "raftkv_replicas{state=\"leader\"}", "raftkv_replicas{state=\"follower\"}"))
+                .isEqualTo(16));
         assertHasData();
     }
 
