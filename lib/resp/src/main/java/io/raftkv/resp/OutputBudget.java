@@ -90,7 +90,7 @@ final class OutputBudget {
      * @param isNext whether they are for the reply that is next on its connection
      */
     boolean tryTake(long bytes, boolean isNext) {
-        // A little unread output may stay for ever, so the largest request must fit beside it.
+        // Output that a client never reads must not keep out the largest request.
         long limit = isNext ? maxBytes : maxItemBytes() + Math.min(unsent.get(), maxBytes / PART_FOR_UNSENT);
         long before;
         do {

@@ -270,6 +270,11 @@ final class PendingReply implements Reply {
         return null;
     }
 
+    /** The connection is closed, and the command is still executed. It counts itself until its reply comes. */
+    void outliveConnection() {
+        heap += connection.memory().keepDue(bytes - expected);
+    }
+
     /** The reply was written, or will not be sent. */
     void ended() {
         Runnable task = atEnd;

@@ -165,6 +165,13 @@ final class ReplyMemory {
         }
     }
 
+    /** Counts a due command beyond the {@link #end} of its connection. Returns the heap that the caller must release. */
+    long keepDue(long requestBytes) {
+        long bytes = COPIES_OF_DUE * requestBytes + COMMAND_BYTES;
+        account.add(bytes);
+        return bytes;
+    }
+
     /** Returns whether the heap has room for further commands, beside those that are due. */
     boolean hasHeap() {
         return account.hasRoomFor(COMMAND_BYTES);

@@ -156,7 +156,9 @@ final class ReplyQueue {
         dropped = true;
         for (PendingReply reply = head; reply != null; reply = reply.next) {
             if (reply.kept != null || reply.isWaiting()) {
-                release(reply); // The other replies are still to come and release their memory then.
+                release(reply);
+            } else {
+                reply.outliveConnection();
             }
         }
         head = null;

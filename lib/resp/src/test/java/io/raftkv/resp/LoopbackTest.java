@@ -15,6 +15,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.net.HostLookup;
 import io.raftkv.net.SocketIo;
 import java.io.IOException;
@@ -104,6 +105,23 @@ class LoopbackTest {
             server.close();
             assertThat(server.connectionCount()).isZero();
         }
+    }
+
+    @Test
+    void theCommandsOfAClosedConnectionCountUntilTheyEnd() throws Exception {
+        Ledger ledger = new Ledger(1 << 30);
+        start(builder().ledger(ledger));
+        try (Socket client = dial(server.port())) {
+            client.setSoLinger(true, 0); // After an orderly end, the server would still send its replies.
+            String hold = "hold " + "x".repeat(1_000) + "\r\n";
+            client.getOutputStream().write(hold.repeat(100).getBytes(StandardCharsets.UTF_8));
+            await().until(() -> held.size() == 100);
+        }
+        await().until(() -> disconnected.get() == 1);
+        assertThat(ledger.usedByName().get("clients")).isGreaterThan(100_000);
+
+        held.forEach(Reply::ok);
+        await().until(() -> ledger.usedByName().get("clients") == 0);
     }
 
     private static Socket dial(int port) throws IOException {

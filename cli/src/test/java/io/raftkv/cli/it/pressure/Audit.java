@@ -16,13 +16,13 @@ final class Audit {
     private static final String ACCOUNT = "mem_account_";
     /** A difference counts once the figures have not changed for so long. Snapshots, moves and tidying may still run after a load. */
     private static final Duration STABLE = Duration.ofSeconds(5);
-    /** The same while requests are held. They may wait for memory at another server, for 15 s. */
-    private static final Duration STABLE_WITH_REQUESTS = Duration.ofSeconds(20);
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final int HISTOGRAM_LINES = 18;
     /** A server without data has little more than the account {@code base}, which is a fixed estimate. */
     private static final long LEAST_TOLERANCE_BYTES = 4 << 20;
+    /** The commands of the audit itself, and of other servers. */
+    private static final long IDLE_CLIENTS_BYTES = 16 << 10;
 
     private Audit() {}
 
@@ -38,10 +38,7 @@ final class Audit {
 
         /** The accounts of clients also count reservations, and buffers outside the heap. */
         long surelyInHeap() {
-            return counted()
-                    - Stream.of("clients", "plain-clients", "blocked-clients")
-                            .mapToLong(name -> accounts.getOrDefault(name, 0L))
-                            .sum();
+            return counted() - bytesOfClients(accounts);
         }
 
         boolean agree() {
@@ -74,8 +71,7 @@ final class Audit {
                 stable = now;
                 stableSince = time;
             }
-            Duration needed = now.accounts.get("held-requests") > 0 ? STABLE_WITH_REQUESTS : STABLE;
-            if (time - stableSince > needed.toNanos() || time - start > PATIENCE.toNanos()) {
+            if (time - stableSince > STABLE.toNanos() || time - start > PATIENCE.toNanos()) {
                 cluster.jcmd(server, "GC.heap_dump " + Cluster.heapDump(server));
                 return Optional.of(
                         "the ledger of port %d has %,d bytes (%,d without clients), but the live heap has %,d%n%s%n%s"
@@ -90,6 +86,23 @@ final class Audit {
             Thread.sleep(300); // Leaves the server time for its work between two full collections.
         }
         return Optional.empty();
+    }
+
+    /** Waits until the commands of the clients that have gone have returned their memory. */
+    static void awaitRelease(Cluster cluster, int server) {
+        cluster.eventually("the clients of port " + server + " have returned their memory", () -> {
+            Map<String, Long> accounts = accounts(server);
+            if (bytesOfClients(accounts) > IDLE_CLIENTS_BYTES) {
+                throw new IOException("the accounts are " + accounts);
+            }
+            return accounts;
+        });
+    }
+
+    private static long bytesOfClients(Map<String, Long> accounts) {
+        return Stream.of("clients", "plain-clients", "blocked-clients", "held-requests")
+                .mapToLong(name -> accounts.getOrDefault(name, 0L))
+                .sum();
     }
 
     private static Figures measure(Cluster cluster, int server) throws IOException, InterruptedException {

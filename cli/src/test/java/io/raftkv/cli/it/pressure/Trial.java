@@ -73,6 +73,7 @@ final class Trial implements AutoCloseable {
             fill.makeRoom();
             jobs.verify();
             load.runEpilogue();
+            cluster.servers().forEach(server -> Audit.awaitRelease(cluster, server));
             cluster.assertNeverOutOfMemory();
             phases.end("checks");
             return new Outcome(differences, phases.toString());
