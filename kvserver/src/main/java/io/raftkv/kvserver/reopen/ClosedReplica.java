@@ -16,7 +16,7 @@ final class ClosedReplica {
     /** Eviction gets so long to make room, and an opened replica to fill it. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
     /** A replica opens only if this part of its size stays free. */
-    private static final int MARGIN_PART = 8;
+    private static final int MARGIN_PART = 16;
 
     enum Action {
         WAIT,
@@ -34,8 +34,9 @@ final class ClosedReplica {
      * The memory for data on this server.
      *
      * @param reachableBytes what would be free if eviction removed all it can, at best
+     * @param lastResortBytes what a replica can take before it is closed again
      */
-    record Room(long freeBytes, long reachableBytes) {}
+    record Room(long freeBytes, long reachableBytes, long lastResortBytes) {}
 
     /** A lower bound of the heap that the snapshot and the log need. */
     private long neededBytes;
@@ -99,6 +100,9 @@ final class ClosedReplica {
             return Action.OPEN;
         }
         LeaderCopy copy = leader.get();
+        if (copy == null && neededBytes <= room.lastResortBytes()) {
+            return Action.OPEN; // Passing work may have closed it, and its shard is down without it.
+        }
         long other = copy == null ? Long.MAX_VALUE : withMargin(copy.heapBytes());
         if (copy != null && other <= room.freeBytes()) {
             wantedBytes = other;

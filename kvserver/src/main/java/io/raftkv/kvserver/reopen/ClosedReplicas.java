@@ -140,9 +140,14 @@ public final class ClosedReplicas {
                 expected += known.expectedBytes(group.heapBytes(), nowNanos);
             }
         }
+        long lastResort = memory.bytesUntilClosing() - expected;
+        if (!memory.cache().canFreeMemory()) {
+            // No further room will come. So maxmemory does not keep a replica closed, as it does not at a start.
+            long free = memory.bytesUntilExhausted() - expected;
+            return new ClosedReplica.Room(free, free, lastResort);
+        }
         long limit = memory.dataLimit() - expected;
-        long free = limit - memory.dataBytes();
-        return new ClosedReplica.Room(free, memory.cache().canFreeMemory() ? limit : free);
+        return new ClosedReplica.Room(limit - memory.dataBytes(), limit, lastResort);
     }
 
     private void open(ClosedReplica replica, ShardGroup group, @Nullable String discard) throws IOException {

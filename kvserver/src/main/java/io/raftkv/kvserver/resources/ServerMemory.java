@@ -6,6 +6,7 @@ import io.raftkv.ledger.Account;
 import io.raftkv.ledger.Account.Kind;
 import io.raftkv.ledger.Ledger;
 import io.raftkv.raft.MemoryState;
+import io.raftkv.resp.RequestHeap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -68,6 +69,8 @@ public final class ServerMemory {
     private final Ledger ledger;
     private final long workBytes;
     private final CacheBudget cache = new CacheBudget();
+    /** The part of {@link #heldRequests} that {@link #hold} has counted. */
+    private final AtomicLong waitingBytes = new AtomicLong();
     /** The sum of all demands, and of those among them that count against {@code maxmemory}. */
     private final AtomicLong demanded = new AtomicLong();
 
@@ -247,12 +250,18 @@ public final class ServerMemory {
 
     /**
      * Returns by how much the replicas can grow before one is closed. Caches count, because entries that are not applied cannot be dropped.
-     * Reservations do not: most of them are not in use.
+     * So does the used part of reservations, because a long write may have got its allowance before they were made.
      */
-    long bytesUntilClosing() {
+    public long bytesUntilClosing() {
         long ofCollector = (heapBytes() - ledger.capacity()) / 3;
-        long others = oldPages.usedBytes() + longWrites.usedBytes() + ledger.borrowedBytes(Kind.CACHE);
+        long requests = RequestHeap.beforeExecution(ledger.borrowedBytes(Kind.RESERVED));
+        long others = oldPages.usedBytes() + longWrites.usedBytes() + ledger.borrowedBytes(Kind.CACHE) + requests;
         return ledger.lastingFreeBytes() + ofCollector - others;
+    }
+
+    /** Returns by how much the data can grow before the server is {@link MemoryState#EXHAUSTED}. May be negative. */
+    public long bytesUntilExhausted() {
+        return Math.min(roomBytes() + workBytes / 2, maxBytes / 2 + heapBytes() / 2 - dataBytes());
     }
 
     /**
@@ -274,15 +283,18 @@ public final class ServerMemory {
      */
     public boolean hold(long bytes) {
         long counted = Math.min(bytes, MOST_HELD_BYTES);
-        boolean fits = heldRequests.usedBytes() < workBytes / 2 || heldRequests.hasRoomFor(counted);
+        boolean fits = waitingBytes.get() < workBytes / 2 || heldRequests.hasRoomFor(counted);
         if (fits) {
+            waitingBytes.addAndGet(counted);
             heldRequests.add(counted);
         }
         return fits;
     }
 
     public void release(long bytes) {
-        heldRequests.release(Math.min(bytes, MOST_HELD_BYTES));
+        long counted = Math.min(bytes, MOST_HELD_BYTES);
+        waitingBytes.addAndGet(-counted);
+        heldRequests.release(counted);
     }
 
     /** Asks eviction to make room for data that will arrive. */

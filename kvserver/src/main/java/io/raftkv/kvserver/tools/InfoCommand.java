@@ -172,7 +172,7 @@ final class InfoCommand implements CommandHandler {
         text.bytes("used_memory_peak", peak)
                 .line("used_memory_peak_perc", decimals(100.0 * used / Math.max(1, peak), 2) + "%")
                 .line("used_memory_dataset", data)
-                .line("used_memory_dataset_perc", decimals(100.0 * data / Math.max(1, used), 2) + "%");
+                .line("used_memory_dataset_perc", decimals(100.0 * Math.min(data, used) / Math.max(1, used), 2) + "%");
         if (resident > 0) {
             text.bytes("total_system_memory", ProcessFacts.machineBytes());
         }

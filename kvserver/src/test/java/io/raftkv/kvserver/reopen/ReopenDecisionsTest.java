@@ -16,14 +16,23 @@ class ReopenDecisionsTest {
     private final ClosedReplica replica = new ClosedReplica();
 
     private Action next(long free, long reachable, LeaderCopy copy, long second) {
-        return replica.next(new Room(free, reachable), () -> copy, second * SECOND);
+        return replica.next(new Room(free, reachable, 0), () -> copy, second * SECOND);
     }
 
     @Test
     void aReplicaOpensOnlyWithAMargin() {
         replica.closed(800, 0);
-        assertThat(next(899, 899, null, 5)).isEqualTo(Action.WAIT);
-        assertThat(next(900, 900, null, 6)).isEqualTo(Action.OPEN);
+        assertThat(next(849, 849, null, 5)).isEqualTo(Action.WAIT);
+        assertThat(next(850, 850, null, 6)).isEqualTo(Action.OPEN);
+    }
+
+    @Test
+    void aReplicaThatItsShardNeedsOpensWithoutAMargin() {
+        replica.closed(800, 0);
+        LeaderCopy served = new LeaderCopy("a", 800, 70, 70);
+        assertThat(replica.next(new Room(0, 0, 799), () -> null, 5 * SECOND)).isEqualTo(Action.WAIT);
+        assertThat(replica.next(new Room(0, 0, 800), () -> served, 5 * SECOND)).isEqualTo(Action.WAIT);
+        assertThat(replica.next(new Room(0, 0, 800), () -> null, 5 * SECOND)).isEqualTo(Action.OPEN);
     }
 
     @Test
@@ -31,7 +40,7 @@ class ReopenDecisionsTest {
         replica.closed(800, 0);
         int attempts = 0;
         for (long second = 0; second < 3_600; second++) {
-            if (next(900, 900, null, second) == Action.OPEN) {
+            if (next(850, 850, null, second) == Action.OPEN) {
                 attempts++;
                 replica.opened(second * SECOND);
                 replica.closed(800, second * SECOND);
@@ -43,12 +52,12 @@ class ReopenDecisionsTest {
     @Test
     void aCacheEvictsOnlyIfThatCanSufficeAndNotForEver() {
         replica.closed(800, 0);
-        assertThat(next(0, 899, null, 5)).isEqualTo(Action.WAIT);
-        assertThat(next(0, 900, null, 6)).isEqualTo(Action.EVICT);
-        assertThat(replica.wantedBytes()).isEqualTo(900);
-        assertThat(next(0, 900, null, 40)).isEqualTo(Action.WAIT);
-        assertThat(next(0, 900, null, 90)).isEqualTo(Action.WAIT);
-        assertThat(next(0, 900, null, 100)).isEqualTo(Action.EVICT);
+        assertThat(next(0, 849, null, 5)).isEqualTo(Action.WAIT);
+        assertThat(next(0, 850, null, 6)).isEqualTo(Action.EVICT);
+        assertThat(replica.wantedBytes()).isEqualTo(850);
+        assertThat(next(0, 850, null, 40)).isEqualTo(Action.WAIT);
+        assertThat(next(0, 850, null, 90)).isEqualTo(Action.WAIT);
+        assertThat(next(0, 850, null, 100)).isEqualTo(Action.EVICT);
     }
 
     @Test

@@ -23,4 +23,22 @@ class ServerMemoryTest {
             assertThat(demand.isMet()).isFalse();
         }
     }
+
+    @Test
+    void aScriptAndALaterRequestCannotUseTheSameHeap() {
+        memory.data.add(700 * MB);
+        long allowed = memory.ledger().freeBytes();
+        assertThat(memory.heldRequests.tryTake(allowed)).isTrue();
+        memory.longWrites.add(allowed);
+        assertThat(memory.bytesUntilClosing()).isNegative();
+
+        memory.heldRequests.release(allowed);
+        assertThat(memory.bytesUntilClosing()).isPositive();
+    }
+
+    @Test
+    void aLargeTransactionLeavesOtherRequestsTheirRoomToWait() {
+        assertThat(memory.heldRequests.tryTake(memory.ledger().freeBytes())).isTrue();
+        assertThat(memory.hold(100)).isTrue();
+    }
 }

@@ -119,7 +119,10 @@ public final class ShardExplanation {
         ReplicaStatus replica = view.replicas(shard).get(member);
         return "  " + member + " (" + leader.roles().getOrDefault(member, "voter") + ") "
                 + (silent == null ? progress : "does not reply: " + silent)
-                + (replica != null && replica.hasFailed() ? ", and " + replica.state() : "") + ".";
+                + (replica != null && replica.hasFailed()
+                        ? ". Its replica " + (replica.isClosed() ? "is " : "has ") + replica.state()
+                        : "")
+                + ".";
     }
 
     private static void withoutLeader(ClusterView view, ClusterView.Shard shard, String place, List<String> lines) {

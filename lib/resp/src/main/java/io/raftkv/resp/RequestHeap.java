@@ -6,6 +6,9 @@ package io.raftkv.resp;
  * <p>Threads: any; no state.
  */
 public final class RequestHeap {
+    /** The copies of a shorter request fit into the room that a server leaves for work. */
+    public static final int LARGE_BYTES = 256 << 10;
+
     /** The arguments, the encoded write, its entry or parts, the arguments of the replica, and the new value. */
     private static final int COPIES = 5;
     /** Of these, so many have an array for each argument. */
@@ -16,7 +19,8 @@ public final class RequestHeap {
      */
     private static final int COPIES_FOR_OTHER_LEADERS = 3;
 
-    private static final int LARGE_BYTES = 256 << 10;
+    /** The copies that exist while a request waits for its execution. */
+    private static final int WAITING_COPIES = 3;
 
     private RequestHeap() {}
 
@@ -25,5 +29,10 @@ public final class RequestHeap {
         return COPIES * bytes
                 + COPIES_FOR_OTHER_LEADERS * Math.max(0, bytes - LARGE_BYTES)
                 + COPIES_OF_ARGUMENTS * RespLimits.ARGUMENT_BYTES * arguments;
+    }
+
+    /** Returns how much of the heap that requests have reserved is in use at least, before they are executed. */
+    public static long beforeExecution(long reservedBytes) {
+        return reservedBytes / (COPIES + COPIES_FOR_OTHER_LEADERS) * WAITING_COPIES;
     }
 }

@@ -19,6 +19,7 @@ import io.raftkv.raft.DurableState;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.StateDoesNotFit;
 import io.raftkv.raft.StateMachine;
+import io.raftkv.resp.RequestHeap;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -35,8 +36,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardStateMachine implements StateMachine {
     private static final int REST_GRAIN_BYTES = 16 << 10;
-    /** The copies of a shorter command fit into the room for work. */
-    private static final int LARGE_COMMAND_BYTES = 256 << 10;
     /** Its entry, its own bytes, and its arguments. */
     private static final int COPIES_OF_COMMAND = 3;
 
@@ -241,7 +240,7 @@ public final class ShardStateMachine implements StateMachine {
             stored.beginCommand();
         }
         countRest(REST_GRAIN_BYTES);
-        boolean isLarge = command.length() > LARGE_COMMAND_BYTES;
+        boolean isLarge = command.length() > RequestHeap.LARGE_BYTES;
         try {
             if (isLarge) {
                 room.countCommand((long) COPIES_OF_COMMAND * command.length());
