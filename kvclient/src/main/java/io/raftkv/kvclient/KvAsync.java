@@ -111,11 +111,9 @@ public final class KvAsync {
         CompletableFuture<RespValue> reply = send(args);
         CompletableFuture<RespValue> mine = forCaller(reply, Function.identity());
         if (CommandInfo.of(args).waits()) {
-            mine.whenComplete((value, failure) -> {
-                if (mine.isCancelled()) {
-                    reply.cancel(false); // Otherwise the server would take an element for nobody.
-                }
-            });
+            // The caller may end its future first, as orTimeout does. The server must not take an element for nobody
+            // then.
+            mine.whenComplete((value, failure) -> reply.cancel(false));
         }
         return mine;
     }

@@ -26,6 +26,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(180)
 class KvClientTest {
@@ -132,8 +134,9 @@ class KvClientTest {
     }
 
     /** Otherwise the server would take an element for nobody. */
-    @Test
-    void aCancelledCommandNoLongerWaits() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"cancel", "orTimeout", "completeOnTimeout"})
+    void aCommandWhoseFutureHasEndedNoLongerWaits(String end) throws Exception {
         CompletableFuture<RespConnection> waiting = new CompletableFuture<>();
         cluster.script = (server, command) -> (connection, reply) -> {
             connection.pauseInput(); // As a server does while a command waits.
@@ -143,7 +146,11 @@ class KvClientTest {
         CompletableFuture<RespValue> call = client.async().command("BLPOP", "k", "0");
         RespConnection connection = waiting.get(30, TimeUnit.SECONDS);
         assertThat(connection.peers()).contains(connection);
-        call.cancel(false);
+        switch (end) {
+            case "cancel" -> call.cancel(false);
+            case "orTimeout" -> call.orTimeout(1, TimeUnit.MILLISECONDS);
+            default -> call.completeOnTimeout(RespValue.nil(), 1, TimeUnit.MILLISECONDS);
+        }
         await().until(() -> !connection.peers().contains(connection));
     }
 
