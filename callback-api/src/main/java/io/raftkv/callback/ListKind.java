@@ -50,6 +50,10 @@ record ListKind<K extends Comparable<K>, T>(
     }
 
     private static @Nullable Update<String, Instance> instance(long seq, String kind, List<RespValue> args) {
+        if (kind.equals("member-data")) {
+            String address = args.get(0).asText();
+            return new Update<>(seq, address, new Instance(address, args.get(1).asText()));
+        }
         Update<String, String> member = member(seq, kind, args);
         if (member == null) {
             return null;

@@ -31,7 +31,7 @@ final class Topics {
     /** Returns whether an event belongs to a list that is wanted, or to no list. */
     boolean include(Event.Kind kind) {
         return switch (kind) {
-            case MEMBER_JOIN, MEMBER_LEAVE -> wanted.contains(Topic.MEMBERS);
+            case MEMBER_JOIN, MEMBER_DATA, MEMBER_LEAVE -> wanted.contains(Topic.MEMBERS);
             case SLOT, SLOT_EMPTIED -> wanted.contains(Topic.SLOTS);
             case LEADER, ELECTED, LEADER_FAILED -> wanted.contains(Topic.LEADERS);
             case GRANTED, DEPOSED, MAP, LEVEL, USERS -> true;

@@ -180,15 +180,11 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         if (!isShared || !Feature.SERVICES.isIn(data.level)) {
             service(session.service()).memberLeft(session.id(), member.address());
         }
-        reportNewestData(session, member);
-    }
-
-    /** An address has the data of its newest session. Reports them again, if the last event may have had those of another session. */
-    private void reportNewestData(ServiceSession other, ServiceSession.Member reported) {
-        ServiceSession newest = data.newestAt(other.service(), reported.address());
-        ServiceSession.Member member = newest == null ? null : newest.member();
-        if (newest != null && member != null && !member.data().equals(reported.data())) {
-            service(newest.service()).memberJoined(newest, member);
+        // An address has the data of its newest session.
+        ServiceSession newest = data.newestAt(session.service(), member.address());
+        ServiceSession.Member heir = newest == null || newest.id() > session.id() ? null : newest.member();
+        if (newest != null && heir != null && !heir.data().equals(member.data())) {
+            service(session.service()).dataChanged(newest, heir);
         }
     }
 
@@ -208,15 +204,21 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         ServiceSession.Member before = session.member();
         ServiceSession.Member member =
                 new ServiceSession.Member(command.index(), address.compact(), memberData.compact());
-        if (!member.equals(before)) {
-            if (before != null && before.isAt(member)) {
-                data.removeAddress(session, before);
-            } else {
-                leave(session);
-            }
-            service(session.service()).memberJoined(session, member);
+        if (member.equals(before)) {
+            return RespValue.ok();
+        }
+        ServiceSession newest = data.newestAt(session.service(), address);
+        ServiceSession.Member newer = newest != null && newest.id() > session.id() ? newest.member() : null;
+        if (before == null || !before.isAt(member)) {
+            leave(session);
+            service(session.service()).memberJoined(session, member, (newer == null ? member : newer).data());
             replace(session.withMember(member));
-            reportNewestData(session, member);
+        } else {
+            data.removeAddress(session, before);
+            replace(session.withMember(member));
+            if (newer == null) {
+                service(session.service()).dataChanged(session, member);
+            }
         }
         return RespValue.ok();
     }

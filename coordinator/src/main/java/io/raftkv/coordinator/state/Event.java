@@ -28,7 +28,8 @@ public record Event(long seq, Kind kind, List<Bytes> args, long only, long excep
         ELECTED("elected"),
         SLOT_EMPTIED("slot"),
         LEADER("leader"),
-        GRANTED("granted");
+        GRANTED("granted"),
+        MEMBER_DATA("member-data");
 
         private static final Kind[] VALUES = values();
         private final String word;

@@ -110,12 +110,16 @@ final class Service {
         }
     }
 
-    void memberJoined(ServiceSession session, ServiceSession.Member joined) {
+    /** @param data of the newest session with this address */
+    void memberJoined(ServiceSession session, ServiceSession.Member joined, Bytes data) {
         Bytes index = number(joined.index());
-        List<Bytes> args = joined.data().length() == 0
-                ? List.of(index, joined.address())
-                : List.of(index, joined.address(), joined.data());
+        List<Bytes> args =
+                data.length() == 0 ? List.of(index, joined.address()) : List.of(index, joined.address(), data);
         events.add(Event.Kind.MEMBER_JOIN, args, 0, session.id());
+    }
+
+    void dataChanged(ServiceSession session, ServiceSession.Member member) {
+        events.add(Event.Kind.MEMBER_DATA, List.of(member.address(), member.data()), 0, session.id());
     }
 
     /** Reports the new address of a session to the lists of leaders, if it leads by epoch. */

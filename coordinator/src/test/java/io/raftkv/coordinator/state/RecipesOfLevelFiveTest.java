@@ -101,9 +101,8 @@ class RecipesOfLevelFiveTest {
                             .get(1)
                             .asList(StateFixture::texts))
                     .containsExactly(List.of("a", expected.get(i)));
-            assertThat(fixture.events("s", watcher, 0))
-                    .noneMatch(event -> event.startsWith("member-leave"))
-                    .endsWith("member-join 0 a " + expected.get(i));
         }
+        assertThat(fixture.events("s", watcher, 0))
+                .containsExactly("member-join 0 a 1", "member-join 0 a 2", "member-data a 3", "member-data a 4");
     }
 }
