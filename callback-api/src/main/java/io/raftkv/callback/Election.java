@@ -145,7 +145,7 @@ public final class Election implements AutoCloseable {
                 calls.wake(); // First: from then on, no call begins for a leadership that has ended.
         Reported last = reported;
         if (last != null && !last.tenure.equals(tenure())) {
-            last.interruption.request();
+            last.interruption.requestOfListener();
         }
         return CompletableFuture.allOf(called, followWork());
     }

@@ -106,7 +106,7 @@ public final class FencedLock implements AutoCloseable {
 
     /**
      * Returns a future that completes when {@link #isHeld} first turns false, on a thread for listeners. It fails if this lock is closed
-     * before.
+     * before; closing its client counts as a loss. Close the lock after a loss too, because its session may survive.
      */
     public CompletableFuture<Void> lost() {
         return loss.future();

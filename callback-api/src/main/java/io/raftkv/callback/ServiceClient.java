@@ -1,6 +1,7 @@
 package io.raftkv.callback;
 
 import io.netty.channel.EventLoopGroup;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * try (ServiceClient service = ServiceClient.connect("billing")) {
  *     service.register("10.0.0.7:9000");
  *     LiveList<String> members = service.watchMembers();
- *     service.lead("scheduler", "10.0.0.7:9000", token -> assignJobs(members.get()));
+ *     service.lead("scheduler", "10.0.0.7:9000", token -> assign(nextJob(), members.get()));
  *     serveRequests();
  * }
  * }</pre>
@@ -36,9 +37,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: any. Each listener gets one call at a time, and different listeners run independently. What a listener throws is logged.
  */
 public final class ServiceClient implements AutoCloseable {
-    /** The leader of a job asks this often how long its period lasts, because clocks drift. */
-    private static final int MAX_SLEEP_MS = 60_000;
-
     private static final int MAX_PERIOD_DAYS = 36_500;
 
     private final CoordinatorClient coordinator;
@@ -74,7 +72,8 @@ public final class ServiceClient implements AutoCloseable {
      * Connects with the threads of the caller, which must outlive the client. See {@link #connect(ClientConfig)}.
      *
      * @param shared event loops, of which the client uses one
-     * @param listeners calls the listeners. If all its threads are busy, {@link Election.Listener#onRevoked} is late
+     * @param listeners calls the listeners. If all its threads are busy, {@link Election.Listener#onRevoked}, the notices of a loss
+     *     and the futures of {@link Slots} are late
      */
     public static ServiceClient connect(ClientConfig config, EventLoopGroup shared, Executor listeners) {
         Objects.requireNonNull(listeners, "listeners");
@@ -203,8 +202,8 @@ public final class ServiceClient implements AutoCloseable {
     }
 
     /**
-     * Stands in an election as {@link #elect(String, String)} does, and runs work again and again while this client leads, on a thread of its
-     * own. If the work throws, that is logged, and after a second this client resigns and stands again.
+     * Stands in an election as {@link #elect(String, String)} does, and runs work again and again while this client leads. Each run has a
+     * thread of its own, and the next one follows at once, so the work should wait for its next job. If it throws, that is logged, and after a second this client resigns and stands again.
      */
     public Election lead(String name, String label, Work<?> work) {
         Objects.requireNonNull(work, "work");
@@ -223,21 +222,21 @@ public final class ServiceClient implements AutoCloseable {
      * {@linkplain #lead work} of an election, so two runs never overlap.
      *
      * <p>Periods follow the clock of the coordinator, and end at multiples of their length since 1970: those of a day at midnight UTC. A run
-     * counts when it begins, so one that fails or is interrupted is not repeated. Periods without a client are not made up for.
+     * counts when it begins, so no other client repeats it. If the job throws after an interrupt, and this client keeps its role, it starts
+     * again within its period. Periods without a client are not made up for.
      *
      * @param period from 1 ms up
+     * @throws CoordinatorException also if the cluster is below feature level 5
      */
     public Election every(String name, Duration period, Work<?> job) {
         Objects.requireNonNull(job, "job");
         String ms = checkedMs(period);
-        return lead(name, label(), token -> {
-            List<Long> reply = beginPeriod(name, ms, "ALIGNED");
-            if (reply.get(0) != 0) {
-                job.run(token);
-            } else {
-                TimeUnit.MILLISECONDS.sleep(Math.min(reply.get(1), MAX_SLEEP_MS));
-            }
-        });
+        int level = coordinator.level();
+        if (!Feature.RECIPES.isIn(level)) {
+            throw new CoordinatorException(
+                    CoordinatorException.REFUSED, "a periodic job " + Feature.RECIPES.missingAt(level), false);
+        }
+        return lead(name, label(), new PeriodicJob(name, () -> beginPeriod(name, ms, "ALIGNED"), job));
     }
 
     /**
@@ -248,15 +247,19 @@ public final class ServiceClient implements AutoCloseable {
      * @return whether this call has begun a period
      */
     public boolean beginPeriod(String name, Duration length) {
-        return beginPeriod(name, checkedMs(length)).get(0) != 0;
+        return beginPeriod(name, checkedMs(length)).isNew();
     }
 
-    /** Returns 1 if the period has begun, and the ms until its end. */
-    private List<Long> beginPeriod(String... args) {
+    private PeriodicJob.Period beginPeriod(String... args) {
         String[] command = Stream.concat(Stream.of("PERIOD.BEGIN", keeper.service()), Stream.of(args))
                 .toArray(String[]::new);
         return coordinator.ask(
-                reply -> reply.asRow(2).stream().map(RespValue::asLong).toList(), command);
+                reply -> {
+                    List<RespValue> row = reply.asRow(2);
+                    return new PeriodicJob.Period(
+                            row.get(0).asLong() != 0, row.get(1).asLong());
+                },
+                command);
     }
 
     private static String checkedMs(Duration period) {

@@ -34,7 +34,7 @@ final class SlotOwner implements SessionKeeper.Dependent {
                     ? SessionKeeper.clientClosed()
                     : new CoordinatorException(
                             CoordinatorException.SESSION_EXPIRED,
-                            "the session of these slots has ended; call owned() again, and take them anew",
+                            "the session of these slots has ended; call owned() again for the new session",
                             false);
         }
         return owner.id();

@@ -72,7 +72,8 @@ public final class Slots {
 
     /**
      * Returns a future that completes when the session of an {@link #owned} view is no longer certain, on a thread for listeners. That is
-     * before another client can get its slots.
+     * before another client can get its slots. If the session survives, this view still owns them, and can clear them. Closing the client
+     * counts as a loss.
      *
      * @throws IllegalStateException if this view owns no slots
      */

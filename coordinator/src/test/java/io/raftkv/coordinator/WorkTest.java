@@ -107,6 +107,43 @@ class WorkTest extends WithServiceClients {
     }
 
     @Test
+    void aLockWithinTheWorkDoesNotSwallowTheInterruptOfTheLeader() throws Exception {
+        ServiceClient client = connect();
+        SlowToStop inner = new SlowToStop();
+        CompletableFuture<Boolean> staysInterrupted = new CompletableFuture<>();
+        Election election = client.lead("jobs", "a", token -> {
+            try (FencedLock lock = client.lock("l")) {
+                assertFails(CoordinatorException.LOST, () -> lock.run(inner));
+                staysInterrupted.complete(Thread.currentThread().isInterrupted());
+            }
+        });
+        inner.begun.get();
+
+        loseSession(client);
+        inner.interrupted.get();
+        inner.mayEnd.complete(null);
+        assertThat(staysInterrupted.get()).isTrue();
+        election.close();
+    }
+
+    @Test
+    void workThatResignsIsInterruptedButAListenerIsNot() throws Exception {
+        CompletableFuture<Election> own = new CompletableFuture<>();
+        CompletableFuture<Boolean> ofWork = new CompletableFuture<>();
+        own.complete(connect().lead("work", "", token -> {
+            own.join().close();
+            ofWork.complete(Thread.currentThread().isInterrupted());
+        }));
+        CompletableFuture<Boolean> ofListener = new CompletableFuture<>();
+        connect().elect("listener", "", (election, token) -> {
+            election.close();
+            ofListener.complete(Thread.currentThread().isInterrupted());
+        });
+        assertThat(ofWork.get()).isTrue();
+        assertThat(ofListener.get()).isFalse();
+    }
+
+    @Test
     void aLoopOfALeaderEndsAtAnInterrupt() throws Exception {
         Election election = connect().elect("jobs", "a");
         assertThat(election.awaitLeadership()).isTrue();

@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -53,6 +54,23 @@ class TestingCoordinatorTest {
             coordinator.endSession(first);
             assertThat(other.coordinator().locks("default")).map(Holder::name).containsExactly("kept");
             assertThat(kept.isHeld()).isTrue();
+        }
+    }
+
+    @Test
+    void anInterruptedJobStartsAgainIfItsSessionSurvives(TestingCoordinator coordinator) {
+        List<Long> tokens = new CopyOnWriteArrayList<>();
+        try (ServiceClient service = ServiceClient.connect(coordinator.clientConfig())) {
+            service.every("report", Duration.ofDays(36_000), token -> {
+                tokens.add(token);
+                new CountDownLatch(1).await();
+            });
+            await().until(() -> tokens.size() == 1);
+            coordinator.stopLeader();
+            await().until(() -> service.state() == SessionState.SUSPENDED);
+            coordinator.startStopped();
+            await().until(() -> tokens.size() > 1);
+            assertThat(tokens).containsOnly(tokens.get(0));
         }
     }
 

@@ -28,15 +28,19 @@ public final class Recipes {
         try (ServiceClient service = ServiceClient.connect("billing")) {
             service.register(address); // Returns by itself after a lost session.
             LiveList<String> members = service.watchMembers();
-            // Runs on one instance at a time, and is interrupted if that loses its role.
-            service.lead("scheduler", address, token -> assignJobs(members.get()));
+            // Repeats on one instance at a time, and is interrupted if that loses its role.
+            service.lead("scheduler", address, token -> assign(nextJob(), members.get()));
             serveRequests();
         }
     }
 
-    private static void assignJobs(List<String> members) throws InterruptedException {
-        System.out.println("assigning jobs to " + members);
-        Thread.sleep(1_000); // The work.
+    private static String nextJob() throws InterruptedException {
+        Thread.sleep(1_000); // A real program waits for its queue.
+        return "a job";
+    }
+
+    private static void assign(String job, List<String> members) {
+        System.out.println("assigning " + job + " to one of " + members);
     }
 
     private static void serveRequests() throws InterruptedException {
