@@ -34,6 +34,7 @@ raftkv_become_java() {
     eval "exec <&$raftkv_spare $raftkv_spare<&-"
     # shellcheck disable=SC2086 # A list.
     trap '' $raftkv_signals TSTP TTIN TTOU
+    unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS # They are meant for the program.
     export _JAVA_SR_SIGNUM=26 # SIGVTALRM in place of SIGUSR2, which the JVM would use for itself.
     export raftkv_role_flags="-Xrs -XX:+DisableAttachMechanism -Draftkv.role=$$,$raftkv_events,$raftkv_orders"
     # shellcheck disable=SC2154 # bin/raftkv sets it.
@@ -54,6 +55,7 @@ raftkv_runner() {
     # shellcheck disable=SC2086 # A list.
     trap raftkv_woken=1 $raftkv_signals
     kill -s KILL "$raftkv_subshell"
+    echo "runner $(exec sh -c 'echo "$PPID"')" >&"$raftkv_events"
     while [ "$1" != -- ]; do shift; done
     shift
     # A signal interrupts read, and bash then leaves the old line in the variables.

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -34,6 +35,9 @@ final class Launcher {
 
     private static final Map<String, Integer> ENDING = Map.of("HUP", 129, "INT", 130, "QUIT", 131, "TERM", TERMINATED);
     private static final int KILLED = 137;
+    /** The shells keep these variables for the program, and hide them from this JVM. */
+    private static final Pattern JAVA_OPTIONS = Pattern.compile("^(JAVA_TOOL|JDK_JAVA|_JAVA)_OPTIONS=");
+
     private static final long WATCH_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /**
@@ -50,6 +54,7 @@ final class Launcher {
     private final Writer orders;
 
     private @Nullable Run run;
+    private volatile @Nullable Long runnerPid;
     private @Nullable Long terminatedNanos;
     private int exitCode;
 
@@ -68,7 +73,7 @@ final class Launcher {
         Launcher launcher = new Launcher(
                 Long.parseLong(given[0]), new FileWriter("/dev/fd/" + given[2], StandardCharsets.ISO_8859_1, true));
         daemon("raftkv-events", () -> events.lines().forEach(line -> launcher.onEvent(line.split(" "))));
-        daemon("raftkv-parent", launcher::watchParent);
+        daemon("raftkv-parent", launcher::watchShells);
         return launcher;
     }
 
@@ -106,7 +111,10 @@ final class Launcher {
                 .filter(entry -> !given.contains(entry))
                 .forEach(entry -> words.addAll(List.of("-u", entry.substring(0, entry.indexOf('=')))));
         words.add("--");
-        given.stream().filter(entry -> !own.contains(entry)).forEach(words::add);
+        given.stream()
+                .filter(entry -> !own.contains(entry))
+                .filter(JAVA_OPTIONS.asPredicate().negate())
+                .forEach(words::add);
         words.addAll(variables);
         return words.stream()
                 .map(word -> "'" + word.replace("'", "'\\''").replace("\n", "'\"$raftkv_newline\"'") + "'")
@@ -131,9 +139,11 @@ final class Launcher {
         return exitCode;
     }
 
-    /** The events are: awake; started PID; ended CODE; signal NAME group|alone. */
+    /** The events are: runner PID; awake; started PID; ended CODE; signal NAME group|alone. */
     private synchronized void onEvent(String[] words) {
-        if (words[0].equals("awake")) {
+        if (words[0].equals("runner")) {
+            runnerPid = Long.valueOf(words[1]);
+        } else if (words[0].equals("awake")) {
             awake.release();
         } else if (run == null) {
             if (words[0].equals("signal") && ENDING.containsKey(words[1])) {
@@ -172,11 +182,17 @@ final class Launcher {
     }
 
     /** A process gets another parent as soon as its own has ended. {@link ProcessHandle#onExit} would take seconds. */
-    private void watchParent() {
-        while (ProcessHandle.current()
-                .parent()
-                .filter(parent -> parent.pid() == shellPid)
-                .isPresent()) {
+    private boolean shellsLive() {
+        Long runner = runnerPid;
+        return ProcessHandle.current()
+                        .parent()
+                        .filter(parent -> parent.pid() == shellPid)
+                        .isPresent()
+                && (runner == null || ProcessHandle.of(runner).isPresent() && !ProcFiles.isZombie(runner));
+    }
+
+    private void watchShells() {
+        while (shellsLive()) {
             LockSupport.parkNanos(WATCH_NANOS);
         }
         synchronized (this) {

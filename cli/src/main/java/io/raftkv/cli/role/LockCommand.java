@@ -34,14 +34,19 @@ public final class LockCommand extends RoleCommand {
                             + " starts on all machines; choose a little less than its interval.")
     private @Nullable String onceIn;
 
+    private boolean hasBegunPeriod;
+
     public LockCommand(Console console) {
         super(console);
     }
 
-    /** Returns null without the option. */
-    private @Nullable Duration period() {
+    private static Duration period(String text) {
         try {
-            return onceIn == null ? null : Times.parse(onceIn);
+            Duration period = Times.parse(text);
+            if (period.toMillis() < 1) {
+                throw new IllegalArgumentException("'" + text + "' is too short; allowed: from 1ms up");
+            }
+            return period;
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException("--once-in: " + e.getMessage(), e);
         }
@@ -49,14 +54,15 @@ public final class LockCommand extends RoleCommand {
 
     @Override
     int run(ServiceClient client, String holder, Duration patience) throws InterruptedException {
-        Duration period = period();
+        // Before the lock, or all who wait for a slow job would run it after its period.
+        if (onceIn != null && !hasBegunPeriod && !client.beginPeriod(name, period(onceIn))) {
+            return 0; // Silently, because cron sends each output by mail.
+        }
+        hasBegunPeriod = true;
         Optional<FencedLock> lock = client.tryLock(name, holder, patience);
         if (lock.isEmpty()) {
             say("another process holds lock " + name);
             return NOT_IN_TIME;
-        }
-        if (period != null && !client.beginPeriod(name, period)) {
-            return 0; // Silently, because cron sends each output by mail.
         }
         return supervise(lock.get().token(), lock.get()::remaining).orElse(LOST);
     }

@@ -103,11 +103,20 @@ class RoleCommandsIT {
 
     @Test
     void aJobRunsOnceInItsPeriod() throws Exception {
-        for (String expected : List.of("ran\n", "")) {
-            Process lock = raftkv("lock", "--once-in", "30d", "job", "--", "echo", "ran");
-            assertThat(exitCode(lock)).isZero();
-            assertThat(output(lock)).isEqualTo(expected);
-        }
+        String starts = folder.resolve("starts").toString();
+        raftkv("lock", "--once-in", "30d", "job", "--", "sh", "-c", STUBBORN, starts);
+        awaitStarts(1);
+        Process second = raftkv("lock", "--once-in", "30d", "job", "--", "echo", "ran");
+        assertThat(exitCode(second)).isZero();
+        assertThat(output(second)).isEmpty();
+    }
+
+    @Test
+    void theLockEndsWithTheParentOfTheProgram() throws Exception {
+        String starts = folder.resolve("starts").toString();
+        Process lock = raftkv("lock", "job", "--", "sh", "-c", DAEMON + "; kill -9 $PPID", starts);
+        assertThat(exitCode(lock)).isEqualTo(137);
+        assertThat(awaitStarts(1)).noneMatch(Start::runs);
     }
 
     @Test

@@ -50,6 +50,10 @@ class RoleTransparencyIT {
                             a.b=$'it\\'s\\n\\xff $x' 1-2=3 IFS=: OPTIND=7 PWD=/nowhere _JAVA_SR_SIGNUM=40)
                         env -i "${given[@]}" "$@" env -0 | grep -zav ^RAFTKV_TOKEN= | sort -z | diff -a - <(printf '%s\\0' "${given[@]}" | sort -z)
                         """),
+                arguments("options for Java", 0, "-XX:+UseG1GC -verbose:gc -Xmx1k\n", """
+                        export JAVA_TOOL_OPTIONS=-XX:+UseG1GC JDK_JAVA_OPTIONS=-verbose:gc _JAVA_OPTIONS=-Xmx1k
+                        "$@" sh -c 'echo $JAVA_TOOL_OPTIONS $JDK_JAVA_OPTIONS $_JAVA_OPTIONS'
+                        """),
                 arguments("arguments, folder and mask", 0, "same\n0027\n ff 7c 7c 2d 2d 7c 2a 7c 0a 7c\n", """
                         umask 027
                         echo '[ "$PWD" = "$1" ] && echo same; shift; umask; printf "%s|" "$@" | od -An -tx1' > a=b
