@@ -37,7 +37,7 @@ public final class RaftKvAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     ClientConfig raftkvClientConfig(RaftKvProperties properties, Environment environment) {
-        return properties.toClientConfig(environment.getProperty("spring.application.name"));
+        return properties.toClientConfig(environment);
     }
 
     @Bean

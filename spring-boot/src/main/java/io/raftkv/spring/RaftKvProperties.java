@@ -6,8 +6,10 @@ import io.raftkv.config.ConfigException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.core.env.Environment;
 
 /**
  * The properties {@code raftkv.*}. Null stands for a property that is not set.
@@ -16,8 +18,8 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
  *
  * @param config File with the settings of the client, in YAML or XML. The other properties override it.
  * @param coordinators Addresses of the coordinator's nodes, as host:port.
- * @param service Service whose locks, members and slots the application uses. Without a file, the default is spring.application.name.
- * @param sessionTimeout Time without a heartbeat after which this instance loses its locks and roles. Without a file, the default is 10 s.
+ * @param service Service whose locks, members and slots the application uses. The default is spring.application.name.
+ * @param sessionTimeout Time without a heartbeat after which this instance loses its locks and roles. The default is 10 s.
  * @param requestTimeout Time for one request, including all retries. The default is 10 s.
  * @param user User to log in as.
  * @param password Password of the user.
@@ -45,19 +47,27 @@ public record RaftKvProperties(
     private static final int SESSION_TIMEOUT_MS = 10_000;
 
     /** @throws ConfigException if a value is not allowed; the message names its property */
-    ClientConfig toClientConfig(@Nullable String applicationName) {
-        ConfigBuilder<ClientConfig> settings;
-        if (config == null || config.isBlank()) {
-            settings = ClientConfig.SETTINGS.builder().set("sessionTimeoutMs", SESSION_TIMEOUT_MS);
-            if (coordinators == null) {
-                settings.set("ip", ClientConfig.fromEnvironment().coordinators());
-            }
-            set(settings, "service", "service", service == null ? applicationName : null);
-        } else {
-            settings = ClientConfig.SETTINGS.read(Path.of(config));
+    ClientConfig toClientConfig(Environment environment) {
+        boolean hasFile = config != null && !config.isBlank();
+        ConfigBuilder<ClientConfig> settings = hasFile
+                ? ClientConfig.SETTINGS.read(Path.of(Objects.requireNonNull(config)))
+                : ClientConfig.SETTINGS.builder();
+        // Spring binds both variables to properties. But for all clients, RAFTKV_CONFIG counts before
+        // RAFTKV_COORDINATORS.
+        boolean fileCounts = hasFile
+                && environment.containsProperty("RAFTKV_CONFIG")
+                && environment.containsProperty("RAFTKV_COORDINATORS");
+        if (coordinators != null && !fileCounts) {
+            set(settings, "coordinators", "ip", String.join(",", coordinators));
+        } else if (!hasFile) {
+            settings.set("ip", ClientConfig.fromEnvironment().coordinators());
         }
-        set(settings, "coordinators", "ip", coordinators == null ? null : String.join(",", coordinators));
         set(settings, "service", "service", service);
+        String applicationName = environment.getProperty("spring.application.name");
+        if (applicationName != null) {
+            settings.setIfAbsent("service", applicationName);
+        }
+        settings.setIfAbsent("sessionTimeoutMs", SESSION_TIMEOUT_MS);
         set(settings, "session-timeout", "sessionTimeoutMs", sessionTimeout == null ? null : sessionTimeout.toMillis());
         set(settings, "request-timeout", "requestTimeoutMs", requestTimeout == null ? null : requestTimeout.toMillis());
         set(settings, "user", "user", user);

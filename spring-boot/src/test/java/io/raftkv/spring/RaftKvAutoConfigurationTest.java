@@ -13,6 +13,7 @@ import io.raftkv.testing.TestingCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.junit.jupiter.api.Test;
@@ -25,6 +26,7 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 @Timeout(180)
 @ExtendWith(RaftKvExtension.class)
@@ -55,7 +57,8 @@ class RaftKvAutoConfigurationTest {
                 Files.writeString(folder.resolve("client.yaml"), "ip: 127.0.0.1:1\nservice: old\npassword-file: old");
         ApplicationContextRunner withFile =
                 withoutShedLock.withPropertyValues("raftkv.config=" + file, "spring.application.name=billing");
-        withFile.run(context -> assertThat(context.getBean(ClientConfig.class)).isEqualTo(ClientConfig.load(file)));
+        withFile.run(context -> assertThat(context.getBean(ClientConfig.class))
+                .isEqualTo(ClientConfig.load(file).withSessionTimeoutMs(10_000)));
         ClientAccess access = ClientAccess.NONE
                 .withLogin("ada", Secret.of("s3cret"))
                 .withTls(Path.of("ca.pem"))
@@ -83,6 +86,22 @@ class RaftKvAutoConfigurationTest {
                             .asString()
                             .doesNotContain("s3cret");
                 });
+    }
+
+    @Test
+    void theVariablesHaveTheOrderOfAllClientsAndKeepTheDefaults(@TempDir Path folder) throws IOException {
+        Path file = Files.writeString(folder.resolve("client.yaml"), "ip: 127.0.0.1:1");
+        Map<String, Object> variables = Map.of("RAFTKV_CONFIG", file.toString(), "RAFTKV_COORDINATORS", ":2");
+        withoutShedLock
+                .withInitializer(context -> context.getEnvironment()
+                        .getPropertySources()
+                        .replace(
+                                "systemEnvironment",
+                                new SystemEnvironmentPropertySource("systemEnvironment", variables)))
+                .withPropertyValues("spring.application.name=billing")
+                .run(context -> assertThat(context.getBean(ClientConfig.class))
+                        .isEqualTo(
+                                ClientConfig.load(file).withService("billing").withSessionTimeoutMs(10_000)));
     }
 
     @Test

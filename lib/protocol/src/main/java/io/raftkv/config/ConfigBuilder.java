@@ -41,6 +41,11 @@ public final class ConfigBuilder<C extends Record> {
         return this;
     }
 
+    /** Like {@link #set}, unless the file or an earlier call has set the value. */
+    public ConfigBuilder<C> setIfAbsent(String name, Object value) {
+        return values.containsKey(table.row(name).name()) ? this : set(name, value);
+    }
+
     /** Returns the value that the setting had before, or null. */
     @Nullable
     Object put(String name, Object value, int line) {
