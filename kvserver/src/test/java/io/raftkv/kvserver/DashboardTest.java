@@ -112,6 +112,8 @@ class DashboardTest {
             browser.awaitText("3 shards: all serving");
             browser.click("Load");
             browser.awaitText("writes per second");
+            browser.awaitText("Heap by account");
+            browser.awaitText("\tfree\tbase");
         }
     }
 
