@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingReply implements Reply {
     private static final byte[][] NO_ARGS = {};
+    /** Nobody reads it. But the caller may owe replies to further commands. */
+    private static final String CLOSED = "ERR the connection is closed";
     /** {@link #keepIn} never refuses so little. Workers must be able to empty the queues of a full server. */
     private static final int ALWAYS_KEPT_BYTES = 1024;
 
@@ -204,7 +206,7 @@ final class PendingReply implements Reply {
         }
         connection.runOnLoop(() -> {
             if (connection.replies().isDropped()) {
-                connection.replies().release(this); // The connection is closed, so no reply will follow.
+                refuse.accept(RespValue.error(CLOSED));
                 return;
             }
             wanted = more;
@@ -273,6 +275,9 @@ final class PendingReply implements Reply {
     /** The connection is closed, and the command is still executed. It counts itself until its reply comes. */
     void outliveConnection() {
         heap += connection.memory().keepDue(bytes - expected);
+        if (parked != null) {
+            refuse(CLOSED);
+        }
     }
 
     /** The reply was written, or will not be sent. */
@@ -284,9 +289,9 @@ final class PendingReply implements Reply {
         }
     }
 
-    /** Returns whether the request waits for memory or for its turn. It then gets no reply if the connection is closed. */
-    boolean isWaiting() {
-        return parked != null || onTurn != null;
+    /** Returns whether the request waits for its turn. It then gets no reply if the connection is closed. */
+    boolean waitsForTurn() {
+        return onTurn != null;
     }
 
     /** Takes over the memory that was reserved for the request. It is released together with the reply's. */

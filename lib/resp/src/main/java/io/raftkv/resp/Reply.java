@@ -51,7 +51,7 @@ public interface Reply {
     /**
      * Like {@link #reserve(long, Runnable)}, for a caller that must learn of the end of its request.
      *
-     * @param refuse called in place of {@code retry} if the heap has no room in time. It must send the error that it receives
+     * @param refuse called in place of {@code retry} if the heap has no room in time, or the connection is closed. It must send the error that it receives
      */
     default boolean reserve(long bytes, Runnable retry, Consumer<RespValue> refuse) {
         return true;
@@ -75,8 +75,8 @@ public interface Reply {
     default void expect(long bytes) {}
 
     /**
-     * Runs {@code task} on the connection's loop when the request has ended: its reply was written, or dropped with the connection. A
-     * request that waits for memory may end without any reply. Threads: the connection's loop, before the reply.
+     * Runs {@code task} on the connection's loop when the request has ended: its reply was written, or dropped with the connection.
+     * Threads: the connection's loop, before the reply.
      */
     default void atEnd(Runnable task) {}
 

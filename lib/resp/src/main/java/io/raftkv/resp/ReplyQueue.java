@@ -155,7 +155,7 @@ final class ReplyQueue {
     void drop() {
         dropped = true;
         for (PendingReply reply = head; reply != null; reply = reply.next) {
-            if (reply.kept != null || reply.isWaiting()) {
+            if (reply.kept != null || reply.waitsForTurn()) {
                 release(reply);
             } else {
                 reply.outliveConnection();

@@ -124,6 +124,21 @@ class LoopbackTest {
         await().until(() -> ledger.usedByName().get("clients") == 0);
     }
 
+    @Test
+    void aRequestThatWaitsForMemoryLearnsThatItsConnectionIsClosed() throws Exception {
+        start(builder());
+        List<RespValue> ends = new CopyOnWriteArrayList<>();
+        try (Socket client = dial(server.port())) {
+            client.setSoLinger(true, 0);
+            client.getOutputStream().write("hold\r\n".repeat(3).getBytes(StandardCharsets.UTF_8));
+            await().until(() -> held.size() == 3);
+            assertThat(held.get(1).reserve(32 << 20, () -> {}, ends::add)).isTrue();
+            assertThat(held.get(2).reserve(32 << 20, () -> {}, ends::add)).isFalse();
+        }
+        await().until(() -> ends.size() == 1);
+        assertThat(ends.get(0).errorMessage()).contains("closed");
+    }
+
     private static Socket dial(int port) throws IOException {
         return new Socket(InetAddress.getLoopbackAddress(), port);
     }
