@@ -193,7 +193,7 @@ public final class ServerMemory {
 
     /** Returns what the claims and demands lack; negative if nothing. */
     private long missingBytes() {
-        return demanded.get() - arrivedBytes() + Math.max(ledger.wantedBytes() - roomBytes(), -unreservedBytes());
+        return demanded.get() - arrivedBytes() + Math.max(ledger.wantedRoomBytes() - roomBytes(), -unreservedBytes());
     }
 
     /** Returns whether writes that need memory are allowed. */

@@ -9,6 +9,8 @@ import io.raftkv.ledger.Ledger;
 import io.raftkv.raft.MemoryState;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -116,6 +118,21 @@ class FullHeapTest {
         assertThat(get(exec)).isEqualTo(RespValue.array(RespValue.ok()));
         assertThat(get(written)).isEqualTo(RespValue.ok());
         await().until(() -> ledger.borrowedBytes(Account.Kind.RESERVED) == 0 && ledger.wantedBytes() == 0);
+    }
+
+    @Test
+    void requestsWithManyArgumentsDoNotWaitForEachOther() throws Exception {
+        String[] command = command("EXISTS", 0, 4_000);
+        List<RespClient> clients = new ArrayList<>();
+        for (int i = 0; i < 60; i++) {
+            clients.add(server.client());
+        }
+        takeAllBut(Account.Kind.LASTING, 6 * MB);
+
+        for (CompletableFuture<RespValue> reply :
+                clients.stream().map(client -> client.send(command)).toList()) {
+            assertThat(get(reply)).isEqualTo(RespValue.integer(0));
+        }
     }
 
     @Test

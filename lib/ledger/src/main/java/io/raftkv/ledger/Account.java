@@ -31,6 +31,7 @@ public final class Account {
     private final long guaranteed;
     private final boolean isCounted;
     private final AtomicLong used = new AtomicLong();
+    private final AtomicLong unfinished = new AtomicLong();
 
     Account(Ledger ledger, String name, Kind kind, long guaranteed, boolean isCounted) {
         this.ledger = ledger;
@@ -77,6 +78,15 @@ public final class Account {
                 ledger.borrow(kind, more);
             }
         }
+    }
+
+    /** Notes that so many of its bytes belong to small work that may still need more; negative when that ends. */
+    public void addUnfinished(long bytes) {
+        unfinished.addAndGet(bytes);
+    }
+
+    long unfinishedBytes() {
+        return unfinished.get();
     }
 
     /** Returns whether {@link #tryTake} would succeed now. */

@@ -1,5 +1,6 @@
 package io.raftkv.ledger;
 
+import java.util.LongSummaryStatistics;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -17,7 +18,7 @@ public final class Claim {
 
     /** Work up to this part of the capacity is small. It does not wait for the large work of its account, which may last long. */
     private static final int SMALL_PART = 128;
-    /** Small work leaves at least this part of the capacity in the pool, or as much as its account has borrowed. */
+    /** Small work leaves at least this part of the capacity in the pool, and room for unfinished work to go on. */
     private static final int LEFT_PART = 32;
 
     /** The result of {@link #poll}. */
@@ -37,6 +38,8 @@ public final class Claim {
 
     private final long sinceNanos;
     private final long heldBytes;
+    /** What this work holds, and the work that waits for its end. These bytes do not come back meanwhile. */
+    private volatile long stuckBytes;
 
     Claim(Account account, long bytes, long heldBytes, long nowNanos) {
         this.heldBytes = heldBytes;
@@ -53,18 +56,30 @@ public final class Claim {
         return bytes;
     }
 
+    Account account() {
+        return account;
+    }
+
+    long heldBytes() {
+        return heldBytes;
+    }
+
     long poolBytes() {
         return poolBytes;
     }
 
+    /** Returns what lasting memory must leave for this claim. */
+    long roomBytes() {
+        return poolBytes + Math.max(0, stuckBytes - account.guaranteedBytes());
+    }
+
     /** Takes the memory if the pool has it. */
     public Outcome poll(long nowNanos) {
+        stuckBytes = heldBytes == 0 ? 0 : heldBytes + heldBehind();
         if (account.tryTake(bytes, ledger.freeBytes() + excusedBytes())) {
             cancel();
             return Outcome.GRANTED;
-        } else if (nowNanos - sinceNanos > PATIENCE_NANOS
-                || poolBytes + Math.max(0, heldBytes - account.guaranteedBytes())
-                        > Math.max(0, ledger.obtainableBytes())) {
+        } else if (nowNanos - sinceNanos > PATIENCE_NANOS || roomBytes() > Math.max(0, ledger.obtainableBytes())) {
             cancel();
             return Outcome.REFUSED;
         }
@@ -72,12 +87,19 @@ public final class Claim {
         return Outcome.WAITING;
     }
 
+    /** Work that reserves in steps would wait for each other. So the one that holds most goes first. */
+    private long heldBehind() {
+        LongSummaryStatistics rivals = ledger.heldByRivals(this);
+        return rivals.getMax() > heldBytes ? 0 : rivals.getSum() + account.unfinishedBytes();
+    }
+
     /** Returns the borrowed bytes of the account for which the pool need not have as many again. */
     private long excusedBytes() {
         long borrowed = account.borrowedBytes();
         boolean isSmall =
                 account.kind() == Account.Kind.RESERVED && bytes + heldBytes <= ledger.capacity() / SMALL_PART;
-        return Math.max(Math.min(heldBytes, borrowed), isSmall ? borrowed - ledger.capacity() / LEFT_PART : 0);
+        long left = Math.max(ledger.capacity() / LEFT_PART, account.unfinishedBytes());
+        return Math.max(Math.min(stuckBytes, borrowed), isSmall ? borrowed - left : 0);
     }
 
     public void cancel() {

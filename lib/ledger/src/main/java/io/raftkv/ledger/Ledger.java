@@ -4,6 +4,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -45,6 +46,7 @@ public final class Ledger {
     private final Account unknown;
     private final List<LongSupplier> evictable = new CopyOnWriteArrayList<>();
     private volatile long wanted;
+    private volatile long wantedRoom;
     private volatile long capacity;
 
     /** @param heapBytes the largest size of the heap */
@@ -113,6 +115,11 @@ public final class Ledger {
         return wanted;
     }
 
+    /** Returns how large {@link #lastingFreeBytes} must be for each {@link Claim} that waits, or 0. */
+    public long wantedRoomBytes() {
+        return wantedRoom;
+    }
+
     /** Returns the part of the pool that no {@link Claim} waits for. May be negative. */
     public long spareBytes() {
         return freeBytes() - wanted;
@@ -162,11 +169,21 @@ public final class Ledger {
     synchronized void await(Claim claim) {
         claims.add(claim);
         wanted = Math.max(wanted, claim.poolBytes());
+        wantedRoom = Math.max(wantedRoom, claim.roomBytes());
+    }
+
+    /** Returns what the other claims on the account of this one hold. */
+    synchronized LongSummaryStatistics heldByRivals(Claim claim) {
+        return claims.stream()
+                .filter(other -> other != claim && other.account() == claim.account())
+                .mapToLong(Claim::heldBytes)
+                .summaryStatistics();
     }
 
     synchronized void stopAwaiting(Claim claim) {
         if (claims.remove(claim)) {
             wanted = claims.stream().mapToLong(Claim::poolBytes).max().orElse(0);
+            wantedRoom = claims.stream().mapToLong(Claim::roomBytes).max().orElse(0);
         }
     }
 

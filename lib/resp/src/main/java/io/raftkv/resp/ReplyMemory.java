@@ -51,6 +51,8 @@ final class ReplyMemory {
     private final Tab due;
     /** The request that is being received. */
     private long requestHeap;
+    /** The same, while the request is not in the budget. It may have to wait for one that is. */
+    private long unfinishedHeap;
 
     private final HeapClaim forRequest;
     private final HeapClaim forReply;
@@ -271,6 +273,7 @@ final class ReplyMemory {
         reserved.addAndGet(more);
         requestBytes += more;
         hasPermit = needsPermit;
+        countUnfinished();
         inputBegins();
         return true;
     }
@@ -280,11 +283,18 @@ final class ReplyMemory {
         Claim.Outcome outcome = forRequest.take(bytes - requestHeap, requestHeap);
         if (outcome == Claim.Outcome.GRANTED) {
             requestHeap = bytes;
+            countUnfinished();
             inputBegins();
         } else if (outcome == Claim.Outcome.WAITING) {
             awaitHeap();
         }
         return outcome;
+    }
+
+    private void countUnfinished() {
+        long bytes = requestBytes == 0 ? requestHeap : 0;
+        account.addUnfinished(bytes - unfinishedHeap);
+        unfinishedHeap = bytes;
     }
 
     /** Returns why a request of so many bytes of heap was refused. */
@@ -295,13 +305,15 @@ final class ReplyMemory {
     /**
      * Returns the heap that the complete request keeps, besides what {@link #countDue} counts. The caller must release it.
      *
+     * @param neededBytes the heap of all its copies
      * @param queuedBytes of the request in the {@link ReplyQueue}
      */
-    long takeRequestHeap(long queuedBytes) {
-        long kept = Math.max(0, requestHeap - COPIES_OF_DUE * queuedBytes);
+    long takeRequestHeap(long neededBytes, long queuedBytes) {
+        long kept = Math.max(0, Math.min(requestHeap, neededBytes) - COPIES_OF_DUE * queuedBytes);
         if (requestHeap > 0) {
             releaseHeap(requestHeap - kept);
             requestHeap = 0;
+            countUnfinished();
         }
         return kept;
     }
@@ -395,6 +407,7 @@ final class ReplyMemory {
         forRequest.cancel();
         releaseHeap(requestHeap);
         requestHeap = 0;
+        countUnfinished();
         release(takeRequest());
         if (takePermit()) {
             server.releasePermit();

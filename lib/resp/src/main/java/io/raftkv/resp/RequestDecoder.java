@@ -40,6 +40,8 @@ final class RequestDecoder {
 
     /** Requests up to this size need no reservation in the server's budget. */
     private static final int SMALL_BYTES = 64 * 1024;
+    /** A request takes this heap at once if more arguments follow. Small requests that took it in steps would wait for each other. */
+    private static final long SMALL_HEAP_BYTES = RequestHeap.of(SMALL_BYTES, 1024);
     /** A request with less heap takes it without asking. So commands such as PING and DEL never wait for memory. */
     private static final int UNASKED_HEAP_BYTES = 16 * 1024;
 
@@ -272,12 +274,15 @@ final class RequestDecoder {
 
     private void askForMemory() {
         state = State.WAITING_FOR_MEMORY;
-        if (bytes > admitted && !askBudget()) {
+        boolean isLast = complete + 1 == announced;
+        boolean hasManyArguments = !isLast && admitted == SMALL_BYTES && heapBytes() > SMALL_HEAP_BYTES;
+        if ((bytes > admitted || hasManyArguments) && !askBudget()) {
             return;
         }
         if (heapBytes() > admittedHeap) {
-            // A little more, unless this is the last argument: each argument would ask again.
-            long wanted = complete + 1 == announced ? heapBytes() : heapBytes() + heapBytes() / 16;
+            // More, unless this is the last argument: each argument would ask again.
+            long more = heapBytes() <= SMALL_HEAP_BYTES ? SMALL_HEAP_BYTES : heapBytes() + heapBytes() / 16;
+            long wanted = isLast ? heapBytes() : more;
             Claim.Outcome outcome = heap.apply(wanted);
             if (outcome == Claim.Outcome.REFUSED) {
                 refusedHeap = wanted;

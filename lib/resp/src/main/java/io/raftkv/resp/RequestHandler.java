@@ -232,7 +232,8 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         // Each argument counts 16 bytes more than its content, so that a million empty arguments are not free.
         PendingReply reply = connection.replies().add(connection, decoder.lastRequestBytes() + 16L * args.length);
         memory.countDue(connection.replies(), false);
-        reply.adopt(memory.takeRequest(), memory.takeRequestHeap(reply.bytes), memory.takePermit());
+        long heap = memory.takeRequestHeap(RequestHeap.of(decoder.lastRequestBytes(), args.length), reply.bytes);
+        reply.adopt(memory.takeRequest(), heap, memory.takePermit());
         try {
             handler.command(connection, args, reply);
         } catch (RuntimeException e) {

@@ -1,6 +1,7 @@
 package io.raftkv.cli.it.pressure;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -18,6 +19,9 @@ final class Audit {
     private static final Duration STABLE = Duration.ofSeconds(5);
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
+    /** Hundreds of clients may have left large commands in their sockets. These are still executed. */
+    private static final Duration RELEASE_PATIENCE = Duration.ofMinutes(4);
+
     private static final int HISTOGRAM_LINES = 18;
     /** A server without data has little more than the account {@code base}, which is a fixed estimate. */
     private static final long LEAST_TOLERANCE_BYTES = 4 << 20;
@@ -89,14 +93,10 @@ final class Audit {
     }
 
     /** Waits until the commands of the clients that have gone have returned their memory. */
-    static void awaitRelease(Cluster cluster, int server) {
-        cluster.eventually("the clients of port " + server + " have returned their memory", () -> {
-            Map<String, Long> accounts = accounts(server);
-            if (bytesOfClients(accounts) > IDLE_CLIENTS_BYTES) {
-                throw new IOException("the accounts are " + accounts);
-            }
-            return accounts;
-        });
+    static void awaitRelease(int server) {
+        await("the memory of the clients of port " + server)
+                .atMost(RELEASE_PATIENCE)
+                .until(() -> accounts(server), accounts -> bytesOfClients(accounts) <= IDLE_CLIENTS_BYTES);
     }
 
     private static long bytesOfClients(Map<String, Long> accounts) {

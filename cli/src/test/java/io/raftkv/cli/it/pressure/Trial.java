@@ -73,7 +73,7 @@ final class Trial implements AutoCloseable {
             fill.makeRoom();
             jobs.verify();
             load.runEpilogue();
-            cluster.servers().forEach(server -> Audit.awaitRelease(cluster, server));
+            cluster.servers().forEach(Audit::awaitRelease);
             cluster.assertNeverOutOfMemory();
             phases.end("checks");
             return new Outcome(differences, phases.toString());
