@@ -15,7 +15,7 @@ final class ClosedReplica {
     private static final long STABLE_NANOS = 2 * LONGEST_PAUSE_NANOS;
     /** Eviction gets so long to make room, and an opened replica to fill it. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
-    /** A replica opens only if this part of its size stays free. */
+    /** This part of its size stays free when a replica opens, unless its shard is down. */
     private static final int MARGIN_PART = 16;
 
     enum Action {
@@ -100,9 +100,6 @@ final class ClosedReplica {
             return Action.OPEN;
         }
         LeaderCopy copy = leader.get();
-        if (copy == null && neededBytes <= room.lastResortBytes()) {
-            return Action.OPEN; // Passing work may have closed it, and its shard is down without it.
-        }
         long other = copy == null ? Long.MAX_VALUE : withMargin(copy.heapBytes());
         if (copy != null && other <= room.freeBytes()) {
             wantedBytes = other;
@@ -111,7 +108,9 @@ final class ClosedReplica {
         }
         smallSince = -1;
         wantedBytes = own <= room.reachableBytes() ? own : other;
-        return wantedBytes <= room.reachableBytes() ? evict(nowNanos) : Action.WAIT;
+        Action action = wantedBytes <= room.reachableBytes() ? evict(nowNanos) : Action.WAIT;
+        // Passing work may have closed it, and its shard is down without it.
+        return action == Action.WAIT && copy == null && neededBytes <= room.lastResortBytes() ? Action.OPEN : action;
     }
 
     /** Gives up for a while if too few keys may be evicted, because the cache stays empty meanwhile. */

@@ -254,7 +254,7 @@ public final class ServerMemory {
      */
     public long bytesUntilClosing() {
         long ofCollector = (heapBytes() - ledger.capacity()) / 3;
-        long requests = RequestHeap.beforeExecution(ledger.borrowedBytes(Kind.RESERVED));
+        long requests = RequestHeap.ofReceiver(ledger.borrowedBytes(Kind.RESERVED));
         long others = oldPages.usedBytes() + longWrites.usedBytes() + ledger.borrowedBytes(Kind.CACHE) + requests;
         return ledger.lastingFreeBytes() + ofCollector - others;
     }

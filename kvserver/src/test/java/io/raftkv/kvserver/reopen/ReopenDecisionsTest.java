@@ -32,6 +32,7 @@ class ReopenDecisionsTest {
         LeaderCopy served = new LeaderCopy("a", 800, 70, 70);
         assertThat(replica.next(new Room(0, 0, 799), () -> null, 5 * SECOND)).isEqualTo(Action.WAIT);
         assertThat(replica.next(new Room(0, 0, 800), () -> served, 5 * SECOND)).isEqualTo(Action.WAIT);
+        assertThat(replica.next(new Room(0, 850, 800), () -> null, 5 * SECOND)).isEqualTo(Action.EVICT);
         assertThat(replica.next(new Room(0, 0, 800), () -> null, 5 * SECOND)).isEqualTo(Action.OPEN);
     }
 

@@ -70,7 +70,11 @@ public final class Claim {
 
     /** Returns what lasting memory must leave for this claim. */
     long roomBytes() {
-        return poolBytes + Math.max(0, stuckBytes - account.guaranteedBytes());
+        return roomBeside(stuckBytes);
+    }
+
+    private long roomBeside(long usedBytes) {
+        return poolBytes + Math.max(0, usedBytes - account.guaranteedBytes());
     }
 
     /** Takes the memory if the pool has it. */
@@ -79,7 +83,8 @@ public final class Claim {
         if (account.tryTake(bytes, ledger.freeBytes() + excusedBytes())) {
             cancel();
             return Outcome.GRANTED;
-        } else if (nowNanos - sinceNanos > PATIENCE_NANOS || roomBytes() > Math.max(0, ledger.obtainableBytes())) {
+        } else if (nowNanos - sinceNanos > PATIENCE_NANOS
+                || roomBeside(heldBytes) > Math.max(0, ledger.obtainableBytes())) {
             cancel();
             return Outcome.REFUSED;
         }

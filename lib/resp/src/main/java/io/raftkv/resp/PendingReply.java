@@ -188,7 +188,9 @@ final class PendingReply implements Reply {
     public void none() {
         if (isTurn(null) || silent && connection.replies().isHead(this)) {
             connection.replies().headWritten();
-        } else if (!connection.replies().isDropped()) {
+        } else if (connection.replies().isDropped()) {
+            connection.replies().release(this);
+        } else {
             throw new IllegalStateException("earlier commands have no reply yet");
         }
     }
@@ -274,7 +276,9 @@ final class PendingReply implements Reply {
 
     /** The connection is closed, and the command is still executed. It counts itself until its reply comes. */
     void outliveConnection() {
-        heap += connection.memory().keepDue(bytes - expected);
+        // Not in the field heap, which the loop of a shard may be changing.
+        long due = connection.memory().keepDue(bytes - expected);
+        atEnd(() -> connection.memory().releaseHeap(due));
         if (parked != null) {
             refuse(CLOSED);
         }

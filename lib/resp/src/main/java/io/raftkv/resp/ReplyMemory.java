@@ -51,7 +51,7 @@ final class ReplyMemory {
     private final Tab due;
     /** The request that is being received. */
     private long requestHeap;
-    /** The same, while the request is not in the budget. It may have to wait for one that is. */
+    /** {@link #requestHeap} while the request has no share of the budget. */
     private long unfinishedHeap;
 
     private final HeapClaim forRequest;
@@ -260,8 +260,8 @@ final class ReplyMemory {
     }
 
     /**
-     * Reserves memory for a large request, before its bytes are read. A request that holds memory waits only for the permit, whose owner
-     * waits for nothing. So requests cannot wait for each other.
+     * Reserves a share of the budget for a large request, before its bytes are read. A request that has a share waits only for the permit and
+     * for heap. The owner of the permit waits only for heap, and a {@link Claim} always ends.
      */
     boolean admit(long bytes) {
         boolean needsPermit = bytes > OutputBudget.USUAL_REQUEST_BYTES;

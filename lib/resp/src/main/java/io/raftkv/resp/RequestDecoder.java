@@ -274,15 +274,13 @@ final class RequestDecoder {
 
     private void askForMemory() {
         state = State.WAITING_FOR_MEMORY;
-        boolean isLast = complete + 1 == announced;
-        boolean hasManyArguments = !isLast && admitted == SMALL_BYTES && heapBytes() > SMALL_HEAP_BYTES;
-        if ((bytes > admitted || hasManyArguments) && !askBudget()) {
+        if (bytes > admitted && !askBudget()) {
             return;
         }
         if (heapBytes() > admittedHeap) {
             // More, unless this is the last argument: each argument would ask again.
             long more = heapBytes() <= SMALL_HEAP_BYTES ? SMALL_HEAP_BYTES : heapBytes() + heapBytes() / 16;
-            long wanted = isLast ? heapBytes() : more;
+            long wanted = complete + 1 == announced ? heapBytes() : more;
             Claim.Outcome outcome = heap.apply(wanted);
             if (outcome == Claim.Outcome.REFUSED) {
                 refusedHeap = wanted;

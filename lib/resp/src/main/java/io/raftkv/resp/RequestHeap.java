@@ -19,8 +19,8 @@ public final class RequestHeap {
      */
     private static final int COPIES_FOR_OTHER_LEADERS = 3;
 
-    /** The copies that exist while a request waits for its execution. */
-    private static final int WAITING_COPIES = 3;
+    /** The copies that only the server of the client has: the arguments, and the encoded write. */
+    private static final int COPIES_OF_RECEIVER = 2;
 
     private RequestHeap() {}
 
@@ -31,8 +31,8 @@ public final class RequestHeap {
                 + COPIES_OF_ARGUMENTS * RespLimits.ARGUMENT_BYTES * arguments;
     }
 
-    /** Returns how much of the heap that requests have reserved is in use at least, before they are executed. */
-    public static long beforeExecution(long reservedBytes) {
-        return reservedBytes / (COPIES + COPIES_FOR_OTHER_LEADERS) * WAITING_COPIES;
+    /** Returns how much of the heap that requests have reserved lies outside the log and the replicas, once they have arrived. */
+    public static long ofReceiver(long reservedBytes) {
+        return reservedBytes / (COPIES + COPIES_FOR_OTHER_LEADERS) * COPIES_OF_RECEIVER;
     }
 }

@@ -79,7 +79,7 @@ class MessagesTest {
 
         channel.close();
         assertThat(ended).containsExactlyInAnyOrder(replies.get(0), replies.get(2), replies.get(3));
-        replies.get(1).ok();
+        replies.get(1).none();
         assertThat(ended).containsExactlyInAnyOrderElementsOf(replies);
     }
 
