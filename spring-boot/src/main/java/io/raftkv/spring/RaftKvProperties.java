@@ -10,6 +10,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.core.env.Environment;
+import org.springframework.util.StringUtils;
 
 /**
  * The properties {@code raftkv.*}. Null stands for a property that is not set.
@@ -54,9 +55,10 @@ public record RaftKvProperties(
                 : ClientConfig.SETTINGS.builder();
         // Spring binds both variables to properties. But for all clients, RAFTKV_CONFIG counts before
         // RAFTKV_COORDINATORS.
-        boolean fileCounts = hasFile
-                && environment.containsProperty("RAFTKV_CONFIG")
-                && environment.containsProperty("RAFTKV_COORDINATORS");
+        List<String> ofVariable =
+                List.of(StringUtils.tokenizeToStringArray(environment.getProperty("RAFTKV_COORDINATORS", ""), ","));
+        boolean fileCounts =
+                hasFile && environment.containsProperty("RAFTKV_CONFIG") && ofVariable.equals(coordinators);
         if (coordinators != null && !fileCounts) {
             set(settings, "coordinators", "ip", String.join(",", coordinators));
         } else if (!hasFile) {
