@@ -30,8 +30,8 @@ public final class LockCommand extends RoleCommand {
             names = "--once-in",
             paramLabel = "TIME",
             description =
-                    "End with 0 and without a run if any process has begun a run within this time. For a job that cron"
-                            + " starts on all machines; choose a little less than its interval.")
+                    "Of all calls within this time, only the first one waits for the lock and runs the program. The others end with 0."
+                            + " For a job that cron starts on all machines; choose a little less than its interval.")
     private @Nullable String onceIn;
 
     private boolean hasBegunPeriod;

@@ -85,8 +85,7 @@ class ProceduresIT {
                 .isEqualTo("hello\nworld\n");
     }
 
-    /** Returns a metric of the process with this port for operators. */
-    /** Returns the sum of these metrics at one moment. */
+    /** Returns the sum of these metrics at one moment, from the process with this port for operators. */
     private double metric(String address, int port, String... names) throws Exception {
         String login = Base64.getEncoder().encodeToString("monitor:metrics".getBytes(StandardCharsets.UTF_8));
         String page = run(address, """
