@@ -6,9 +6,10 @@ import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -50,7 +51,7 @@ final class SessionKeeper implements EventSession.Listener {
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
     /** Each completes when a run of {@link Work} has ended. No session is given up before. */
-    private final Set<CompletableFuture<Void>> work = ConcurrentHashMap.newKeySet();
+    private final Queue<CompletableFuture<Void>> work = new ConcurrentLinkedQueue<>();
 
     /** The newest session, which may not be open yet. */
     private @Nullable EventSession newest;
@@ -94,7 +95,7 @@ final class SessionKeeper implements EventSession.Listener {
     CompletableFuture<Void> workBegins() {
         CompletableFuture<Void> ended = new CompletableFuture<>();
         work.add(ended);
-        ended.thenRun(() -> work.remove(ended));
+        ended.thenRun(() -> work.removeIf(CompletableFuture::isDone));
         return ended;
     }
 
