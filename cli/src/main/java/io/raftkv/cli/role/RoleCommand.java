@@ -22,6 +22,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -34,6 +35,7 @@ import picocli.CommandLine.Spec;
  *
  * <p>Threads: one, which the {@link Launcher} interrupts.
  */
+@Command(showEndOfOptionsDelimiterInUsageHelp = true)
 abstract class RoleCommand implements Callable<Integer> {
     // Beside the codes that timeout(1) and env(1) use for failures of their own. bin/role.sh has 127.
     private static final int NO_COORDINATOR = 123;
@@ -102,8 +104,8 @@ abstract class RoleCommand implements Callable<Integer> {
     @Parameters(
             index = "1..*",
             arity = "1..*",
-            paramLabel = "-- COMMAND",
-            description = "The program and its arguments.")
+            paramLabel = "COMMAND",
+            description = "The program and its arguments, after --.")
     private final List<String> command = new ArrayList<>();
 
     @Spec
