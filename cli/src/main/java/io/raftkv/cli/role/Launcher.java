@@ -188,7 +188,8 @@ final class Launcher {
                         .parent()
                         .filter(parent -> parent.pid() == shellPid)
                         .isPresent()
-                && (runner == null || ProcessHandle.of(runner).isPresent() && !ProcFiles.isZombie(runner));
+                && (runner == null
+                        || ProcessHandle.of(runner).filter(ProcessFamily::runs).isPresent());
     }
 
     private void watchShells() {

@@ -155,7 +155,7 @@ final class ProcessFamily implements AutoCloseable {
     }
 
     /** A process that has ended counts as alive until its parent waits for it, which the first process of a container may never do. */
-    private static boolean runs(ProcessHandle process) {
+    static boolean runs(ProcessHandle process) {
         return process.isAlive() && !ProcFiles.isZombie(process.pid());
     }
 

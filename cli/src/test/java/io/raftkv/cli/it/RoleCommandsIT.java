@@ -102,6 +102,15 @@ class RoleCommandsIT {
     }
 
     @Test
+    void aPeriodOutlivesItsJob() throws Exception {
+        for (String expected : List.of("ran\n", "")) {
+            Process lock = raftkv("lock", "--once-in", "30d", "quick", "--", "echo", "ran");
+            assertThat(exitCode(lock)).isZero();
+            assertThat(output(lock)).isEqualTo(expected);
+        }
+    }
+
+    @Test
     void aJobRunsOnceInItsPeriod() throws Exception {
         String starts = folder.resolve("starts").toString();
         raftkv("lock", "--once-in", "30d", "job", "--", "sh", "-c", STUBBORN, starts);
