@@ -202,8 +202,7 @@ public final class ServerMemory {
     }
 
     private MemoryState stateWith(long unknownBytes) {
-        long room = roomBytes() - unknownBytes;
-        if (room < -workBytes / 2 || dataBytes() > (maxBytes + heapBytes()) / 2) {
+        if (bytesUntilExhausted(unknownBytes) < 0) {
             return MemoryState.EXHAUSTED;
         }
         return unreservedBytes() < unknownBytes || isAboveMaxmemory() ? MemoryState.FULL : MemoryState.FREE;
@@ -261,7 +260,11 @@ public final class ServerMemory {
 
     /** Returns by how much the data can grow before the server is {@link MemoryState#EXHAUSTED}. May be negative. */
     public long bytesUntilExhausted() {
-        return Math.min(roomBytes() + workBytes / 2, maxBytes / 2 + heapBytes() / 2 - dataBytes());
+        return bytesUntilExhausted(0);
+    }
+
+    private long bytesUntilExhausted(long unknownBytes) {
+        return Math.min(roomBytes() - unknownBytes + workBytes / 2, (maxBytes + heapBytes()) / 2 - dataBytes());
     }
 
     /**
