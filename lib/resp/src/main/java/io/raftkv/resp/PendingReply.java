@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingReply implements Reply {
     private static final byte[][] NO_ARGS = {};
-    /** Nobody reads it. But the caller may owe replies to further commands. */
+    /** Lets the caller of {@link #reserve} end the other commands of its batch. No client receives this error. */
     private static final String CLOSED = "ERR the connection is closed";
     /** {@link #keepIn} never refuses so little. Workers must be able to empty the queues of a full server. */
     private static final int ALWAYS_KEPT_BYTES = 1024;

@@ -78,7 +78,7 @@ class MessagesTest {
         assertThat(ended).containsExactly(replies.get(0));
 
         channel.close();
-        assertThat(ended).containsExactlyInAnyOrder(replies.get(0), replies.get(2), replies.get(3));
+        assertThat(ended).containsExactly(replies.get(0), replies.get(3), replies.get(2));
         replies.get(1).none();
         assertThat(ended).containsExactlyInAnyOrderElementsOf(replies);
     }
