@@ -111,8 +111,7 @@ public final class KvAsync {
         CompletableFuture<RespValue> reply = send(args);
         CompletableFuture<RespValue> mine = forCaller(reply, Function.identity());
         if (CommandInfo.of(args).waits()) {
-            // The caller may end its future first, as orTimeout does. The server must not take an element for nobody
-            // then.
+            // Withdraws the command also after orTimeout. Otherwise its element would be lost.
             mine.whenComplete((value, failure) -> reply.cancel(false));
         }
         return mine;

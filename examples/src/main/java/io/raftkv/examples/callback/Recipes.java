@@ -35,7 +35,7 @@ public final class Recipes {
     }
 
     private static String nextJob() throws InterruptedException {
-        Thread.sleep(1_000); // A real program waits for its queue.
+        Thread.sleep(1_000); // This example has no queue, and makes one job per second.
         return "a job";
     }
 
