@@ -3,6 +3,7 @@ package io.raftkv.kvserver;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftkv.config.EvictionPolicy;
 import io.raftkv.config.HostPort;
@@ -109,6 +110,18 @@ class EvictionTest {
                 .filter(line -> line.startsWith(name + ":"))
                 .mapToLong(line -> Long.parseLong(line.split(":")[1]))
                 .sum();
+    }
+
+    @Test
+    void aWriteRightAfterFlushallFindsRoom() {
+        assumeTrue(TestEngine.of(0) == StorageEngine.MEMORY);
+        cache.configSet("maxmemory", Integer.toString(4 * MAX_BYTES));
+        write(cache, "k", 0, 3 * FITTING, 0);
+        cache.configSet("maxmemory", Integer.toString(MAX_BYTES));
+        assertThatThrownBy(() -> cache.set("new", VALUE)).hasMessageStartingWith("OOM");
+
+        cache.flushAll();
+        assertThat(cache.set("new", VALUE)).isEqualTo("OK");
     }
 
     @ParameterizedTest

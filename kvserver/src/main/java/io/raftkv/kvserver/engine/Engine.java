@@ -69,6 +69,11 @@ public interface Engine {
     /** Sets the {@link View#usageSource} of later reads. */
     default void offer(KeyUsage.Source source) {}
 
+    /** Returns whether deleted values wait for {@link #tidy}. */
+    default boolean hasDeletedValues() {
+        return false;
+    }
+
     /** Returns whether the heap has only present data now: no deleted values, and no old pages for a frozen state. */
     default boolean hasOnlyLiveData() {
         return true;

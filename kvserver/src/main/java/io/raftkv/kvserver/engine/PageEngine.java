@@ -185,6 +185,11 @@ public final class PageEngine implements Engine {
     }
 
     @Override
+    public boolean hasDeletedValues() {
+        return !deleted.isEmpty();
+    }
+
+    @Override
     public boolean hasOnlyLiveData() {
         return deleted.isEmpty() && pages.isTidy() && !pages.holdsAny();
     }

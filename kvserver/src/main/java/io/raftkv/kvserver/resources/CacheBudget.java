@@ -96,6 +96,11 @@ public final class CacheBudget {
         return sum(CacheShare::passingBytes);
     }
 
+    /** See {@link CacheShare#deletedBytes}. */
+    long deletedBytes() {
+        return sum(CacheShare::deletedBytes);
+    }
+
     /** Returns whether the leaders of the cluster exchange scores. */
     public boolean comparesShards() {
         return Feature.EVICTION_SCORES.isIn(level.getAsInt());

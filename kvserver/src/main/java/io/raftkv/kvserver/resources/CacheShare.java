@@ -13,6 +13,11 @@ public interface CacheShare {
     /** Returns the memory that will be free without eviction: deleted values, and old pages for snapshots. */
     long passingBytes();
 
+    /** Returns about how much memory deleted values still have. */
+    default long deletedBytes() {
+        return 0;
+    }
+
     /** Returns the memory that a logical byte takes. */
     double heapPerByte();
 

@@ -208,11 +208,13 @@ public final class ServerMemory {
         return unreservedBytes() < unknownBytes || isAboveMaxmemory() ? MemoryState.FULL : MemoryState.FREE;
     }
 
-    /** A cache is not emptied for a transaction, and does not refuse writes for deleted values. Both end soon. */
+    /** A cache is not emptied for a transaction, and no write is refused for deleted values. Both end soon. */
     private boolean isAboveMaxmemory() {
-        return cache.isOn()
-                ? dataBytes() > maxBytes && dataBytes() - cache.passingBytes() > maxBytes
-                : dataBytes() + transactions.usedBytes() + blockedClients.usedBytes() > maxBytes;
+        if (cache.isOn()) {
+            return dataBytes() > maxBytes && dataBytes() - cache.passingBytes() > maxBytes;
+        }
+        long excess = dataBytes() + transactions.usedBytes() + blockedClients.usedBytes() - maxBytes;
+        return excess > 0 && excess > cache.deletedBytes();
     }
 
     /** Returns the state for the leaders on other servers. They evict for a full member, so unknown memory does not make it full. */

@@ -94,8 +94,8 @@ public final class KeyEviction implements CacheShare, KeyUsage.Source {
         if (budget.isOn() || usage != null) {
             usage();
         }
+        measure();
         if (budget.isOn()) {
-            measure();
             victims.note(state.engine(), state.log().lastIndex(), group.clusterTimeMs());
             boolean followersLack = group.isLeader()
                     && (group.lacksMemory() && budget.hasCandidates()
@@ -254,8 +254,18 @@ public final class KeyEviction implements CacheShare, KeyUsage.Source {
     public long passingBytes() {
         Engine engine = state.engine();
         long spareUsage = Math.max(0, heapBytes() - KeyUsage.maxBytesFor(engine.size()));
-        return spareUsage
-                + Math.max(0, engine.heapBytes() - engine.oldBytes() - (long) (heapPerByte() * engine.bytes()));
+        return spareUsage + surplusBytes(engine);
+    }
+
+    @Override
+    public long deletedBytes() {
+        Engine engine = state.engine();
+        return engine.hasDeletedValues() ? surplusBytes(engine) : 0;
+    }
+
+    /** Returns the heap that the present keys do not explain. */
+    private long surplusBytes(Engine engine) {
+        return Math.max(0, engine.heapBytes() - engine.oldBytes() - (long) (heapPerByte() * engine.bytes()));
     }
 
     @Override
