@@ -2,6 +2,7 @@ package io.raftkv.kvserver.engine;
 
 import java.io.IOException;
 import java.io.OutputStream;
+import java.lang.ref.Cleaner;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -12,6 +13,9 @@ import java.util.TreeMap;
  * <p>Threads: one background thread; {@link #close} the loop of the shard.
  */
 final class FrozenDatabases implements Engine.Frozen {
+    /** A replica that has failed no longer closes its frozen states. */
+    private static final Cleaner ABANDONED = Cleaner.create();
+
     private final Pages pages;
     private final SortedMap<Integer, Database> databases = new TreeMap<>();
     private final int level;
@@ -19,6 +23,7 @@ final class FrozenDatabases implements Engine.Frozen {
     private final long timeMs;
 
     private final Pages.Hold hold;
+    private final Cleaner.Cleanable reading;
 
     /** Holds the pages of these databases. */
     FrozenDatabases(Pages pages, List<Database> databases, int level, long timeMs) {
@@ -26,6 +31,8 @@ final class FrozenDatabases implements Engine.Frozen {
         this.level = level;
         this.timeMs = timeMs;
         this.hold = pages.hold();
+        pages.room().readerBegan();
+        this.reading = ABANDONED.register(this, pages.room()::readerEnded);
         databases.forEach(database -> this.databases.put(database.number, database));
     }
 
@@ -44,10 +51,12 @@ final class FrozenDatabases implements Engine.Frozen {
     @Override
     public void endReading() {
         pages.endReading(hold);
+        reading.clean();
     }
 
     @Override
     public void close() {
         pages.close(hold);
+        reading.clean();
     }
 }

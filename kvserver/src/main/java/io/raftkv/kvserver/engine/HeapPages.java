@@ -116,9 +116,8 @@ final class HeapPages extends Pages {
     }
 
     @Override
-    void endReading(Hold hold) {
-        super.endReading(hold);
-        room.readerEnded();
+    HeapRoom room() {
+        return room;
     }
 
     /** Waits only for readers, which end without any further command. */

@@ -32,7 +32,10 @@ public interface HeapRoom {
         return false;
     }
 
-    /** A frozen state has been read to its end. Threads: any. */
+    /** A state was frozen. Its reader keeps all pages of the engine in the heap. */
+    default void readerBegan() {}
+
+    /** A frozen state has been read to its end, or was given up. Threads: any. */
     default void readerEnded() {}
 
     /**

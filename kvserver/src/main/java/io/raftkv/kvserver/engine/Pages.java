@@ -203,8 +203,13 @@ abstract class Pages {
         }
     }
 
+    /** Returns the room that counts these pages. */
+    HeapRoom room() {
+        return HeapRoom.UNLIMITED;
+    }
+
     /** See {@link Engine.Frozen#endReading}. Threads: any. */
-    void endReading(Hold hold) {
+    final void endReading(Hold hold) {
         hold.isRead = true;
     }
 

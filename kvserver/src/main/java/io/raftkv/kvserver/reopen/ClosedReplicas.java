@@ -88,6 +88,9 @@ public final class ClosedReplicas {
 
     private void round(long nowNanos) throws IOException {
         ClosedReplica.Room room = survey(nowNanos);
+        if (memory.hasDroppedStates()) {
+            return;
+        }
         PeerStatus peers = new PeerStatus(table, loops);
         long demanded = 0;
         for (Map.Entry<Integer, ClosedReplica> entry : replicas.entrySet()) {

@@ -29,6 +29,11 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
     private final Tab longWrite;
     private final Tab command;
     private final Tab base;
+    private final Tab dropped;
+
+    private int readers;
+    /** The size of the engine when it was dropped. */
+    private long droppedBytes;
     /** How long commands have waited for the present readers. */
     private long waitedNanos;
 
@@ -45,6 +50,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
         this.longWrite = memory.longWrites.tab();
         this.command = memory.longWrites.tab();
         this.base = memory.base.tab();
+        this.dropped = memory.droppedStates.tab();
         base.set(REPLICA_BYTES);
     }
 
@@ -115,7 +121,15 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
     }
 
     @Override
+    public synchronized void readerBegan() {
+        readers++;
+        countDropped();
+    }
+
+    @Override
     public synchronized void readerEnded() {
+        readers--;
+        countDropped();
         waitedNanos = 0;
         notifyAll();
     }
@@ -134,10 +148,21 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
         }
     }
 
-    /** Returns all memory to the ledger, because the state is dropped. */
+    /** The engine is dropped. Its memory returns to the ledger when its last reader has ended. */
+    public synchronized void dropEngine() {
+        droppedBytes += data.bytes() + freeSlots.bytes() + oldPages.bytes();
+        countDropped();
+        count(0, 0, 0);
+    }
+
+    private void countDropped() {
+        dropped.set(readers == 0 ? 0 : droppedBytes);
+    }
+
+    /** Like {@link #dropEngine}, and returns all other memory. */
     @Override
     public synchronized void close() {
-        count(0, 0, 0);
+        dropEngine();
         base.set(0);
         rest.set(0);
         longWrite.set(0);

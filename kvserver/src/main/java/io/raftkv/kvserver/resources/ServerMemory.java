@@ -50,6 +50,8 @@ public final class ServerMemory {
     final Account freeSlots;
     /** The pages that only frozen states hold, and the free slots that a compaction can return. */
     final Account oldPages;
+    /** The states of closed or replaced replicas, while a snapshot, a backup or a long read still reads them. */
+    final Account droppedStates;
     /** What a long write has outside the engine, such as the values of a script. */
     final Account longWrites;
     /** Requests that wait for a leader or for room, and the copies of transactions that are executed. */
@@ -99,6 +101,7 @@ public final class ServerMemory {
         data = ledger.open("data", Kind.LASTING, 0);
         freeSlots = ledger.open("free-slots", Kind.LASTING, 0);
         oldPages = ledger.open("old-pages", Kind.PASSING, 0);
+        droppedStates = ledger.open("dropped-states", Kind.PASSING, 0);
         pages = ledger.open("page-cache", Kind.CACHE, 0);
         longWrites = ledger.open("long-writes", Kind.PASSING, 0);
         heldRequests = ledger.open("held-requests", Kind.RESERVED, GUARANTEED_BYTES);
@@ -246,7 +249,16 @@ public final class ServerMemory {
 
     /** Returns whether all writes must wait, until frozen states, compactions and long writes have returned their memory. */
     public boolean pausesWrites() {
-        return ledger.freeBytes() < workBytes / 4 && oldPages.usedBytes() + longWrites.usedBytes() > workBytes / 4;
+        return ledger.freeBytes() < workBytes / 4 && passingBytes() > workBytes / 4;
+    }
+
+    private long passingBytes() {
+        return oldPages.usedBytes() + droppedStates.usedBytes() + longWrites.usedBytes();
+    }
+
+    /** Returns whether readers still keep the state of a replica that is gone. */
+    public boolean hasDroppedStates() {
+        return droppedStates.usedBytes() > 0;
     }
 
     /**
@@ -256,7 +268,7 @@ public final class ServerMemory {
     public long bytesUntilClosing() {
         long ofCollector = (heapBytes() - ledger.capacity()) / 3;
         long requests = RequestHeap.ofReceiver(ledger.borrowedBytes(Kind.RESERVED));
-        long others = oldPages.usedBytes() + longWrites.usedBytes() + ledger.borrowedBytes(Kind.CACHE) + requests;
+        long others = passingBytes() + ledger.borrowedBytes(Kind.CACHE) + requests;
         return ledger.lastingFreeBytes() + ofCollector - others;
     }
 

@@ -244,6 +244,9 @@ final class BackupCommand implements CommandHandler {
 
         @Override
         public @Nullable String obstacle() {
+            if (group.isClosedForMemory()) {
+                return "ERR the backup has ended, because this server lacks the memory for the shard; ask another server";
+            }
             return group.isLoading()
                     ? "ERR the backup has ended, because this server gets a new copy of the shard; ask another server"
                     : null;

@@ -43,6 +43,23 @@ class ReplicaRoomTest {
     }
 
     @Test
+    void aDroppedStateCountsUntilItsLastReaderHasEnded() {
+        long empty = memory.ledger().usedBytes();
+        write(KEYS);
+        Engine.Frozen backup = engine.freeze();
+        Engine.Frozen snapshot = engine.freeze();
+
+        room.close();
+        backup.endReading();
+        backup.close();
+        assertThat(memory.hasDroppedStates()).isTrue();
+        assertThat(memory.bytesUntilClosing()).isLessThan(memory.heapBytes() - empty - KEYS * 400L);
+
+        snapshot.close();
+        assertThat(memory.ledger().usedBytes()).isLessThan(empty);
+    }
+
+    @Test
     void commandsWaitForTheReaderOfAFrozenStateInsteadOfCopyingAllPages() {
         write(KEYS);
         tidy();

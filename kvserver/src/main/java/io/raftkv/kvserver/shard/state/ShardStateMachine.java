@@ -255,7 +255,7 @@ public final class ShardStateMachine implements StateMachine {
         }
     }
 
-    /** Returns the memory at once, so that no other replica is closed for it. */
+    /** Returns the memory as soon as possible, so that no other replica is closed for it. */
     private StateDoesNotFit doesNotFit(NoRoomException cause) {
         neededBytes = cause.neededBytes();
         release();
@@ -303,7 +303,7 @@ public final class ShardStateMachine implements StateMachine {
         if (stored != null && loop != null && !loop.inLoop()) {
             engine = stored.engine(); // The replica is being opened, and may begin without a snapshot.
         } else {
-            room.count(0, 0, 0);
+            room.dropEngine();
             engine = new PageEngine();
             isLoading = true;
         }
