@@ -82,6 +82,18 @@ public final class Bytes implements Comparable<Bytes> {
         return wrap(array, offset + from, to - from);
     }
 
+    /** Returns whether the first bytes are those of {@code prefix}. */
+    public boolean startsWith(Bytes prefix) {
+        return length >= prefix.length
+                && Arrays.equals(
+                        array,
+                        offset,
+                        offset + prefix.length,
+                        prefix.array,
+                        prefix.offset,
+                        prefix.offset + prefix.length);
+    }
+
     /** Returns the same bytes in an array of exactly their length. */
     public Bytes compact() {
         return length == array.length ? this : wrap(toArray());

@@ -1,5 +1,8 @@
 package io.raftkv.raft;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,4 +23,27 @@ public interface Completion {
 
     /** The request failed. The type of {@code failure} states whether a command may still be applied. */
     void failed(RaftException failure);
+
+    /**
+     * Starts a request, and returns its outcome. The stage fails with a {@link RaftException}, or with the exception of a query.
+     *
+     * @param <T> the type of the result, which is not checked
+     */
+    static <T extends @Nullable Object> CompletionStage<T> stage(Consumer<Completion> request) {
+        CompletableFuture<T> outcome = new CompletableFuture<>();
+        request.accept(new Completion() {
+            @Override
+            @SuppressWarnings("unchecked")
+            public void succeeded(@Nullable Object result) {
+                outcome.complete((T) result);
+            }
+
+            @Override
+            public void failed(RaftException failure) {
+                Throwable cause = failure instanceof RaftException.QueryFailed ? failure.getCause() : null;
+                outcome.completeExceptionally(cause == null ? failure : cause);
+            }
+        });
+        return outcome;
+    }
 }

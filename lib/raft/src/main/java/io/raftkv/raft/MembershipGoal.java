@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * <p>{@link #next} compares the goal with the group's own configuration and returns the next step for the leader:
  *
  * <pre>{@code
- * switch (goal.next(group.status().configuration(), asked)) {
+ * Configuration configuration = group.status().configuration();
+ * switch (goal.next(configuration, asked)) {
  *     case CHANGE -> group.changeMembers(goal.voters(configuration), goal.version(), completion);
  *     case ABORT -> group.abortChange(completion);
  *     case WAIT, NOTHING -> {}

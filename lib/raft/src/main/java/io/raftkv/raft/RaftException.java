@@ -51,6 +51,11 @@ public abstract sealed class RaftException extends Exception {
             this.retryAfterMs = retryAfterMs;
         }
 
+        private Busy(int retryAfterMs, String wholeText) {
+            super(wholeText);
+            this.retryAfterMs = retryAfterMs;
+        }
+
         /** Returns the recommended pause before the next attempt, in milliseconds. */
         public int retryAfterMs() {
             return retryAfterMs;
@@ -61,6 +66,16 @@ public abstract sealed class RaftException extends Exception {
     public static final class TransferInProgress extends Busy {
         public TransferInProgress(long groupId) {
             super("group " + groupId + " is transferring its leadership", 50);
+        }
+    }
+
+    /**
+     * {@link StateMachine#canApply} is false on the leader. Nothing was appended. Another attempt can succeed only after an upgrade
+     * of the group.
+     */
+    public static final class CannotApply extends Busy {
+        public CannotApply(String why) {
+            super(1000, why);
         }
     }
 

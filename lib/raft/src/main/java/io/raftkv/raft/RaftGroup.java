@@ -2,7 +2,6 @@ package io.raftkv.raft;
 
 import java.util.Set;
 import java.util.SortedSet;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -11,9 +10,8 @@ import org.jspecify.annotations.Nullable;
  * This server's replica of one group.
  *
  * <pre>{@code
- * RaftGroup group = server.openGroup(1, counter);
- * group.propose(command).thenAccept(result -> ...);   // on the leader; completes when a majority has the command on disk
- * group.read(counter::value).thenAccept(value -> ...); // on the leader; linearizable
+ * group.propose(command).thenAccept(results::add);     // on the leader; completes when a majority has the command on disk
+ * group.read(counter::value).thenAccept(results::add); // on the leader; linearizable
  * }</pre>
  *
  * <p>Threads: any, unless stated otherwise. A call from the group's own event loop takes effect without a thread
@@ -42,9 +40,7 @@ public interface RaftGroup {
 
     /** Like {@link #propose(Bytes, Completion)}. The stage fails with a {@link RaftException}. */
     default CompletionStage<@Nullable Object> propose(Bytes command) {
-        CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
-        propose(command, new FutureCompletion<>(result));
-        return result;
+        return Completion.stage(completion -> propose(command, completion));
     }
 
     /**
@@ -69,6 +65,23 @@ public interface RaftGroup {
      */
     void forward(Bytes command, Completion completion);
 
+    /** Like {@link #forward(Bytes, Completion)}. The stage fails with a {@link RaftException}. */
+    default CompletionStage<@Nullable Object> forward(Bytes command) {
+        return Completion.stage(completion -> forward(command, completion));
+    }
+
+    /**
+     * Writes into the log that the group uses a feature from now on, such as a second codec. Only the leader can do this. The call is
+     * idempotent, and cannot be undone. Each replica calls {@link StateMachine#featuresChanged}, or stops if its state machine does
+     * not {@linkplain StateMachine#supports support} the feature. So upgrade all replicas first.
+     *
+     * @param feature 1 to 255 bytes
+     * @return fails as {@link #propose(Bytes)} does
+     */
+    default CompletionStage<@Nullable Object> enable(String feature) {
+        throw new UnsupportedOperationException(getClass().getName() + " cannot enable features");
+    }
+
     /**
      * Completes with null as soon as the state machine contains every write that was acknowledged before this call
      * (ReadIndex, Raft §6.4). The completion runs where the state machine runs; what it reads there is linearizable.
@@ -84,9 +97,7 @@ public interface RaftGroup {
      * @return fails with a {@link RaftException}, or with the exception that {@code query} threw
      */
     default <T extends @Nullable Object> CompletionStage<T> read(Supplier<T> query) {
-        CompletableFuture<T> result = new CompletableFuture<>();
-        read(ReadMode.LEADER, query, new FutureCompletion<>(result));
-        return result;
+        return read(ReadMode.LEADER, query);
     }
 
     /**
@@ -99,6 +110,11 @@ public interface RaftGroup {
      * @param completion receives the result of {@code query}, or {@link RaftException.QueryFailed} if it threw
      */
     void read(ReadMode mode, Supplier<? extends @Nullable Object> query, Completion completion);
+
+    /** Like {@link #read(Supplier)}, in the given mode. */
+    default <T extends @Nullable Object> CompletionStage<T> read(ReadMode mode, Supplier<T> query) {
+        return Completion.stage(completion -> read(mode, query, completion));
+    }
 
     /**
      * Returns the state of the group as this replica sees it. On the event loop this is the present state. On other
@@ -214,9 +230,19 @@ public interface RaftGroup {
 
     /** Like {@link #changeMembers(SortedSet, long, Completion)}. The stage fails with a {@link RaftException}. */
     default CompletionStage<@Nullable Object> changeMembers(SortedSet<ReplicaId> voters, long mapVersion) {
-        CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
-        changeMembers(voters, mapVersion, new FutureCompletion<>(result));
-        return result;
+        return Completion.stage(completion -> changeMembers(voters, mapVersion, completion));
+    }
+
+    /**
+     * Like {@link #changeMembers(SortedSet, long)}, and keeps {@code readOnly} as learners. They receive the log and serve
+     * {@link ReadMode#ANY}, but never vote or lead. Other learners are removed, also by the calls without this argument and by
+     * {@link #abortChange}. A change in progress with a smaller {@code mapVersion} ends, and this one takes its place.
+     *
+     * @param readOnly may become voters later. {@link RaftException.ChangeRefused} if one of them is a voter now
+     */
+    default CompletionStage<@Nullable Object> changeMembers(
+            SortedSet<ReplicaId> voters, SortedSet<ReplicaId> readOnly, long mapVersion) {
+        throw new UnsupportedOperationException(getClass().getName() + " has no read-only members");
     }
 
     /**
@@ -247,6 +273,11 @@ public interface RaftGroup {
      *     before this call, immediately if there is one; {@link RaftException.Busy} states why none could be written
      */
     void takeSnapshot(Completion completion);
+
+    /** Like {@link #takeSnapshot(Completion)}. The stage fails with a {@link RaftException}. */
+    default CompletionStage<Long> takeSnapshot() {
+        return Completion.stage(this::takeSnapshot);
+    }
 
     /**
      * Sets the listener of this replica and replaces an earlier one. The listener first receives the present leader. An
@@ -286,8 +317,8 @@ public interface RaftGroup {
         default void removed(long configurationIndex) {}
 
         /**
-         * This replica has stopped, because {@link StateMachine#apply} threw or an invariant is violated. The other
-         * groups of the server continue. After this event, only {@link #removed} can follow.
+         * This replica has stopped: {@link StateMachine#apply} threw, the state machine cannot read the log, a voter belongs to
+         * another group, or an invariant is violated. The other groups of the server continue. After this event, only {@link #removed} can follow.
          */
         default void failed(GroupFailure why) {}
     }

@@ -12,7 +12,8 @@ import java.io.OutputStream;
  *     private long value;
  *
  *     public Object apply(EntryInfo entry, Bytes command) {
- *         return value += Long.parseLong(command.toUtf8());
+ *         value += Long.parseLong(command.toUtf8());
+ *         return value;
  *     }
  *
  *     public byte[] save() {
@@ -21,6 +22,10 @@ import java.io.OutputStream;
  *
  *     public void restore(byte[] state) {
  *         value = ByteBuffer.wrap(state).getLong();
+ *     }
+ *
+ *     long value() {
+ *         return value;
  *     }
  * }
  * }</pre>

@@ -3,6 +3,7 @@ package io.raftkv.raft;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -71,13 +72,25 @@ public interface StateMachine {
 
     /**
      * Returns whether {@link #apply} can apply this command. Depends on the command only, because it runs on the event
-     * loop. The leader rejects a {@linkplain RaftGroup#forward forwarded}
-     * command for which this is false, because every replica would stop at it. A server with a newer release may have
-     * sent it.
+     * loop. The leader refuses other commands with {@link RaftException.CannotApply}, because every replica would stop at them.
      */
     default boolean canApply(Bytes command) {
         return true;
     }
+
+    /**
+     * Returns whether this state machine can read the commands and snapshots of a feature, such as a second codec. A replica stops
+     * if its group has {@linkplain RaftGroup#enable enabled} a feature that it does not support. Threads: any.
+     */
+    default boolean supports(String feature) {
+        return false;
+    }
+
+    /**
+     * Receives all enabled features whenever they change: at the same place in the log on each replica, and before the result
+     * of {@link #load} runs. A new or {@linkplain #clear cleared} state has none.
+     */
+    default void featuresChanged(Set<String> enabled) {}
 
     /**
      * Freezes the present state for a snapshot. Must be quick, because commands wait meanwhile. Later commands are
@@ -104,6 +117,7 @@ public interface StateMachine {
      *
      * @return replaces the current state by the one that was read; must be quick, because commands wait meanwhile
      * @throws IOException if the state cannot be read now; an open replica tries again until that succeeds
+     * @throws UnsupportedFormat if no later attempt can succeed; stops the replica
      * @throws RuntimeException stops an open replica, because the old state is gone; the next start loads the new one
      */
     Runnable load(InputStream in) throws IOException;

@@ -225,6 +225,8 @@ public sealed interface Effect {
             STALE_VERSION,
             /** Nothing was changed: one of the new replicas was removed before, and ids are never reused. */
             RETIRED_REPLICA,
+            /** Nothing was changed: one of the read-only replicas is a voter. */
+            VOTER_AS_READ_ONLY,
             /** The change ends at its present step. If that is the first one, the voters are the same as before. */
             ABORTED,
             /** The abort came after the joint configuration of the last step, so the change continues. */

@@ -1,6 +1,7 @@
 package io.raftkv.raft.core;
 
 import io.raftkv.raft.ReplicaId;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Distinguishes two groups that were created with the same id and different first members. That happens when a server
@@ -10,8 +11,8 @@ import io.raftkv.raft.ReplicaId;
  * <p>These messages carry {@link io.raftkv.raft.Configuration#origin}: requests for votes, appends to a follower that
  * has not replied to this leader, snapshots, and notices of a removal. A replica of a group with another origin ignores
  * such a message and replies {@link Message.OtherGroup}. Both sides report it. A group without any entry elects no
- * leader while one of its founders sends this reply. A founder that is down cannot reply; then two groups exist, which
- * refuse each other.
+ * leader while one of its founders sends this reply. A founder that is down cannot reply; then two groups exist. When they meet, each replica that
+ * counts on the vote of a member of the other group stops ({@link #splitShownBy}).
  *
  * <p>A replica without a configuration accepts any origin, because it is about to join. So does a replica in {@link
  * DiskLossRecovery} whose configuration comes neither from its log nor from a snapshot, because that configuration may
@@ -40,10 +41,32 @@ final class GroupOrigin {
      * @param origin 0 if both replicas are known to belong to the same group
      */
     boolean refuses(ReplicaId from, long origin) {
-        boolean mayBeWrong = recovery.isOn()
+        return !mayBeWrong() && refusesRemoval(from, origin);
+    }
+
+    private boolean mayBeWrong() {
+        return recovery.isOn()
                 && state.configurationIndex() == 0
                 && state.snapshot().index() == 0;
-        return !mayBeWrong && refusesRemoval(from, origin);
+    }
+
+    /**
+     * Returns why this replica must stop, or null. It must if one of its voters is a member of another group that has begun, because
+     * both groups could acknowledge writes. A group in term 0 has not begun, so a new server with wrong peers stops no other one.
+     */
+    @Nullable
+    String splitShownBy(ReplicaId from, Message.OtherGroup refusal) {
+        if (refusal.term() == 0
+                || !isOther(refusal.origin())
+                || mayBeWrong()
+                || !state.configuration().isVoter(from)) {
+            return null;
+        }
+        return "voter " + from + " belongs to another group with the same id " + state.groupId
+                + ", which was founded with other peers, another lease or another snapshot; the members here are "
+                + state.configuration().members()
+                + ". Keep the folders of the group that has the right data, and add the other servers to it with empty folders and"
+                + " joinGroup";
     }
 
     /**

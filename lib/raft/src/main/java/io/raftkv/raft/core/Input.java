@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** An event that a {@link RaftCore} processes. */
@@ -270,9 +271,18 @@ public sealed interface Input {
      *
      * @param token returned in {@link Effect.ChangeEnded}
      * @param voters not empty
+     * @param readOnly the learners that stay
      * @param mapVersion of the plan that contains the change
+     * @param replaces whether an open request with a smaller version is aborted
      */
-    record ChangeMembers(long token, SortedSet<ReplicaId> voters, long mapVersion) implements Input {
+    record ChangeMembers(
+            long token, SortedSet<ReplicaId> voters, SortedSet<ReplicaId> readOnly, long mapVersion, boolean replaces)
+            implements Input {
+        /** Creates a request that keeps no learners. */
+        public ChangeMembers(long token, SortedSet<ReplicaId> voters, long mapVersion) {
+            this(token, voters, new TreeSet<>(), mapVersion, false);
+        }
+
         public ChangeMembers {
             if (voters.isEmpty()) {
                 throw new IllegalArgumentException("a group cannot be without voters");
@@ -284,6 +294,14 @@ public sealed interface Input {
             }
             // By way of a list, which drops the order of the caller.
             voters = Collections.unmodifiableSortedSet(new TreeSet<>(List.copyOf(voters)));
+            readOnly = Collections.unmodifiableSortedSet(new TreeSet<>(List.copyOf(readOnly)));
+            long all = Stream.concat(voters.stream(), readOnly.stream())
+                    .mapToLong(ReplicaId::server)
+                    .distinct()
+                    .count();
+            if (all < voters.size() + readOnly.size()) {
+                throw new IllegalArgumentException("a server would have two replicas: " + voters + " and " + readOnly);
+            }
         }
 
         @Override

@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Every arrow is an entry. It is appended when the entry before it is committed <em>and</em> an entry of the
  * leader's own term is. Otherwise two leaders could append different changes of the same configuration. Only the log
  * contains the progress of a change. A new leader that finds a joint configuration finishes the change. If it finds
- * learners, it leaves them until the change is requested again.
+ * learners, it leaves them until the change is requested again. Read-only members are learners in each
+ * configuration of a change, and in the last one.
  *
  * <p>The id of a removed replica, even of a learner, is never used again, because the replica may have lost its votes
  * and entries. So a replica that receives the notice of its removal may delete its data.
@@ -39,8 +40,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the group's loop.
  */
 final class MembershipChange {
-    /** The voters that were requested, and the tokens of the requests. */
-    private record Plan(SortedSet<ReplicaId> voters, long mapVersion, List<Long> tokens) {}
+    /** The members that were requested, and the tokens of the requests. */
+    private record Plan(
+            SortedSet<ReplicaId> voters, SortedSet<ReplicaId> readOnly, long mapVersion, List<Long> tokens) {}
 
     /**
      * The next voters on the way to a plan.
@@ -98,13 +100,16 @@ final class MembershipChange {
     }
 
     void begin(Input.ChangeMembers request) {
+        if (plan != null && request.replaces() && request.mapVersion() > plan.mapVersion()) {
+            end(Outcome.ABORTED);
+        }
         Outcome refusal = refusal(request);
         if (refusal != null) {
             complete(request.token(), refusal);
             return;
         }
         if (plan == null) {
-            plan = new Plan(request.voters(), request.mapVersion(), new ArrayList<>());
+            plan = new Plan(request.voters(), request.readOnly(), request.mapVersion(), new ArrayList<>());
         }
         plan.tokens().add(request.token());
         advance();
@@ -116,10 +121,12 @@ final class MembershipChange {
         boolean sameVoters = current.voters().equals(request.voters());
         boolean hasLearners = !current.learners().isEmpty();
         if (plan != null) {
-            return plan.voters().equals(request.voters()) ? null : Outcome.UNDER_WAY;
+            boolean isSame =
+                    plan.voters().equals(request.voters()) && plan.readOnly().equals(request.readOnly());
+            return isSame ? null : Outcome.UNDER_WAY;
         } else if (current.isJoint()) {
-            return sameVoters ? null : Outcome.UNDER_WAY;
-        } else if (sameVoters && !hasLearners) {
+            return sameVoters && current.learners().containsAll(request.readOnly()) ? null : Outcome.UNDER_WAY;
+        } else if (sameVoters && current.learners().equals(request.readOnly())) {
             return null;
         }
         // Learners may belong to a plan whose leader was lost. The same plan may be requested again.
@@ -127,6 +134,11 @@ final class MembershipChange {
         boolean resumes = hasLearners && request.mapVersion() == current.mapVersion();
         if (!newer && !resumes) {
             return Outcome.STALE_VERSION;
+        }
+        if (request.readOnly().stream().anyMatch(current::isVoter)) {
+            return Outcome.VOTER_AS_READ_ONLY;
+        } else if (!request.readOnly().stream().allMatch(current::permits)) {
+            return Outcome.RETIRED_REPLICA;
         }
         return request.voters().stream().allMatch(current::permits) ? null : Outcome.RETIRED_REPLICA;
     }
@@ -137,7 +149,7 @@ final class MembershipChange {
             complete(token, Outcome.TOO_LATE);
         } else {
             end(Outcome.ABORTED);
-            plan = new Plan(current.voters(), current.mapVersion(), new ArrayList<>(List.of(token)));
+            plan = new Plan(current.voters(), none(), current.mapVersion(), new ArrayList<>(List.of(token)));
             advance();
         }
     }
@@ -192,20 +204,22 @@ final class MembershipChange {
 
     private void approach(Configuration current, Plan wanted) {
         boolean sameVoters = current.voters().equals(wanted.voters());
-        if (sameVoters && current.learners().isEmpty()) {
+        if (sameVoters && current.learners().equals(wanted.readOnly())) {
             end(Outcome.DONE);
             return;
         } else if (transfer.isUnderWay()) {
             return;
         }
         Step step = nextStep(current, wanted.voters());
-        if (!current.learners().equals(step.joining())) {
+        SortedSet<ReplicaId> learners = union(step.joining(), wanted.readOnly());
+        if (!current.learners().equals(learners)) {
             // Learners show the next leader that this plan is in progress. Without them the request needs a newer
             // version.
-            long version = step.joining().isEmpty() ? current.mapVersion() : wanted.mapVersion();
-            log.append(current.next(current.voters(), none(), step.joining(), Math.max(current.mapVersion(), version)));
+            long version = learners.isEmpty() ? current.mapVersion() : wanted.mapVersion();
+            log.append(current.next(current.voters(), none(), learners, Math.max(current.mapVersion(), version)));
         } else if (keepUp(step.joining()) && isMajorityAlive(step.voters())) {
-            log.append(current.next(step.voters(), current.voters(), step.following(), wanted.mapVersion()));
+            log.append(current.next(
+                    step.voters(), current.voters(), union(step.following(), wanted.readOnly()), wanted.mapVersion()));
         }
     }
 
@@ -253,6 +267,12 @@ final class MembershipChange {
      */
     private boolean isMajorityAlive(SortedSet<ReplicaId> voters) {
         return Configuration.of(voters).hasQuorum(replication::isAlive);
+    }
+
+    private static SortedSet<ReplicaId> union(SortedSet<ReplicaId> some, SortedSet<ReplicaId> others) {
+        SortedSet<ReplicaId> all = new TreeSet<>(some);
+        all.addAll(others);
+        return all;
     }
 
     private static SortedSet<ReplicaId> none() {

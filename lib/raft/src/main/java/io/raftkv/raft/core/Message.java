@@ -339,8 +339,9 @@ public sealed interface Message {
             APPLIED_NULL,
             /** The command was not appended, and never will be. */
             NOT_LEADER,
-            /** As NOT_LEADER. */
+            /** As NOT_LEADER. If the result is not empty, it says why the leader cannot apply the command. */
             BUSY,
+            /** The result may name the cause. */
             UNKNOWN
         }
 

@@ -274,6 +274,11 @@ public final class RaftCore {
         return roles.hasRepliedLately(peer);
     }
 
+    /** Returns why this replica must stop after {@code refusal}, or null; see {@link GroupOrigin}. Changes nothing. */
+    public @Nullable String splitShownBy(ReplicaId from, Message.OtherGroup refusal) {
+        return roles.splitShownBy(from, refusal);
+    }
+
     /** Returns whether {@code message} proves that this replica was removed from its group. Changes nothing. */
     public boolean isRemovedBy(Message.Removed message) {
         return roles.isRemovedBy(message);

@@ -101,6 +101,11 @@ final class Roles implements Input.Handler {
         return leader == null ? List.of() : leader.replication.followers();
     }
 
+    @Nullable
+    String splitShownBy(ReplicaId from, Message.OtherGroup refusal) {
+        return origin.splitShownBy(from, refusal);
+    }
+
     boolean isRemovedBy(Message.Removed message) {
         return !origin.isOther(message.origin()) && removal.isCredible(message.term(), message.configurationIndex());
     }

@@ -6,6 +6,7 @@ import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.GroupFailure;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.StateMachine;
+import io.raftkv.raft.UnsupportedFormat;
 import io.raftkv.raft.core.Entry;
 import io.raftkv.raft.core.RaftCore;
 import io.raftkv.raft.core.SnapshotMeta;
@@ -321,7 +322,9 @@ final class EntryApplier {
     }
 
     private void loadingFailed(StoredSnapshot snapshot, Runnable done, Exception failure) {
-        if (failure instanceof SnapshotException || (durable != null && failure instanceof IOException)) {
+        if (failure instanceof UnsupportedFormat) {
+            replica.fail(failure);
+        } else if (failure instanceof SnapshotException || (durable != null && failure instanceof IOException)) {
             // The next start sets a damaged file aside and recovers, or repeats the attempt.
             replica.failNode(failure);
         } else if (failure instanceof IOException) {

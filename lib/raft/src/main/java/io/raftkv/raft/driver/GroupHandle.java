@@ -13,6 +13,7 @@ import io.raftkv.raft.replica.Replica;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +70,11 @@ final class GroupHandle implements RaftGroup {
                     }
                 },
                 completion);
+    }
+
+    @Override
+    public CompletionStage<@Nullable Object> enable(String feature) {
+        return propose(Features.command(feature));
     }
 
     @Override
@@ -163,6 +169,14 @@ final class GroupHandle implements RaftGroup {
     public void changeMembers(SortedSet<ReplicaId> voters, long mapVersion, Completion completion) {
         long token = parts.memberChanges.newToken();
         requestChange(token, new Input.ChangeMembers(token, voters, mapVersion), completion);
+    }
+
+    @Override
+    public CompletionStage<@Nullable Object> changeMembers(
+            SortedSet<ReplicaId> voters, SortedSet<ReplicaId> readOnly, long mapVersion) {
+        long token = parts.memberChanges.newToken();
+        Input request = new Input.ChangeMembers(token, voters, readOnly, mapVersion, true);
+        return Completion.stage(completion -> requestChange(token, request, completion));
     }
 
     @Override

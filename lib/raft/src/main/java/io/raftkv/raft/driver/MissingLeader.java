@@ -2,14 +2,17 @@ package io.raftkv.raft.driver;
 
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.ReplicaId;
+import io.raftkv.raft.core.Message;
 import io.raftkv.raft.core.RaftCore;
 import io.raftkv.raft.replica.Replica;
 import io.raftkv.raft.transport.Transport;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,6 +36,9 @@ final class MissingLeader {
     /** When each server last sent a message to this replica. Empty while there is a leader. */
     private final Map<Long, Long> receivedNanos = new HashMap<>();
 
+    /** The servers whose last reply has shown another group with the same id. Empty while there is a leader. */
+    private final Set<Long> ofOtherGroup = new HashSet<>();
+
     private boolean isMissing;
     private long sinceNanos;
     private boolean isLogged;
@@ -44,9 +50,14 @@ final class MissingLeader {
         this.electionNanos = TimeUnit.MILLISECONDS.toNanos(electionMaxMs);
     }
 
-    void received(ReplicaId from) {
+    void received(ReplicaId from, Message message) {
         if (core.leader() == null) {
             receivedNanos.put(from.server(), replica.loop().nowNanos());
+            if (message instanceof Message.OtherGroup) {
+                ofOtherGroup.add(from.server());
+            } else if (message instanceof Message.VoteResponse) {
+                ofOtherGroup.remove(from.server());
+            }
         }
     }
 
@@ -55,6 +66,7 @@ final class MissingLeader {
         if (core.leader() != null) {
             isMissing = false;
             receivedNanos.clear();
+            ofOtherGroup.clear();
             return;
         }
         long now = replica.loop().nowNanos();
@@ -93,7 +105,7 @@ final class MissingLeader {
         if (core.isRecovering()) {
             reasons.add("this replica has lost data, and does not vote until the others have elected a leader");
         }
-        if (configuration.hasQuorum(voter -> problem(voter) == null)) {
+        if (ofOtherGroup.isEmpty() && configuration.hasQuorum(voter -> problem(voter) == null)) {
             reasons.add("a majority of the voters replies, but has elected no leader yet");
         }
         configuration.members().stream()
@@ -108,6 +120,9 @@ final class MissingLeader {
     private @Nullable String problem(ReplicaId voter) {
         if (voter.equals(core.self())) {
             return null;
+        }
+        if (ofOtherGroup.contains(voter.server())) {
+            return "server " + Long.toHexString(voter.server()) + " belongs to another group with the same id";
         }
         String unreachable = transport.whyUnreachable(voter.server());
         Long received = receivedNanos.get(voter.server());

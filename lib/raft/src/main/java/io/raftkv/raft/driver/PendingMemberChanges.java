@@ -61,6 +61,9 @@ final class PendingMemberChanges {
                 new RaftException.ChangeRefused(
                         "group " + groupId
                                 + " has already removed this replica or a later one of its server; add it with the next incarnation");
+            case VOTER_AS_READ_ONLY ->
+                new RaftException.ChangeRefused("a voter of group " + groupId
+                        + " cannot become read-only; remove it, and add its server with the next incarnation");
             case ABORTED -> new RaftException.ChangeRefused("the change of group " + groupId + " was aborted");
             case TOO_LATE ->
                 new RaftException.ChangeRefused(

@@ -8,6 +8,7 @@ import io.raftkv.raft.core.Effect;
 import io.raftkv.raft.core.Entry;
 import io.raftkv.raft.core.Input;
 import io.raftkv.raft.core.RaftCore;
+import io.raftkv.raft.forward.ForwardedProposals;
 import io.raftkv.raft.log.SharedLog;
 import io.raftkv.raft.replica.Replica;
 import io.raftkv.raft.replica.UserCode;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +41,7 @@ final class Proposals {
     private final LowDiskSpace disk;
     private final MemoryBudget budget;
     private final RaftOptions options;
+    private final Predicate<Bytes> canApply;
     private List<Bytes> commands = new ArrayList<>();
     private List<Completion> completions = new ArrayList<>();
     /** Bytes of the commands that were not proposed to the core yet. */
@@ -60,7 +63,8 @@ final class Proposals {
             SharedLog log,
             LowDiskSpace disk,
             MemoryBudget budget,
-            RaftOptions options) {
+            RaftOptions options,
+            Predicate<Bytes> canApply) {
         this.replica = replica;
         this.core = replica.core();
         this.clock = clock;
@@ -68,6 +72,7 @@ final class Proposals {
         this.disk = disk;
         this.budget = budget;
         this.options = options;
+        this.canApply = canApply;
     }
 
     /**
@@ -139,6 +144,9 @@ final class Proposals {
         completions = new ArrayList<>();
         int to = 0;
         try {
+            if (replica.isLeader()) {
+                refuseUnreadable(all, allCompletions);
+            }
             while (to < all.size() && !replica.isClosed()) {
                 int from = to;
                 int bytes = 0;
@@ -156,6 +164,23 @@ final class Proposals {
         } finally {
             failClosed(all.subList(to, all.size()), allCompletions.subList(to, all.size()));
         }
+    }
+
+    /** Removes and fails the commands that the state machine cannot apply. */
+    private void refuseUnreadable(List<Bytes> all, List<Completion> waiting) {
+        for (int i = all.size() - 1; i >= 0; i--) {
+            if (!canApply.test(all.get(i))) {
+                int bytes = all.remove(i).length();
+                pendingBytes.addAndGet(-bytes);
+                budget.giveBack(bytes);
+                UserCode.fail(waiting.remove(i), ForwardedProposals.cannotApply(replica.groupId(), bytes));
+            }
+        }
+    }
+
+    /** Returns whether commands wait for {@link #propose}. */
+    boolean hasNew() {
+        return !commands.isEmpty();
     }
 
     /** The group was closed before these commands were proposed. */

@@ -13,9 +13,13 @@ import io.raftkv.raft.rollback.BootEpochTimer;
 import io.raftkv.raft.rollback.BootHandshake;
 import io.raftkv.raft.rollback.BootHistoryWriter;
 import io.raftkv.raft.rollback.RollbackGuard;
+import io.raftkv.raft.snapshot.ExportedSnapshot;
 import io.raftkv.raft.snapshot.SnapshotResources;
+import io.raftkv.raft.snapshot.SnapshotStore;
 import io.raftkv.raft.transfer.NodeDrain;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -225,6 +229,46 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
+     * Founds a group with the state of an exported snapshot, see {@code RaftServer.foundGroup}. The folder must not hold the group. After a failure it does not hold the group either.
+     */
+    public RaftGroup foundGroup(
+            long groupId, ReplicaId self, Configuration genesis, StateMachine machine, Path snapshot)
+            throws IOException {
+        if (isClosed || holds(groupId)) {
+            throw new IllegalStateException("the server is closed, or has group " + groupId + " already");
+        }
+        SnapshotStore store = resources.folder().snapshots();
+        ExportedSnapshot.found(store, groupId, genesis, snapshot);
+        try {
+            return openGroup(groupId, self, null, machine);
+        } catch (Throwable e) {
+            store.dropGroup(groupId);
+            throw e;
+        }
+    }
+
+    /** Returns whether the folder has a replica of the group, open or not. */
+    public boolean holds(long groupId) throws IOException {
+        return replicas.opened().contains(groupId) || groupsOnDisk().contains(groupId);
+    }
+
+    /** See {@code RaftServer.exportSnapshot}. Blocks. */
+    public InputStream exportSnapshot(long groupId) throws IOException {
+        ReplicaDriver replica = replicas.get(groupId);
+        if (replica == null) {
+            throw new IOException("group " + groupId + " is not open on this server");
+        }
+        try {
+            return replica.snapshotWithState().toCompletableFuture().get().openFile();
+        } catch (ExecutionException e) {
+            throw new IOException("group " + groupId + " could not take a snapshot: " + e.getCause(), e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted while a snapshot was taken", e);
+        }
+    }
+
+    /**
      * Closes this server's replica of a group. Its data stays on disk. The group can be opened again after a restart
      * only.
      */
@@ -391,6 +435,12 @@ public final class RaftNode implements AutoCloseable {
     /** Returns whether the calls of a state machine wait for its executor, and the caller may be a task of that executor. */
     public boolean waitsForCaller() {
         return Stream.concat(replicas.all().stream(), opener.ending().stream()).anyMatch(ReplicaDriver::waitsForCaller);
+    }
+
+    /** Returns whether the executor of a state machine has used the calling thread last. */
+    public boolean isMachineThread() {
+        return Stream.concat(replicas.all().stream(), opener.ending().stream())
+                .anyMatch(ReplicaDriver::isMachineThread);
     }
 
     // Figures.

@@ -7,6 +7,7 @@ import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.StateDoesNotFit;
+import io.raftkv.raft.UnsupportedFormat;
 import io.raftkv.raft.core.Effect;
 import io.raftkv.raft.core.Input;
 import io.raftkv.raft.core.Message;
@@ -15,10 +16,12 @@ import io.raftkv.raft.replica.HostedMachine;
 import io.raftkv.raft.replica.Replica;
 import io.raftkv.raft.replica.ReplicaMetrics;
 import io.raftkv.raft.replica.UserCode;
+import io.raftkv.raft.snapshot.StoredSnapshot;
 import io.raftkv.raft.transfer.NodeDrain;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -57,6 +60,7 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
             long groupId,
             RaftCore core,
             HostedMachine machine,
+            FormatGuard format,
             @Nullable GroupFailure notLoaded) {
         this.node = node;
         this.scheduler = scheduler;
@@ -76,7 +80,7 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
             replica.setFailure(notLoaded);
             replica.close();
         }
-        this.parts = new ReplicaParts(replica, machine, node, scheduler, this::step);
+        this.parts = new ReplicaParts(replica, machine, format, node, scheduler, this::step);
         this.effects = new EffectExecutor(parts, node, scheduler);
         this.handle = new GroupHandle(parts, machine.codec() != null);
         this.hasDurableState = machine.durable() != null;
@@ -113,7 +117,12 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
             parts.failed.receive(from, message);
             return;
         }
-        parts.missingLeader.received(from);
+        parts.missingLeader.received(from, message);
+        String split = message instanceof Message.OtherGroup refusal ? core.splitShownBy(from, refusal) : null;
+        if (split != null) {
+            replica.ifOpen(() -> stopBecause(split));
+            return;
+        }
         Message accepted = parts.disk.accepted(parts.admission.accepted(message));
         if (accepted != null) {
             replica.input(new Input.Receive(from, accepted));
@@ -182,6 +191,29 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
         replica.runIfOpen(() -> parts.taker.requestForTrim(thenTrims), thenTrims);
     }
 
+    /** Takes a snapshot that contains the state, also if the state machine keeps it on disk. Threads: any. */
+    CompletionStage<StoredSnapshot> snapshotWithState() {
+        CompletableFuture<StoredSnapshot> taken = new CompletableFuture<>();
+        CompletionStage<?> requested = handle.takeSnapshot()
+                .thenRunAsync(
+                        () -> parts.taker.requestState(snapshot -> {
+                            if (snapshot == null) {
+                                taken.completeExceptionally(
+                                        new RaftException.Busy(String.valueOf(parts.taker.problem()), 1000));
+                            } else {
+                                taken.complete(snapshot);
+                            }
+                        }),
+                        loop);
+        stateClosed.thenRun(() -> taken.completeExceptionally(replica.stopped()));
+        return requested.thenCompose(none -> taken);
+    }
+
+    /** Returns whether the caller is the thread on which the executor of the state machine has last run it. Threads: any. */
+    boolean isMachineThread() {
+        return parts.runner.isLastThread();
+    }
+
     /** Returns how many bytes of log this leader may keep for snapshot transfers. Threads: any. */
     long transferBytes() {
         return parts.status.transferBytes();
@@ -207,7 +239,9 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
                     step(input);
                 }
             }
-            parts.proposals.propose(step);
+            if (mayPropose()) {
+                parts.proposals.propose(step);
+            }
             parts.reads.confirm(step);
             parts.forwarder.failLate();
             if (!core.isHibernating() && loop.nowNanos() - core.nextDeadlineNanos() >= 0) {
@@ -224,6 +258,14 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
         } catch (Throwable e) {
             fail(e);
         }
+    }
+
+    /** See {@link FormatGuard#isUndecided}. The first entry of a log has no older ones. */
+    private boolean mayPropose() {
+        return !parts.format.isUndecided()
+                || !replica.isLeader()
+                || core.termAt(parts.applier.index()) == core.term()
+                || core.termAt(1) == core.term();
     }
 
     private void decideOn(Input.Receive receive) {
@@ -277,14 +319,22 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
                 parts.clock.publish();
             }
             parts.applier.applyCommitted();
-            if (!parts.applier.isLoading() && !replica.isClosed()) {
-                parts.reads.serve(parts.applier.last().index());
+            String foreign = parts.format.whyForeign();
+            if (foreign != null && parts.applier.index() >= core.knownCommitIndex() && !replica.isClosed()) {
+                stopBecause(foreign);
+            }
+            if (foreign == null && !parts.applier.isLoading() && !replica.isClosed()) {
+                // Entries that the executor has not applied yet may still show that the log is foreign.
+                parts.reads.serve(
+                        parts.format.isUndecided()
+                                ? parts.applier.index()
+                                : parts.applier.last().index());
             }
             if (replica.isClosed()) {
                 // A completion has closed the group.
                 return;
             }
-            if (parts.applier.canApply()) {
+            if (parts.applier.canApply() || (parts.proposals.hasNew() && mayPropose())) {
                 replica.wake();
             }
             core.appliedTo(parts.applier.index());
@@ -341,6 +391,13 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
         stopAfter(failure);
     }
 
+    private void stopBecause(String why) {
+        GroupFailure failure = new GroupFailure(why);
+        replica.setFailure(failure);
+        LOG.error("group {} {}: stopped on this server, the other groups continue: {}", groupId, self, why);
+        stopAfter(failure);
+    }
+
     private static GroupFailure failureOf(Throwable cause) {
         if (cause instanceof EntryApplier.ApplyException entry) {
             return entry.failure();
@@ -362,7 +419,8 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
     }
 
     private static boolean isDiskFailure(Throwable thrown) {
-        return UserCode.hasCause(thrown, IOException.class::isInstance);
+        return UserCode.hasCause(
+                thrown, cause -> cause instanceof IOException && !(cause instanceof UnsupportedFormat));
     }
 
     @Override

@@ -61,7 +61,8 @@ final class ReplicaOpener {
         if (self.server() != options.serverId()) {
             throw new IllegalArgumentException(self + " is not a replica of server " + options.serverId());
         }
-        HostedMachine hosted = HostedMachine.of(machine);
+        FormatGuard guard = new FormatGuard(groupId, machine);
+        HostedMachine hosted = HostedMachine.of(guard);
         RecoveredGroup again = released.take(groupId);
         if (again != null) {
             folder.recovered().put(groupId, again);
@@ -77,7 +78,7 @@ final class ReplicaOpener {
         RaftCore core;
         try {
             checkIdentity(groupId, self);
-            start = recover(groupId, self, genesis, machine);
+            start = recover(groupId, self, genesis, guard);
             core = createCore(groupId, self, start.recovered(), scheduler.loop());
         } catch (Throwable e) {
             // The folder keeps the recovered votes and entries for the next call.
@@ -88,7 +89,7 @@ final class ReplicaOpener {
         log.reopenGroup(groupId);
         // From here on, only the event loop uses the core.
         Set<ReplicaId> members = core.configuration().members();
-        ReplicaDriver replica = new ReplicaDriver(node, scheduler, groupId, core, hosted, start.notLoaded());
+        ReplicaDriver replica = new ReplicaDriver(node, scheduler, groupId, core, hosted, guard, start.notLoaded());
         replicas.put(groupId, replica);
         rollbackGuard.opened(groupId, storedLosses, () -> scheduler.loop().runInLoop(replica::recover));
         members.stream().filter(member -> !member.equals(self)).forEach(member -> node.handshake()

@@ -35,6 +35,7 @@ final class ReplicaParts {
     final ForwardedProposals forwarded;
 
     // State.
+    final FormatGuard format;
     final MachineRunner runner;
     final EntryApplier applier;
     final SnapshotRetention retention;
@@ -56,18 +57,31 @@ final class ReplicaParts {
 
     /** @param step gives an input to the core immediately */
     ReplicaParts(
-            Replica replica, HostedMachine hosted, NodeResources node, LoopScheduler scheduler, Consumer<Input> step) {
+            Replica replica,
+            HostedMachine hosted,
+            FormatGuard format,
+            NodeResources node,
+            LoopScheduler scheduler,
+            Consumer<Input> step) {
         RaftOptions options = node.raft();
         int electionMaxMs = options.electionMaxMs;
         SnapshotResources snapshots = node.snapshots();
         @Nullable ResultCodec codec = hosted.codec();
-        UserCode.Frequent guard = new UserCode.Frequent(hosted.machine());
+        UserCode.Frequent guard = new UserCode.Frequent(format.guarded());
         this.replica = replica;
+        this.format = format;
         this.gate = new StartupGate(node.handshake(), replica.core(), replica.loop(), electionMaxMs);
         this.hibernation = new HibernationTracker(replica, node.liveness());
         this.clock = new ClusterClock(replica, node.clocks());
         this.disk = new LowDiskSpace(replica, node);
-        this.proposals = new Proposals(replica, clock, node.log(), disk, node.budget(), options);
+        this.proposals = new Proposals(
+                replica,
+                clock,
+                node.log(),
+                disk,
+                node.budget(),
+                options,
+                command -> guard.get(() -> format.canApply(command), true));
         this.runner = new MachineRunner(replica, hosted);
         this.reads = new Reads(replica, runner);
         this.memberChanges = new PendingMemberChanges(replica);
@@ -76,8 +90,8 @@ final class ReplicaParts {
         this.forwarded = new ForwardedProposals(
                 replica,
                 codec,
-                command -> command.length() <= options.maxCommandBytes
-                        && guard.get(() -> hosted.machine().canApply(command), false),
+                command ->
+                        command.length() <= options.maxCommandBytes && guard.get(() -> format.canApply(command), false),
                 proposals::submit);
         this.retention = new SnapshotRetention(replica, snapshots);
         this.taker = new SnapshotTaker(replica, runner, snapshots, retention);

@@ -123,7 +123,10 @@ public final class ForwardedProposals {
             replica.observer()
                     .dropped("a forwarded command of " + message.command().length()
                             + " bytes, which is too long or cannot be applied");
-            reply(from, message, Outcome.BUSY, 1000, Bytes.EMPTY);
+            refuse(
+                    from,
+                    message,
+                    cannotApply(replica.groupId(), message.command().length()));
             return;
         }
         propose.accept(message.command(), new Completion() {
@@ -135,7 +138,9 @@ public final class ForwardedProposals {
 
             @Override
             public void failed(RaftException failure) {
-                if (failure instanceof RaftException.Busy busy) {
+                if (failure instanceof RaftException.CannotApply unreadable) {
+                    refuse(from, message, unreadable);
+                } else if (failure instanceof RaftException.Busy busy) {
                     reply(from, message, Outcome.BUSY, busy.retryAfterMs(), Bytes.EMPTY);
                 } else if (failure instanceof RaftException.OutcomeUnknown) {
                     reply(from, message, Outcome.UNKNOWN, 0, Bytes.EMPTY);
@@ -144,6 +149,17 @@ public final class ForwardedProposals {
                 }
             }
         });
+    }
+
+    /** Returns the failure of a command that the leader does not append. */
+    public static RaftException.CannotApply cannotApply(long groupId, int bytes) {
+        return new RaftException.CannotApply("the leader of group " + groupId + " cannot apply this command of " + bytes
+                + " bytes; a SessionMachine takes only commands of SessionCommand, and a feature needs a state machine"
+                + " that supports it");
+    }
+
+    private void refuse(ReplicaId to, Message.Forward request, RaftException.CannotApply why) {
+        reply(to, request, Outcome.BUSY, why.retryAfterMs(), Bytes.utf8(String.valueOf(why.getMessage())));
     }
 
     private void reply(ReplicaId to, Message.Forward request, ResultCodec results, @Nullable Object result) {
@@ -161,7 +177,9 @@ public final class ForwardedProposals {
                     replica.groupId(),
                     result.getClass().getName(),
                     e.unlessFatal());
-            reply(to, request, Outcome.UNKNOWN, 0, Bytes.EMPTY);
+            String why = "the command was applied, but the result codec of the leader could not encode a "
+                    + result.getClass().getName() + ": " + e.thrown().getClass().getName();
+            reply(to, request, Outcome.UNKNOWN, 0, Bytes.utf8(why));
             return;
         }
         reply(to, request, Outcome.APPLIED, 0, bytes);

@@ -96,12 +96,17 @@ public final class ProposalForwarder {
             case BUSY ->
                 UserCode.fail(
                         proposal.completion(),
-                        new RaftException.Busy(
-                                "the leader of group " + replica.groupId() + " is busy", message.retryAfterMs()));
+                        message.result().isEmpty()
+                                ? new RaftException.Busy(
+                                        "the leader of group " + replica.groupId() + " is busy", message.retryAfterMs())
+                                : new RaftException.CannotApply(message.result().toUtf8()));
             case UNKNOWN ->
                 UserCode.fail(
                         proposal.completion(),
-                        new RaftException.OutcomeUnknown("the leader stepped down, or has no record of the outcome"));
+                        new RaftException.OutcomeUnknown(
+                                message.result().isEmpty()
+                                        ? "the leader stepped down, or has no record of the outcome"
+                                        : message.result().toUtf8()));
         }
     }
 
@@ -112,7 +117,9 @@ public final class ProposalForwarder {
         } catch (UserCode.Threw e) {
             UserCode.fail(
                     completion,
-                    new RaftException.OutcomeUnknown("the command was applied, but its result cannot be decoded"));
+                    new RaftException.OutcomeUnknown(
+                            "the command was applied, but its result cannot be decoded by the result codec: "
+                                    + e.thrown()));
             LOG.error(
                     "group {}: could not decode a result of {} bytes; the caller receives an unknown outcome",
                     replica.groupId(),

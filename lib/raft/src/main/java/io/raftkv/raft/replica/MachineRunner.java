@@ -153,8 +153,12 @@ public final class MachineRunner {
 
     /** Returns whether calls wait in the queue of the executor, and the caller may be the thread that has to run them. Threads: any. */
     public boolean waitsForCaller() {
-        Thread last = lastThread;
-        return isQueued && (last == null || last.equals(Thread.currentThread()));
+        return isQueued && (lastThread == null || isLastThread());
+    }
+
+    /** Returns whether the executor has run the last call on the calling thread. Threads: any. */
+    public boolean isLastThread() {
+        return Thread.currentThread().equals(lastThread);
     }
 
     private void ended(Runnable outcome) {

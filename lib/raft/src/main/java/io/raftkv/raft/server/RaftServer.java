@@ -2,12 +2,15 @@ package io.raftkv.raft.server;
 
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.EventLoop;
+import io.raftkv.raft.GroupStatus;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.StateMachine;
 import io.raftkv.raft.driver.RaftNode;
 import io.raftkv.raft.replica.MachineRunner;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -21,18 +24,15 @@ import org.slf4j.LoggerFactory;
  * Runs this server's replicas of Raft groups, for programs that embed Raft:
  *
  * <pre>{@code
- * try (RaftServer server = RaftServer.builder()
- *         .clusterId("counters")
- *         .serverId(1)
- *         .dataFolder(Path.of("data/1"))
- *         .peer(1, "10.0.0.1:7001")
- *         .peer(2, "10.0.0.2:7001")
- *         .peer(3, "10.0.0.3:7001")
- *         .start()) {
- *     Counter counter = new Counter();
- *     RaftGroup group = server.openGroup(1, counter);
- *     ...
- * }
+ * RaftServer server = RaftServer.builder()
+ *         .clusterId("counters")             // servers of other clusters are refused
+ *         .serverId(id)                      // which of the peers this server is
+ *         .dataFolder(folder)                // created if missing; used by one server only
+ *         .peer(1, addresses.get(0))         // as host:port
+ *         .peer(2, addresses.get(1))
+ *         .peer(3, addresses.get(2))
+ *         .start();
+ * RaftGroup group = isFirstStart ? server.foundGroup(1, counter) : server.reopenGroup(1, counter);
  * }</pre>
  *
  * <p>An acknowledged command is synced to the disks of a majority. All threads are daemons, so the program must keep the
@@ -51,7 +51,8 @@ import org.slf4j.LoggerFactory;
  * <p>Peers also detect a folder that was restored from an older copy. Its replicas recover from their peers
  * (docs/recovery.md).
  *
- * <p>Life cycle: {@link RaftServerBuilder#start}, then {@link #openGroup} for each group, then {@link #close}. If the disk
+ * <p>Life cycle: {@link RaftServerBuilder#start}, then {@link #foundGroup}, {@link #joinGroup} or {@link #reopenGroup} for each
+ * group, then {@link #close}. If the disk
  * fails, the server stops all groups and calls {@link RaftServerBuilder#onFailure}. Close the server then, and start it again
  * when the cause is repaired. An exception in the code of one group stops only this group, see {@link
  * io.raftkv.raft.GroupFailure}.
@@ -100,9 +101,65 @@ public final class RaftServer implements AutoCloseable {
     }
 
     /**
-     * Opens this server's replica of a group. The servers given to {@link RaftServerBuilder#peer} are the first voters of the
-     * group, and must be the same on all of them: servers with different lists refuse each other and log an error. Later the
-     * group's own configuration counts. To add a server, use {@link #joinGroup}.
+     * Founds a group. The servers given to {@link RaftServerBuilder#peer} are its first voters. Call this method once on each of
+     * them, with the same peers. Later starts call {@link #reopenGroup}.
+     *
+     * @throws IllegalStateException if the folder has the group, or if this server is not among its peers
+     */
+    public RaftGroup foundGroup(long groupId, StateMachine machine) throws IOException {
+        return openGroup(groupId, 1, founders(groupId), machine);
+    }
+
+    /**
+     * Like {@link #foundGroup(long, StateMachine)}, with the state in a file from {@link #exportSnapshot}. All first voters need the
+     * same file, and the group keeps its id.
+     *
+     * @throws IOException if the file is damaged, or {@code machine} cannot load it; the call may be repeated
+     */
+    public RaftGroup foundGroup(long groupId, StateMachine machine, Path snapshot) throws IOException {
+        return node.foundGroup(groupId, new ReplicaId(id, 1), founders(groupId), machine, snapshot);
+    }
+
+    private Configuration founders(long groupId) throws IOException {
+        if (node.holds(groupId)) {
+            throw new IllegalStateException("server " + id + " has group " + groupId + " already; call reopenGroup");
+        } else if (initial == null) {
+            throw new IllegalStateException(
+                    "server " + id + " is not among its peers, so it cannot found group " + groupId);
+        }
+        return initial;
+    }
+
+    /**
+     * Opens the replica in the data folder. Never founds a group, so servers with empty folders cannot begin a second history.
+     *
+     * @throws IOException if the folder has no replica of the group, or cannot be read
+     */
+    public RaftGroup reopenGroup(long groupId, StateMachine machine) throws IOException {
+        if (!node.holds(groupId)) {
+            throw new IOException("the folder of server " + id + " has no replica of group " + groupId
+                    + "; start the server with its own folder, or call foundGroup or joinGroup");
+        }
+        return openGroup(groupId, Math.max(1, node.incarnationOnDisk(groupId)), null, machine);
+    }
+
+    /**
+     * Takes a snapshot of this replica and returns its file, for a backup or for {@link #foundGroup(long, StateMachine, Path)}. It
+     * contains each command that this replica has applied before the call. The caller closes the stream.
+     *
+     * @throws IllegalStateException on an event loop, which would wait for itself
+     */
+    public InputStream exportSnapshot(long groupId) throws IOException {
+        if (isOwnThread()) {
+            throw new IllegalStateException("a thread of the server cannot wait for a snapshot");
+        }
+        return node.exportSnapshot(groupId);
+    }
+
+    /**
+     * Reopens this server's replica of a group, or founds the group if the folder has none. So a majority of servers with empty
+     * folders founds it again; {@link #foundGroup(long, StateMachine)} and {@link #reopenGroup} exclude that. All first voters need the
+     * same peers. A replica stops if one of its voters has begun another group. To add a server, use {@link #joinGroup}.
      *
      * <p>After a restart, this method opens every replica in the data folder, also one that joined later.
      *
@@ -125,7 +182,23 @@ public final class RaftServer implements AutoCloseable {
                     + " and is not listed among its peers; use joinGroup if the group exists on other servers, or list this"
                     + " server among the peers of all servers if they start the group together");
         }
-        return openGroup(groupId, Math.max(1, incarnation), initial, machine);
+        RaftGroup group = openGroup(groupId, Math.max(1, incarnation), initial, machine);
+        warnOfStrangers(group.status());
+        return group;
+    }
+
+    private void warnOfStrangers(GroupStatus status) {
+        Configuration own = status.configuration();
+        Set<Long> strangers = peers.ids();
+        own.members().forEach(member -> strangers.remove(member.server()));
+        if (initial != null && own.origin() != 0 && own.origin() != initial.origin() && !strangers.isEmpty()) {
+            LOG.warn(
+                    "group {}: the peers {} are not among its members {}. A longer list of peers adds no member, and servers with"
+                            + " empty folders may found a second group; add them with joinGroup and changeMembers",
+                    status.groupId(),
+                    strangers,
+                    own.members());
+        }
     }
 
     /**
@@ -212,15 +285,14 @@ public final class RaftServer implements AutoCloseable {
      * Transfers the leadership of the groups, see {@link #drain}. Then closes all groups, fails their pending requests, ends the
      * threads and unlocks the data folder. Idempotent. An interrupt has no effect.
      *
-     * <p>Waits until that is done, for one minute at most. On an event loop of any server and inside a callback, such as a
-     * completion, it returns at once, and the server closes after the callback. In a task of your own on the executor of a state
-     * machine, it returns when the server needs that executor. In these cases, call it again on another thread to wait.
+     * <p>Waits until that is done, for one minute at most. On an event loop of any server, inside a callback, and on the
+     * thread of the executor of a state machine, it returns at once, and the server closes afterwards. Call it again on another thread
+     * to wait.
      */
     @Override
     public void close() throws IOException {
         closer.begin();
-        boolean isOnAnyLoop = isOnLoop() || OPEN.stream().anyMatch(RaftServer::isOnLoop);
-        if (!isOnAnyLoop && !WorkerThread.isCurrent() && !MachineRunner.isInsideCall()) {
+        if (!isOwnThread() && OPEN.stream().noneMatch(RaftServer::isOwnThread)) {
             closer.await(node::waitsForCaller);
         }
     }
@@ -231,9 +303,17 @@ public final class RaftServer implements AutoCloseable {
                 drain(node.options().raft().electionMaxMs);
             }
         } finally {
-            OPEN.remove(this);
-            resources.close();
+            try {
+                resources.close();
+            } finally {
+                OPEN.remove(this);
+            }
         }
+    }
+
+    /** Returns whether the server may need the calling thread. */
+    private boolean isOwnThread() {
+        return isOnLoop() || WorkerThread.isCurrent() || MachineRunner.isInsideCall() || node.isMachineThread();
     }
 
     private boolean isOnLoop() {

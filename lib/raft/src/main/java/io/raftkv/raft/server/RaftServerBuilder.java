@@ -117,8 +117,8 @@ public final class RaftServerBuilder {
      * #peerKey} and the addresses given to {@link #peer} have no effect.
      *
      * <pre>{@code
-     * NettyTransport transport = new NettyTransport(clusterId, id, nettyLoops, addresses::get, 1200);
-     * RaftServer.builder().transport(transport, NettyLoop.all(nettyLoops))...start();
+     * NettyTransport transport = new NettyTransport("counters", 1, nettyLoops, addresses::get, 1200);
+     * builder.clusterId("counters").serverId(1).transport(transport, NettyLoop.all(nettyLoops));
      * }</pre>
      *
      * @param transport closed with the server, or when the start fails

@@ -26,12 +26,10 @@ import org.jspecify.annotations.Nullable;
  * server before it knows its cluster opens the folder first:
  *
  * <pre>{@code
- * ServerFolder folder = ServerFolder.open(Path.of("data"), "inventory server");
- * String cluster = register(folder.serverId());
- * RaftServer server = RaftServer.builder().dataFolder(folder).clusterId(cluster)...start();
- * ...
- * server.close();
- * folder.close();
+ * try (ServerFolder folder = ServerFolder.open(path, "inventory server");
+ *         RaftServer server = RaftServer.builder().dataFolder(folder).clusterId(register(folder.serverId())).start()) {
+ *     serve(server);
+ * }
  * }</pre>
  *
  * <p>Threads: one at a time; {@link #serverId} and {@link #disk} any.

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>{@code
  * RaftSession.open(link, loop, SessionOptions.DEFAULT, "worker 7")
  *         .thenCompose(session -> session.run(command))
- *         .thenAccept(result -> ...);
+ *         .thenAccept(results::add);
  * }</pre>
  *
  * <p>Up to {@link SessionOptions#window} commands run concurrently. The group may execute them in any order. A command
@@ -88,19 +88,7 @@ public final class RaftSession {
 
     /** Like {@link #run(Bytes, Completion)}. The stage fails with a {@link RaftException}. */
     public CompletionStage<@Nullable Object> run(Bytes command) {
-        CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
-        run(command, new Completion() {
-            @Override
-            public void succeeded(@Nullable Object value) {
-                result.complete(value);
-            }
-
-            @Override
-            public void failed(RaftException failure) {
-                result.completeExceptionally(failure);
-            }
-        });
-        return result;
+        return Completion.stage(completion -> run(command, completion));
     }
 
     /**
@@ -280,7 +268,9 @@ public final class RaftSession {
                     gaveUp(mayBeDone() ? unknown(EXPIRED_BEFORE_RETRY) : expired);
                     end(expired);
                 }
-                case RESULT_DROPPED -> gaveUp(unknown("the command was executed once, but its result was dropped"));
+                case RESULT_DROPPED ->
+                    gaveUp(unknown("the command was executed once, but its result was dropped"
+                            + (reply.result() == null ? "" : ": " + reply.result())));
                 default ->
                     // A correct client never receives such a reply, so the outcome is unknown.
                     gaveUp(unknown("unexpected reply " + reply.status()));

@@ -5,11 +5,15 @@ import io.raftkv.raft.DurableState;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.ResultCodec;
 import io.raftkv.raft.StateMachine;
+import io.raftkv.raft.UnsupportedFormat;
+import io.raftkv.raft.replica.UserCode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.PushbackInputStream;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -17,14 +21,14 @@ import org.jspecify.annotations.Nullable;
  * Wraps a state machine and executes the commands of sessions exactly once (Raft §6.3).
  *
  * <pre>{@code
- * SessionMachine machine = new SessionMachine(new Counter(), ResultCodec.BYTES);
+ * SessionMachine machine = new SessionMachine(new Tickets(), ResultCodec.BYTES); // Tickets returns Bytes
  * RaftGroup group = server.openGroup(1, machine);
  * SessionExpiry.start(group, machine, SessionExpiry.DEFAULT_TTL_MS);
  * }</pre>
  *
  * <p>The commands are those of {@link SessionCommand}, the results are {@link SessionReply}. A plain command is passed
- * to the wrapped state machine, and its result is returned unchanged. Malformed commands are refused with the same
- * result on all replicas.
+ * to the wrapped state machine, and its result is returned unchanged. The leader refuses other commands. A replica stops if
+ * its log has only such commands; to add sessions to a group that exists, see {@link #addedTo}.
  *
  * <p>A session keeps the results of its commands until the client acknowledges them, within {@link SessionLimits}. If
  * all sessions together need too much memory, large results of idle sessions are dropped; a repeated command then
@@ -39,14 +43,39 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: see {@link StateMachine}.
  */
 public final class SessionMachine implements StateMachine {
+    /** The feature that begins the sessions of a machine from {@link #addedTo}. */
+    public static final String FEATURE = "sessions";
+
     private final StateMachine inner;
     private final ResultCodec results;
     private final @Nullable DurableState durable;
+    private final boolean isAdded;
+    /** False while added sessions are not enabled. */
+    private volatile boolean hasSessions;
+
     private SessionTable table;
     /** Log time of the last applied command. Used only by {@link SessionExpiry}; not part of the state. */
     private long lastTimeMs;
 
+    /** @param results must accept each result of {@code inner}. Otherwise the call fails after its command was executed */
     public SessionMachine(StateMachine inner, ResultCodec results) {
+        this(inner, results, false);
+    }
+
+    /**
+     * Wraps the state machine of a group that runs without sessions. Restart one replica after the other with this wrapper, and keep
+     * it for good. Then pass {@link #FEATURE} to {@link io.raftkv.raft.RaftGroup#enable}. Until then, the replica equals one without
+     * the wrapper.
+     *
+     * <p>Bare commands keep working. They must not begin with the byte 1, as those of {@link SessionCommand} do.
+     */
+    public static SessionMachine addedTo(StateMachine inner, ResultCodec results) {
+        return new SessionMachine(inner, results, true);
+    }
+
+    private SessionMachine(StateMachine inner, ResultCodec results, boolean isAdded) {
+        this.isAdded = isAdded;
+        this.hasSessions = !isAdded;
         this.inner = inner;
         this.results = results;
         DurableState state = inner.durableState();
@@ -118,7 +147,9 @@ public final class SessionMachine implements StateMachine {
         public Map<Bytes, Bytes> records() throws IOException {
             Map<Bytes, Bytes> records = new HashMap<>(state.records());
             SessionTable stored = SessionRecords.take(records);
-            if (stored != null) {
+            if (stored == null && !records.isEmpty() && !isAdded) {
+                throw new UnsupportedFormat("the state on disk does not contain sessions; " + SessionSnapshot.REMEDY);
+            } else if (stored != null) {
                 stored.noteChanges();
                 stored.takeChanges();
                 table = stored;
@@ -130,7 +161,9 @@ public final class SessionMachine implements StateMachine {
         @Override
         public void commit(Map<Bytes, Bytes> changed) throws IOException {
             Map<Bytes, Bytes> records = new HashMap<>(changed);
-            SessionRecords.putChanges(table, records);
+            if (hasSessions) {
+                SessionRecords.putChanges(table, records);
+            }
             state.commit(records);
         }
 
@@ -148,17 +181,29 @@ public final class SessionMachine implements StateMachine {
     /** Supports {@linkplain io.raftkv.raft.RaftGroup#forward forwarding}, also of plain commands. */
     @Override
     public ResultCodec resultCodec() {
-        return new SessionReplyCodec(results);
+        SessionReplyCodec replies = new SessionReplyCodec(results);
+        return isAdded ? new MixedReplyCodec(results, replies) : replies;
+    }
+
+    @Override
+    public boolean supports(String feature) {
+        return feature.equals(FEATURE) ? isAdded : inner.supports(feature);
+    }
+
+    @Override
+    public void featuresChanged(Set<String> enabled) {
+        hasSessions = !isAdded || enabled.contains(FEATURE);
+        inner.featuresChanged(enabled);
     }
 
     @Override
     public boolean canApply(Bytes command) {
         int kind = SessionCommand.kindOf(command);
         return switch (kind) {
-            case SessionCommand.MALFORMED -> false;
+            case SessionCommand.MALFORMED -> isAdded && inner.canApply(command);
             case SessionCommand.PLAIN, SessionCommand.COMMAND, SessionCommand.OPENING ->
-                inner.canApply(SessionCommand.payload(kind, command));
-            default -> true;
+                hasSessions && inner.canApply(SessionCommand.payload(kind, command));
+            default -> hasSessions;
         };
     }
 
@@ -167,6 +212,10 @@ public final class SessionMachine implements StateMachine {
         long timeMs = entry.logTimeMs();
         lastTimeMs = timeMs;
         int kind = SessionCommand.kindOf(command);
+        if (!hasSessions && kind != SessionCommand.MALFORMED) {
+            throw new IllegalStateException("the command has the form of a SessionCommand, but the sessions of"
+                    + " SessionMachine.addedTo are not enabled; open the group with its former state machine");
+        }
         return switch (kind) {
             case SessionCommand.PLAIN -> inner.apply(entry, SessionCommand.payload(kind, command));
             case SessionCommand.REGISTER -> register(entry.index(), timeMs, command);
@@ -174,7 +223,7 @@ public final class SessionMachine implements StateMachine {
             case SessionCommand.CLOSE -> close(command);
             case SessionCommand.ACKNOWLEDGE -> acknowledge(timeMs, command);
             case SessionCommand.EXPIRE -> expire(timeMs, command);
-            case SessionCommand.MALFORMED -> SessionReply.MALFORMED;
+            case SessionCommand.MALFORMED -> isAdded ? inner.apply(entry, command) : SessionReply.MALFORMED;
             default -> throw new IllegalStateException("unknown command kind " + kind);
         };
     }
@@ -215,17 +264,39 @@ public final class SessionMachine implements StateMachine {
             return SessionReply.RESULT_DROPPED;
         }
         if (known != null) {
-            return new SessionReply(SessionReply.Status.REPEATED, 0, decode(known));
+            return repeated(known);
         }
         SessionReply refusal = refusal(session, sequence);
         if (refusal != null) {
             return refusal;
         }
         Object result = inner.apply(entry, SessionCommand.payload(SessionCommand.COMMAND, command));
-        if (result == null || results.isKept(result)) {
-            table.store(session, sequence, encode(result));
+        Bytes kept;
+        try {
+            kept = UserCode.get(() -> result == null || results.isKept(result) ? encode(result) : null);
+        } catch (UserCode.Threw e) {
+            // The command has changed the state on all replicas, so only its caller must fail.
+            SessionReply failure = codecFailed("encode", e);
+            table.store(session, sequence, SessionRecord.DROPPED_RESULT);
+            return failure;
+        }
+        if (kept != null) {
+            table.store(session, sequence, kept);
         }
         return new SessionReply(SessionReply.Status.EXECUTED, 0, result);
+    }
+
+    private SessionReply repeated(Bytes known) {
+        try {
+            return UserCode.get(() -> new SessionReply(SessionReply.Status.REPEATED, 0, decode(known)));
+        } catch (UserCode.Threw e) {
+            return codecFailed("decode", e);
+        }
+    }
+
+    private static SessionReply codecFailed(String method, UserCode.Threw e) {
+        return new SessionReply(
+                SessionReply.Status.RESULT_DROPPED, 0, "the codec could not " + method + " it: " + e.unlessFatal());
     }
 
     private @Nullable SessionReply refusal(SessionRecord session, long sequence) {
@@ -283,7 +354,7 @@ public final class SessionMachine implements StateMachine {
     public FrozenState freeze() {
         // First, because the table would stay frozen after an exception.
         FrozenState state = inner.freeze();
-        return new Frozen(table, new SessionSnapshot(table), state);
+        return hasSessions ? new Frozen(table, new SessionSnapshot(table), state) : state;
     }
 
     private record Frozen(SessionTable table, SessionSnapshot sessions, FrozenState state) implements FrozenState {
@@ -307,10 +378,16 @@ public final class SessionMachine implements StateMachine {
     }
 
     @Override
-    public Runnable load(InputStream in) throws IOException {
-        SessionTable loaded = SessionSnapshot.read(in);
+    public Runnable load(InputStream source) throws IOException {
+        PushbackInputStream in = new PushbackInputStream(source, SessionSnapshot.HEADER_BYTES);
+        boolean withSessions = !isAdded || SessionSnapshot.begins(in);
+        SessionTable loaded = withSessions ? SessionSnapshot.read(in) : new SessionTable(SessionLimits.DEFAULT, 0);
         Runnable swap = inner.load(in);
         return () -> {
+            if (withSessions != hasSessions) {
+                throw new IllegalStateException("the group has had sessions from its beginning; use the constructor of"
+                        + " SessionMachine, not addedTo");
+            }
             table = noted(loaded);
             lastTimeMs = loaded.newestTimeMs();
             swap.run();

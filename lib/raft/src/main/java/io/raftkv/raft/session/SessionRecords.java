@@ -27,7 +27,7 @@ final class SessionRecords {
     private SessionRecords() {}
 
     private static boolean isOwn(Bytes key) {
-        return key.length() >= TABLE.length() && key.slice(0, TABLE.length()).equals(TABLE);
+        return key.startsWith(TABLE);
     }
 
     private static Bytes key(long id) {

@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param session id of the new session for {@link Status#REGISTERED}, otherwise 0
  * @param result result of the command for {@link Status#EXECUTED} and {@link Status#REPEATED}; number of expired
- *     sessions (an Integer) for {@link Status#SESSIONS_EXPIRED}; otherwise null
+ *     sessions (an Integer) for {@link Status#SESSIONS_EXPIRED}; the mistake of the codec (a String) or null for {@link
+ *     Status#RESULT_DROPPED}; otherwise null
  */
 public record SessionReply(
         Status status, long session, @Nullable Object result) {
@@ -19,7 +20,7 @@ public record SessionReply(
         EXECUTED,
         /** The command was executed earlier. The reply contains its first result. */
         REPEATED,
-        /** Not executed now. The command was executed earlier, but its result was dropped. */
+        /** The command was executed once. Its result was dropped for lack of memory, or because the codec has failed. */
         RESULT_DROPPED,
         /** The acknowledged results were removed. */
         ACKNOWLEDGED,

@@ -39,10 +39,14 @@ final class SessionReplyCodec implements ResultCodec {
                 .putLong(isCount && reply.result() instanceof Integer count ? count : reply.session())
                 .put((byte) (inner == null ? 0 : 1))
                 .array();
-        return joined(header, inner == null ? Bytes.EMPTY : results.encode(inner));
+        if (inner == null) {
+            return Bytes.wrap(header);
+        }
+        return joined(
+                header, reply.status() == Status.RESULT_DROPPED ? Bytes.utf8(inner.toString()) : results.encode(inner));
     }
 
-    private static Bytes joined(byte[] header, Bytes body) {
+    static Bytes joined(byte[] header, Bytes body) {
         ByteBuffer out = ByteBuffer.allocate(header.length + body.length()).put(header);
         body.putTo(out);
         return Bytes.wrap(out.array());
@@ -62,8 +66,11 @@ final class SessionReplyCodec implements ResultCodec {
         if (status == Status.SESSIONS_EXPIRED) {
             return new SessionReply(status, 0, (int) number);
         }
-        boolean hasResult = bytes.byteAt(REPLY_BYTES - 1) != 0;
+        if (bytes.byteAt(REPLY_BYTES - 1) == 0) {
+            return new SessionReply(status, number, null);
+        }
+        Bytes result = bytes.slice(REPLY_BYTES, bytes.length());
         return new SessionReply(
-                status, number, hasResult ? results.decode(bytes.slice(REPLY_BYTES, bytes.length())) : null);
+                status, number, status == Status.RESULT_DROPPED ? result.toUtf8() : results.decode(result));
     }
 }

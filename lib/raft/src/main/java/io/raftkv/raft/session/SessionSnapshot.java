@@ -1,11 +1,14 @@
 package io.raftkv.raft.session;
 
 import io.raftkv.raft.Bytes;
+import io.raftkv.raft.UnsupportedFormat;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.PushbackInputStream;
+import java.nio.ByteBuffer;
 
 /**
  * The sessions of a group at one log index, and their form in a snapshot. The state of the wrapped state machine
@@ -21,6 +24,10 @@ import java.io.OutputStream;
  * <p>Threads: one at a time.
  */
 final class SessionSnapshot {
+    static final int HEADER_BYTES = 8;
+    static final String REMEDY =
+            "open the group with its former state machine, or wrap that with SessionMachine.addedTo";
+
     private static final int MAGIC = 0x524b5353;
     private static final int VERSION = 1;
     private static final int NULL_LENGTH = -1;
@@ -90,16 +97,22 @@ final class SessionSnapshot {
         }
     }
 
+    /** Returns whether {@code in} begins with sessions, and consumes nothing. It must be able to take back {@link #HEADER_BYTES}. */
+    static boolean begins(PushbackInputStream in) throws IOException {
+        byte[] head = in.readNBytes(HEADER_BYTES);
+        in.unread(head);
+        return isHeader(head);
+    }
+
+    private static boolean isHeader(byte[] head) {
+        return head.length == HEADER_BYTES && ByteBuffer.wrap(head).getLong() == ((long) MAGIC << 32 | VERSION << 16);
+    }
+
     /** Reads the sessions. The next byte of {@code source} is then the first one of the wrapped state machine. */
     static SessionTable read(InputStream source) throws IOException {
         DataInputStream in = new DataInputStream(source);
-        int magic = in.readInt();
-        int version = in.readUnsignedShort();
-        int zero = in.readUnsignedShort();
-        if (magic != MAGIC || version != VERSION || zero != 0) {
-            throw new IOException("the snapshot does not contain sessions of version " + VERSION + ": it begins with "
-                    + Integer.toHexString(magic) + ", version " + version
-                    + "; a group cannot switch between a state machine with sessions and one without");
+        if (!isHeader(in.readNBytes(HEADER_BYTES))) {
+            throw new UnsupportedFormat("the snapshot does not contain sessions of version " + VERSION + "; " + REMEDY);
         }
         long lastId = in.readLong();
         SessionTable table = new SessionTable(limits(in), lastId);

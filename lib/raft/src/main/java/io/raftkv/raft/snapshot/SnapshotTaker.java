@@ -155,11 +155,11 @@ public final class SnapshotTaker {
     }
 
     /**
-     * Requests a snapshot that contains the state, for a follower.
+     * Requests a snapshot that contains the state, for a follower or an export.
      *
      * @param receiver gets null if no snapshot can be taken now
      */
-    void requestState(Consumer<@Nullable StoredSnapshot> receiver) {
+    public void requestState(Consumer<@Nullable StoredSnapshot> receiver) {
         StoredSnapshot newest = node.store().newestOfOpen(replica.groupId());
         if (!isTaking && newest != null && newest.hasState() && newest.meta().index() >= core.firstIndex() - 1) {
             receiver.accept(newest);

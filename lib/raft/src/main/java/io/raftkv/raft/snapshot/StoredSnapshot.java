@@ -83,6 +83,11 @@ public final class StoredSnapshot {
         }
     }
 
+    /** Opens the whole file for an export. The stream stays valid if the file is deleted. */
+    public InputStream openFile() throws IOException {
+        return new FileStream(disk.open(path));
+    }
+
     /** Returns up to {@code max} bytes of the file from {@code offset} on. Empty at the end of the file. */
     public Bytes readChunk(long offset, int max) throws IOException {
         Objects.checkFromToIndex(offset, totalBytes, totalBytes);
@@ -155,6 +160,35 @@ public final class StoredSnapshot {
             if (failure != null) {
                 throw new IOException("a part of the snapshot could not be read", failure);
             }
+        }
+    }
+
+    /** Reads a file from its beginning, and closes it. */
+    private static final class FileStream extends InputStream {
+        private final DiskFile file;
+        private long position;
+
+        FileStream(DiskFile file) {
+            this.file = file;
+        }
+
+        @Override
+        public int read() throws IOException {
+            byte[] one = new byte[1];
+            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
+            Objects.checkFromIndexSize(offset, length, target.length);
+            int read = file.read(ByteBuffer.wrap(target, offset, length), position);
+            position += read;
+            return read == 0 && length > 0 ? -1 : read;
+        }
+
+        @Override
+        public void close() throws IOException {
+            file.close();
         }
     }
 }

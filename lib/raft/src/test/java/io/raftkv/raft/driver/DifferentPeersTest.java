@@ -33,6 +33,26 @@ class DifferentPeersTest {
         return node;
     }
 
+    /** They would stop the other group. */
+    private void loseTheRepliesOfServerOne() {
+        nodes.link = (from, to, lane) -> from != 1;
+    }
+
+    @Test
+    void aGroupStopsWhenItMeetsAVoterThatLeadsAnotherOne() throws IOException {
+        Node alone = start(1, new SimDisk(1), new Text(), 1);
+        nodes.append(List.of(alone), GROUP, "old");
+        nodes.link = (from, to, lane) -> from != 1 && to != 1;
+        List<Node> both =
+                List.of(start(2, new SimDisk(2), new Text(), 1, 2, 3), start(3, new SimDisk(3), new Text(), 1, 2, 3));
+        nodes.append(both, GROUP, "new");
+
+        nodes.link = (from, to, lane) -> true;
+        nodes.until("both stop", () -> both.stream()
+                .allMatch(node -> node.group(GROUP).status().failure() != null));
+        nodes.append(List.of(alone), GROUP, "!");
+    }
+
     /** Otherwise two leaders would accept writes, and most readers would miss the old data. */
     @Test
     void aServerThatWasUsedAloneRefusesTheGroupOfALongerPeerList() throws IOException {
@@ -49,11 +69,14 @@ class DifferentPeersTest {
         nodes.until("server 1 goes on alone", () -> one.leads(GROUP));
         nodes.advance(30_000);
 
-        assertThat(two.leads(GROUP) || three.leads(GROUP)).isFalse();
+        assertThat(List.of(two, three))
+                .allSatisfy(node -> assertThat(node.group(GROUP).status().failure())
+                        .asString()
+                        .contains("voter 1.1 belongs to another group", "joinGroup"));
         nodes.append(List.of(one), GROUP, " and new");
         assertThat(again.text).hasToString("old and new");
         assertThat(reports).anySatisfy(report -> assertThat(report)
-                .contains("replica 1.1 belongs to another group with the same id 1", "joinGroup and ask the leader"));
+                .contains("replica 2.1 belongs to another group with the same id 1", "joinGroup and ask the leader"));
         assertThat(reports).as("reports in half a minute").hasSizeLessThan(20);
         assertThat(nodes.failures).isEmpty();
     }
@@ -111,6 +134,7 @@ class DifferentPeersTest {
                 List.of(start(2, new SimDisk(2), new Text(), 1, 2, 3), start(3, new SimDisk(3), new Text(), 1, 2, 3));
         nodes.append(both, GROUP, "new");
 
+        loseTheRepliesOfServerOne();
         Node one = start(1, alone.disk, new Text(), 1, 2, 3);
         nodes.until("server 1 goes on alone", () -> one.leads(GROUP));
         List<Long> reported = new ArrayList<>();
@@ -158,6 +182,7 @@ class DifferentPeersTest {
         nodes.append(both, GROUP, "new");
 
         Text text = new Text();
+        loseTheRepliesOfServerOne();
         Node one = start(1, alone.disk, text, 1, 2, 3);
         nodes.until("server 1 goes on alone", () -> one.leads(GROUP));
         for (int i = 0; i < 20; i++) {

@@ -36,7 +36,7 @@ final class CarelessHost {
     /** Long enough for the other threads to end their work. */
     private static final long STEP_OF_CLOSING_NANOS = SimWorld.millis(200);
 
-    private static final RaftOptions OPTIONS = new RaftOptions().with(o -> {
+    static final RaftOptions OPTIONS = new RaftOptions().with(o -> {
         o.segmentBytes = 32 << 10;
         o.stagingBytes = 4 << 10;
         o.preallocateBytes = 0;

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -21,25 +22,41 @@ import org.junit.jupiter.api.Test;
 class CarelessHostSimulationTest {
     private static final int SEEDS = 50;
 
-    @Test
-    void replicasStayEqualOrStopAndEveryCallEnds() throws IOException {
+    private interface Run {
+        Map<String, Integer> in(SimWorld world) throws IOException;
+    }
+
+    /** Returns how often each event occurred in all runs. Skips the rest of the test after a chosen seed. */
+    private static Map<String, Integer> simulate(Run run) throws IOException {
         Logging.silence();
         Long chosen = Long.getLong("sim.seed");
         if (chosen != null) {
-            new CarelessRun(new SimWorld(chosen, System.out)).run();
-            return;
+            run.in(new SimWorld(chosen, System.out));
+            Assumptions.abort("one seed does not reach all events");
         }
         Map<String, Integer> counts = new TreeMap<>();
         for (long seed = 1; seed <= Integer.getInteger("sim.seeds", SEEDS); seed++) {
             try {
-                new CarelessRun(new SimWorld(seed, null))
-                        .run()
-                        .forEach((event, count) -> counts.merge(event, count, Integer::sum));
+                run.in(new SimWorld(seed, null)).forEach((event, count) -> counts.merge(event, count, Integer::sum));
             } catch (Throwable found) {
                 throw new SimFailure("repeat it with -Dsim.seed=" + seed + ": " + found, found);
             }
         }
         System.out.println("careless hosts: " + counts);
+        return counts;
+    }
+
+    @Test
+    void changedWrappersCodecsAndPeersStopReplicasBeforeTheyDiffer() throws IOException {
+        assertThat(simulate(world -> new ChangingRun(world).run()).keySet())
+                .containsAll(ChangingRun.CAUSES)
+                .contains("recovered", "enabled sessions", "enabled codec 2");
+    }
+
+    @Test
+    void replicasStayEqualOrStopAndEveryCallEnds() throws IOException {
+        Map<String, Integer> counts = simulate(world -> new CarelessRun(world).run());
+
         assertThat(counts).containsKeys("replica stopped", "close inside a callback");
         assertThat(List.of(
                         "apply",
