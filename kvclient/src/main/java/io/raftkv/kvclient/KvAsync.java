@@ -1,5 +1,6 @@
 package io.raftkv.kvclient;
 
+import io.raftkv.client.Completions;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;

@@ -1,6 +1,7 @@
 package io.raftkv.kvclient;
 
 import io.raftkv.callback.ClientConfig;
+import io.raftkv.client.Completions;
 import io.raftkv.config.Internal;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
@@ -51,8 +52,9 @@ public final class KvClient implements AutoCloseable {
 
     private KvClient(KvDispatcher dispatcher) {
         this.dispatcher = dispatcher;
-        this.completions =
-                new Completions(Math.max(MIN_CALLBACKS, dispatcher.config().maxInFlight()));
+        this.completions = new Completions(
+                "raftkv-kvclient-callback",
+                Math.max(MIN_CALLBACKS, dispatcher.config().maxInFlight()));
         this.async = new KvAsync(dispatcher, completions);
         this.waiting = new KvAsync(dispatcher, null);
     }

@@ -1,4 +1,4 @@
-package io.raftkv.kvclient;
+package io.raftkv.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 class CompletionsTest {
     private final long inAnHour = System.nanoTime() + TimeUnit.HOURS.toNanos(1);
-    private final Completions completions = new Completions(2);
+    private final Completions completions = new Completions("callback", 2);
     private final CompletableFuture<Void> last = new CompletableFuture<>();
 
     @AfterEach

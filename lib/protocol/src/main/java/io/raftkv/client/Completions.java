@@ -1,6 +1,7 @@
-package io.raftkv.kvclient;
+package io.raftkv.client;
 
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.raftkv.config.Internal;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.SynchronousQueue;
@@ -20,20 +21,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: any. The watcher uses neither the event loop, which ends at {@code close}, nor the timer of {@code CompletableFuture}, which
  * runs callbacks of the program.
  */
-final class Completions {
+@Internal
+public final class Completions {
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
     /** The watcher counts checks and not time, so that a pause of the whole process does not break the order. */
     private static final int LATE_CHECKS = 4;
 
     private record Completion(Runnable task, long deadlineNanos) {}
 
-    private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
-            0,
-            Integer.MAX_VALUE,
-            10,
-            TimeUnit.SECONDS,
-            new SynchronousQueue<>(),
-            new DefaultThreadFactory("raftkv-kvclient-callback", true));
+    private final ThreadPoolExecutor threads;
     private final int maxRunning;
     /** Tasks that have begun and not returned. Each has a thread. */
     private final AtomicInteger running = new AtomicInteger();
@@ -45,12 +41,19 @@ final class Completions {
     private boolean isClosed;
 
     /** @param maxRunning see {@link #isFull} */
-    Completions(int maxRunning) {
+    public Completions(String threadName, int maxRunning) {
+        this.threads = new ThreadPoolExecutor(
+                0,
+                Integer.MAX_VALUE,
+                10,
+                TimeUnit.SECONDS,
+                new SynchronousQueue<>(),
+                new DefaultThreadFactory(threadName, true));
         this.maxRunning = maxRunning;
     }
 
     /** Returns whether more than {@code maxRunning} callbacks have not returned. New calls must be refused then, which bounds the threads. */
-    boolean isFull() {
+    public boolean isFull() {
         return running.get() > maxRunning;
     }
 
@@ -59,7 +62,7 @@ final class Completions {
      *
      * @param deadlineNanos of the call, by {@link System#nanoTime}
      */
-    synchronized void add(Runnable task, long deadlineNanos) {
+    public synchronized void add(Runnable task, long deadlineNanos) {
         if (current == null) {
             Queue<Completion> queue = new ArrayDeque<>();
             threads.execute(() -> runInOrder(queue));
@@ -73,7 +76,7 @@ final class Completions {
     }
 
     /** Lets the waiting futures complete without regard to their deadlines, and lets idle threads end. */
-    synchronized void close() {
+    public synchronized void close() {
         isClosed = true;
         threads.setKeepAliveTime(1, TimeUnit.MILLISECONDS);
     }
