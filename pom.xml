@@ -20,6 +20,7 @@
     <module>lib/resp</module>
     <module>lib/raft</module>
     <module>lib/protocol</module>
+    <module>lib/service</module>
     <module>callback-api</module>
     <module>lib/lua</module>
     <module>lib/rdb</module>
@@ -82,6 +83,7 @@
       <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
       <dependency><groupId>io.raftkv</groupId><artifactId>protocol</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.raftkv</groupId><artifactId>raft-service</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftkv</groupId><artifactId>callback-api</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftkv</groupId><artifactId>coordinator</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftkv</groupId><artifactId>admin</artifactId><version>${project.version}</version></dependency>
@@ -332,7 +334,7 @@
           </executions>
         </plugin>
         <plugin>
-          <!-- ./mvnw -pl lib/raft,testing,spring-boot -am -DskipTests package javadoc:javadoc -->
+          <!-- ./mvnw -pl lib/service,testing,spring-boot -am -DskipTests package javadoc:javadoc -->
           <artifactId>maven-javadoc-plugin</artifactId>
           <version>3.11.3</version>
           <configuration>

@@ -1,0 +1,26 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.raftkv</groupId>
+    <artifactId>raftkv-parent</artifactId>
+    <version>0.4.0</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+  <artifactId>raft-service</artifactId>
+  <name>RaftKV :: raft-service</name>
+  <description>A replicated service with remote clients, on the Raft library</description>
+
+  <properties>
+    <raftkv.javaModule>io.raftkv.service</raftkv.javaModule>
+    <surefire.forks>2</surefire.forks>
+  </properties>
+
+  <dependencies>
+    <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId></dependency>
+    <dependency><groupId>io.raftkv</groupId><artifactId>protocol</artifactId></dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
+    <dependency><groupId>io.raftkv</groupId><artifactId>testkit</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
+  </dependencies>
+</project>

@@ -1,0 +1,114 @@
+package io.raftkv.service;
+
+import io.raftkv.config.HostPort;
+import io.raftkv.raft.ReplicaId;
+import io.raftkv.resp.RespValue;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The members that a service should have, and their addresses. The log decides each version, and the leader changes the Raft group to
+ * match it. Members and clients pass it on outside the log too, because they need the addresses to reach the log.
+ *
+ * @param serviceId random; chosen when the service is founded
+ * @param version 1 at the founding
+ * @param members also the removed ones: a member that leaves still needs messages, and its id never returns
+ */
+record Roster(long serviceId, long version, List<Member> members) {
+    enum Part {
+        VOTER,
+        READONLY,
+        REMOVED
+    }
+
+    /** @param id the server id in its data folder */
+    record Member(long id, HostPort address, Part part) {
+        Member {
+            if (id == 0 || address.port() == 0 || address.isWildcard()) {
+                throw new IllegalArgumentException("the other members cannot reach member " + id + " at " + address);
+            }
+        }
+
+        /** A server is a member only once. */
+        ReplicaId replica() {
+            return new ReplicaId(id, 1);
+        }
+    }
+
+    Roster {
+        members = List.copyOf(members);
+        if (members.stream().map(Member::id).distinct().count() < members.size()
+                || members.stream().noneMatch(member -> member.part() == Part.VOTER)) {
+            throw new IllegalArgumentException("a service needs a voter, and each member once");
+        }
+    }
+
+    @Nullable
+    Member find(long id) {
+        return members.stream().filter(member -> member.id() == id).findFirst().orElse(null);
+    }
+
+    /** Returns the members that are not removed. */
+    List<Member> active() {
+        return members.stream().filter(member -> member.part() != Part.REMOVED).toList();
+    }
+
+    Set<HostPort> addresses() {
+        return active().stream().map(Member::address).collect(Collectors.toCollection(LinkedHashSet::new));
+    }
+
+    SortedSet<ReplicaId> replicas(Part part) {
+        return members.stream()
+                .filter(member -> member.part() == part)
+                .map(Member::replica)
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Returns the next version, with a new or changed member at the end. */
+    Roster with(Member changed) {
+        List<Member> next = new ArrayList<>(members);
+        next.removeIf(member -> member.id() == changed.id());
+        next.add(changed);
+        return new Roster(serviceId, version + 1, next);
+    }
+
+    boolean isNewerThan(Roster other) {
+        return serviceId == other.serviceId && version > other.version;
+    }
+
+    RespValue toValue() {
+        List<RespValue> rows = members.stream()
+                .map(member -> RespValue.array(
+                        RespValue.integer(member.id()),
+                        RespValue.bulk(member.address().toString()),
+                        RespValue.bulk(member.part().name())))
+                .toList();
+        return RespValue.array(RespValue.integer(serviceId), RespValue.integer(version), RespValue.array(rows));
+    }
+
+    static Roster of(RespValue value) {
+        List<RespValue> columns = value.asRow(3);
+        return new Roster(
+                columns.get(0).asLong(), columns.get(1).asLong(), columns.get(2).asList(member -> {
+                    List<RespValue> row = member.asRow(3);
+                    return new Member(
+                            row.get(0).asLong(),
+                            HostPort.parse(row.get(1).asText()),
+                            Part.valueOf(row.get(2).asText()));
+                }));
+    }
+
+    byte[] toBytes() {
+        return toValue().toBytes();
+    }
+
+    static Roster ofBytes(byte[] bytes) {
+        return of(RespValue.ofBytes(bytes));
+    }
+}

@@ -1,0 +1,41 @@
+package io.raftkv.service;
+
+import io.raftkv.raft.EntryInfo;
+import io.raftkv.raft.StateMachine;
+import java.io.IOException;
+import java.io.InputStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of a service. {@link SmallServiceMachine} is the simpler choice for up to some megabytes.
+ *
+ * <p>Threads: one thread of the member calls all methods except {@link #load}, so the state needs no locks. A slow call delays the
+ * later ones, but causes no election.
+ *
+ * @param <C> commands
+ * @param <Q> queries
+ * @param <R> replies
+ */
+public interface ServiceMachine<C, Q, R> {
+    /**
+     * Changes the state. Each member executes the command, also again after a restart. So the effect and the reply may depend only on
+     * the arguments and the state: no clocks, no random numbers, no hash order, no calls to other services.
+     *
+     * <p>To refuse a command, return a reply that says so. An exception stops the member, because its state may be half changed.
+     */
+    @Nullable
+    R apply(EntryInfo entry, C command);
+
+    /** Reads the state, which contains each command that was acknowledged before. An exception fails only this query. */
+    @Nullable
+    R query(Q query);
+
+    /** See {@link StateMachine#freeze}. */
+    StateMachine.FrozenState freeze();
+
+    /** See {@link StateMachine#load}. */
+    Runnable load(InputStream in) throws IOException;
+
+    /** See {@link StateMachine#clear}. */
+    default void clear() {}
+}

@@ -1,0 +1,268 @@
+package io.raftkv.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.netty.channel.EventLoopGroup;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.raftkv.net.SocketIo;
+import io.raftkv.net.tls.CertificateBuilder;
+import io.raftkv.net.tls.IssuedCertificate;
+import io.raftkv.raft.transport.netty.NettyTransport;
+import io.raftkv.resp.RespClient;
+import io.raftkv.testkit.Patience;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Commands and queries, from careful and careless clients. */
+@Timeout(120)
+class CallsTest {
+    @TempDir
+    Path folder;
+
+    private Members members;
+
+    @BeforeEach
+    void prepare() {
+        members = new Members(folder);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        members.close();
+    }
+
+    @Test
+    void eachCommandIsExecutedOnceWhileLeadersStop() throws IOException {
+        var client = members.found(1, 2, 3);
+        List<CompletableFuture<String>> replies = new ArrayList<>();
+        for (int leader = 1; leader <= 3; leader++) {
+            client.admin().moveLeader(members.address(leader));
+            IntStream.range(0, 1500).forEach(i -> replies.add(client.submit("note " + replies.size())));
+            members.stop(leader);
+            members.start(leader);
+            await().until(() -> client.admin().status().stream()
+                    .allMatch(member -> member.problem().isEmpty()));
+            await().ignoreExceptions().untilAsserted(() -> IntStream.rangeClosed(1, 3)
+                    .forEach(i -> client.admin().moveLeader(members.address(i))));
+        }
+
+        assertThat(replies.stream().map(CompletableFuture::join).distinct()).hasSize(4500);
+        assertThat(client.query("count").join()).isEqualTo("4500");
+        await().until(() -> members.notes(1).notes.equals(members.notes(2).notes));
+    }
+
+    @Test
+    void mistakesOfCodecsAndQueriesFailOneCall() throws IOException {
+        var client = members.found(1);
+
+        assertThat(Members.failure(client.submit("unprintable")))
+                .hasMessageContaining("could not encode")
+                .returns(false, ServiceException::mayHaveHappened);
+        assertThat(Members.failure(client.submit("malformed")))
+                .hasMessageContaining("could not decode a command")
+                .returns(false, ServiceException::mayHaveHappened);
+        assertThat(Members.failure(client.query("malformed")))
+                .returns(ServiceException.REFUSED, ServiceException::code);
+        assertThat(Members.failure(client.query("reply never"))).hasMessageContaining("NumberFormatException");
+        assertThat(Members.failure(client.query("reply badly"))).hasMessageContaining("the codec of the replies");
+        assertThat(Members.failure(client.submit("reply badly")))
+                .hasMessageContainingAll("executed once", "the codec of the replies")
+                .returns(true, ServiceException::mayHaveHappened);
+
+        assertThat(client.submit("reply null").join()).isNull();
+        assertThat(client.query("all").join()).isEqualTo("reply badly,reply null");
+    }
+
+    @Test
+    void theLargestValuesPassAndLargerOnesAreRefused() throws IOException {
+        var client = members.found(1);
+
+        assertThat(client.submit("x".repeat(Wire.MAX_BYTES)).join()).isEqualTo("1");
+        assertThat(Members.failure(client.submit("x".repeat(Wire.MAX_BYTES + 1))))
+                .hasMessageContaining("above the limit");
+        assertThat(Members.failure(client.query("reply " + (Wire.MAX_BYTES + 1))))
+                .hasMessageContaining("above the limit");
+        List<CompletableFuture<Integer>> lengths = IntStream.range(0, 6)
+                .mapToObj(i -> client.submit("reply " + Wire.MAX_BYTES).thenApply(String::length))
+                .toList();
+        assertThat(lengths).allSatisfy(length -> assertThat(length.join()).isEqualTo(Wire.MAX_BYTES));
+        assertThat(client.query("count").join()).isEqualTo("7");
+    }
+
+    @Test
+    void badRequestsGetErrorsAndStopNothing() throws Exception {
+        var client = members.found(1);
+        List<String> names = List.of(
+                "open",
+                "submit",
+                "query",
+                "close",
+                "status",
+                "meet",
+                "found",
+                "add",
+                "lead",
+                "download",
+                "upload",
+                "?");
+        List<String> values =
+                List.of("", "0", "1", "-1", "9".repeat(30), "notes", "VOTER", "a:0", "*1\r\n:1\r\n", "malformed", "\0");
+        Random random = new Random(1);
+        EventLoopGroup loops = SocketIo.newLoops(1, new DefaultThreadFactory("test"));
+        try (RespClient raw = Patience.get(
+                RespClient.connect(loops, "127.0.0.1", members.service(1).port(), RespClient.Options.DEFAULT))) {
+            for (int i = 0; i < 3000; i++) {
+                String[] request = new String[1 + random.nextInt(6)];
+                Arrays.setAll(
+                        request,
+                        at -> at == 0
+                                ? names.get(random.nextInt(names.size()))
+                                : values.get(random.nextInt(values.size())));
+                assertThat(Patience.get(raw.send(request)).toString())
+                        .as("%s", List.of(request))
+                        .doesNotContain("internal error");
+            }
+            assertThat(Patience.get(raw.send("SUBMIT", "1", "1", "1", "1", "x".repeat(9 << 20)))
+                            .errorMessage())
+                    .startsWith("ERR");
+            assertThat(Patience.get(raw.send("SUBMIT", "7", "1", "1", "1", "x")).errorMessage())
+                    .endsWith("versions [1], not 7");
+        } finally {
+            loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+        }
+        for (byte first : new byte[] {'*', 0x16, NettyTransport.FIRST_BYTE}) {
+            try (Socket socket = new Socket("127.0.0.1", members.service(1).port())) {
+                socket.getOutputStream().write(first);
+                socket.getOutputStream().write("no frame\r\n".getBytes(StandardCharsets.UTF_8));
+                assertThat(socket.getInputStream().read()).as("an error").isNotNegative();
+            }
+        }
+        assertThat(client.submit("reply 2").join()).isEqualTo("xx");
+    }
+
+    @Test
+    void aClientOpensAnotherSessionAfterItsOwnHasEnded() throws Exception {
+        var client = members.found(1);
+        client.submit("a").join();
+        try (Socket socket = new Socket("127.0.0.1", members.service(1).port())) {
+            for (int session = 1; session < 20; session++) {
+                socket.getOutputStream().write(("CLOSE " + session + "\r\n").getBytes(StandardCharsets.UTF_8));
+                assertThat(socket.getInputStream().readNBytes(5)).asString().isEqualTo("+OK\r\n");
+            }
+        }
+        assertThat(client.submit("b").join()).isEqualTo("2");
+    }
+
+    @Test
+    void callbacksMayBlockAndClose() throws IOException {
+        var client = members.found(1);
+
+        assertThat(client.submit("a")
+                        .thenApply(reply -> client.submit("b").join())
+                        .join())
+                .isEqualTo("2");
+        client.submit("c").thenRun(client::close).join();
+        assertThat(Members.failure(client.submit("d"))).returns(ServiceException.CLOSED, ServiceException::code);
+    }
+
+    @Test
+    void aStateMachineMayCloseItsMember() throws Exception {
+        var client = members.found(1);
+        members.notes(1).onApply =
+                note -> assertThatCode(members.service(1)::close).doesNotThrowAnyException();
+
+        client.submit("a");
+        members.service(1).awaitEnd();
+        members.start(1);
+        assertThat(client.query("all").join()).isEqualTo("a");
+    }
+
+    @Test
+    void anExceptionOfACommandStopsTheMemberAndTellsItsProgram() throws IOException {
+        var client = members.found(1);
+        members.notes(1).onApply = note -> {
+            throw new ArithmeticException("as asked");
+        };
+
+        client.submit("a");
+        assertThatThrownBy(members.service(1)::awaitEnd).hasMessageContainingAll("has stopped", "as asked");
+        assertThat(client.admin().status()).singleElement().returns(MemberStatus.State.STOPPED, MemberStatus::state);
+    }
+
+    @Test
+    void theTimeOutNamesEachObstacle() throws IOException {
+        members.start(1);
+        members.start(2, new Codecs<>("other", 1, Codec.TEXT, Codec.TEXT, Codec.TEXT), builder -> builder);
+        var client = members.client(Members::impatient, 1, 2, 3);
+
+        await().untilAsserted(() -> assertThat(Members.failure(client.submit("a")))
+                .hasMessageContainingAll(
+                        "belongs to no service yet",
+                        "a member of other, not of notes",
+                        "refused the connection",
+                        "was not executed"));
+    }
+
+    @Test
+    void aPeerKeyKeepsOthersOut() throws IOException {
+        Path key = folder.resolve("peers.pem");
+        IssuedCertificate certificate = CertificateBuilder.named("members").selfSigned();
+        Files.writeString(key, certificate.pem());
+        members.start(1, Notes.CODECS, builder -> builder.peerKey(key));
+        members.start(2, Notes.CODECS, builder -> builder.peerKey(key));
+        var client = members.client(builder -> builder.peerKey(key), 1, 2);
+        var stranger = members.client(Members::impatient, 1);
+
+        client.admin().found();
+        assertThat(client.submit("a").join()).isEqualTo("1");
+        await().untilAsserted(
+                        () -> assertThat(Members.failure(stranger.submit("b"))).hasMessageContaining("only TLS"));
+    }
+
+    @Test
+    void aCodecChangesWhileTheServiceRuns() throws IOException {
+        Codec<String> reversed = Codec.of(
+                text -> Codec.TEXT.encode(new StringBuilder(text).reverse().toString()),
+                bytes -> new StringBuilder(Codec.TEXT.decode(bytes)).reverse().toString());
+        var second = new Codecs<>("notes", 2, reversed, reversed, reversed);
+        var old = members.found(1, 2, 3);
+        old.submit("first").join();
+        for (int member = 1; member <= 2; member++) {
+            members.stop(member);
+            members.start(member, second, builder -> builder.alsoAccept(Notes.CODECS));
+        }
+        await().ignoreExceptions().untilAsserted(() -> old.admin().moveLeader(members.address(1)));
+        var early = members.client(second, Members::impatient, 1);
+        await().untilAsserted(() -> assertThat(Members.failure(early.submit("early")))
+                .hasMessageContaining(members.address(3) + " has [1]"));
+
+        members.stop(3);
+        members.start(3, second, builder -> builder.alsoAccept(Notes.CODECS));
+        members.client(second, builder -> builder, 1).submit("second").join();
+        old.submit("third").join();
+        await().until(() -> members.notes(3).notes.equals(List.of("first", "second", "third")));
+
+        members.stop(3);
+        members.start(3);
+        assertThatThrownBy(members.service(3)::awaitEnd).hasMessageContaining("\"codecs notes 2\"");
+        assertThat(members.notes(3).notes).containsExactly("first");
+    }
+}
