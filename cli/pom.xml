@@ -24,6 +24,7 @@
     <dependency><groupId>io.raftkv</groupId><artifactId>coordinator</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>kvclient</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>overview</artifactId></dependency>
+    <dependency><groupId>io.raftkv</groupId><artifactId>raft-service</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.jline</groupId><artifactId>jline</artifactId></dependency>
     <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId></dependency>

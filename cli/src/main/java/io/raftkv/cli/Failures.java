@@ -3,6 +3,7 @@ package io.raftkv.cli;
 import io.raftkv.callback.CoordinatorException;
 import io.raftkv.config.ConfigException;
 import io.raftkv.kvclient.KvException;
+import io.raftkv.service.ServiceException;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
@@ -87,6 +88,7 @@ public final class Failures {
                     : "; --listen needs an address of this machine; --announce may be another address";
         }
         if (failure instanceof KvException
+                || failure instanceof ServiceException
                 || failure instanceof CoordinatorException
                 || failure instanceof IOException
                 || failure instanceof IllegalStateException && failure.getMessage() != null) {

@@ -15,6 +15,7 @@ import io.raftkv.cli.redis.CompareCommand;
 import io.raftkv.cli.redis.ImportCommand;
 import io.raftkv.cli.role.ElectCommand;
 import io.raftkv.cli.role.LockCommand;
+import io.raftkv.cli.service.ServiceCommand;
 import io.raftkv.cli.shell.ShellCommand;
 import io.raftkv.net.HostLookup;
 import java.io.BufferedOutputStream;
@@ -133,6 +134,7 @@ public final class Main {
                 .add("compare", () -> new CompareCommand(console))
                 .add("log", () -> new LogCommand(console))
                 .add("certs", () -> new CertsCommand(console))
+                .add("service", () -> new ServiceCommand(console))
                 .addMethod("version", this);
     }
 

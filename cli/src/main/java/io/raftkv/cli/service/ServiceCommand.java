@@ -1,0 +1,193 @@
+package io.raftkv.cli.service;
+
+import io.raftkv.cli.ClusterOptions;
+import io.raftkv.cli.Console;
+import io.raftkv.cli.ExitCode;
+import io.raftkv.cli.ProgressLine;
+import io.raftkv.cli.Table;
+import io.raftkv.overview.Severity;
+import io.raftkv.service.MemberStatus;
+import io.raftkv.service.ServiceAdmin;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code raftkv service}. */
+@Command(
+        name = "service",
+        synopsisSubcommandLabel = "COMMAND",
+        description = "Operate a program that is built on RaftService, the service of the Raft library.",
+        footer = {
+            "",
+            "Example: raftkv service found 10.0.0.1:7101,10.0.0.2:7101,10.0.0.3:7101",
+            "Example: raftkv service add 10.0.0.1:7101 10.0.0.4:7101"
+        })
+public final class ServiceCommand implements Callable<Integer> {
+    private static final String MEMBER = "The address of the member, as host:port.";
+
+    private final Console console;
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec spec;
+
+    public ServiceCommand(Console console) {
+        this.console = console;
+    }
+
+    /** The arguments of all commands. */
+    static final class Target {
+        @Parameters(
+                index = "0",
+                paramLabel = "ADDRESSES",
+                description = "Members of the service, as host:port,host:port.")
+        private String addresses = "";
+
+        @Option(
+                names = "--peer-key",
+                paramLabel = "FILE",
+                description = "The peer key of the members, if they use TLS.")
+        private @Nullable Path peerKey;
+
+        @Option(
+                names = "--timeout",
+                paramLabel = "TIME",
+                description = "How long to wait for a reply or a leader. Default: 10s.")
+        private String timeout = "10s";
+
+        @Option(
+                names = "--wait",
+                paramLabel = "TIME",
+                description = "How long to wait for a copy of the state. Default: 60m.")
+        private String wait = "60m";
+    }
+
+    private interface Work {
+        String run(ServiceAdmin admin) throws IOException;
+    }
+
+    @Override
+    public Integer call() {
+        spec.commandLine().usage(console.err());
+        return ExitCode.USAGE;
+    }
+
+    @Command(
+            description =
+                    "Found a service whose voters are ADDRESSES. All must run. Changes nothing if they have a service.")
+    int found(
+            @Mixin Target target,
+            @Option(names = "--from", paramLabel = "FILE", description = "Begin with the state in this export.")
+                    @Nullable
+                    Path snapshot)
+            throws IOException {
+        return run(target, admin -> {
+            if (snapshot != null) {
+                admin.found(snapshot);
+            }
+            return snapshot != null || admin.found()
+                    ? "founded the service"
+                    : "the service exists; nothing was changed";
+        });
+    }
+
+    @Command(description = "Show the members. The exit code is 1 if there is no leader.")
+    int status(@Mixin Target target) throws IOException {
+        try (ServiceAdmin admin = connect(target)) {
+            List<MemberStatus> members = admin.status();
+            Table table = new Table("ADDRESS", "ID", "STATE", "APPLIED", "CODECS", "PROBLEM").dispensable(1, 4);
+            for (MemberStatus member : members) {
+                boolean hasReplied = member.state() != MemberStatus.State.UNREACHABLE;
+                table.row(
+                        member.problem().isEmpty() ? Severity.OK : Severity.TROUBLE,
+                        member.address(),
+                        member.id().isEmpty() ? "-" : member.id(),
+                        member.state().name().toLowerCase(Locale.ROOT).replace('_', '-'),
+                        hasReplied ? member.appliedIndex() : "-",
+                        hasReplied ? member.codecVersion() : "-",
+                        member.problem().replaceAll("\\p{Cntrl}", " "));
+            }
+            table.lines(console).forEach(console.out()::println);
+            return members.stream().anyMatch(member -> member.state() == MemberStatus.State.LEADER)
+                    ? ExitCode.OK
+                    : ExitCode.FAILED;
+        }
+    }
+
+    @Command(
+            description =
+                    "Add a member that runs with an empty folder, or store the new address of one that has moved.")
+    int add(
+            @Mixin Target target,
+            @Parameters(index = "1", paramLabel = "MEMBER", description = MEMBER) String member,
+            @Option(names = "--read-only", description = "It serves queries, but never votes or leads.")
+                    boolean isReadOnly)
+            throws IOException {
+        return run(target, admin -> {
+            if (isReadOnly) {
+                admin.addReadOnly(member);
+            } else {
+                admin.add(member);
+            }
+            return member + (isReadOnly ? " is a read-only member" : " is a voter");
+        });
+    }
+
+    @Command(description = "Remove a member for good. It may be down.")
+    int remove(
+            @Mixin Target target, @Parameters(index = "1", paramLabel = "MEMBER", description = MEMBER) String member)
+            throws IOException {
+        return run(target, admin -> {
+            admin.remove(member);
+            return member + " is removed";
+        });
+    }
+
+    @Command(description = "Make a voter the leader.")
+    int lead(@Mixin Target target, @Parameters(index = "1", paramLabel = "MEMBER", description = MEMBER) String member)
+            throws IOException {
+        return run(target, admin -> {
+            admin.moveLeader(member);
+            return member + " leads";
+        });
+    }
+
+    @Command(description = "Write a snapshot with all acknowledged commands, for found --from.")
+    int export(
+            @Mixin Target target,
+            @Parameters(index = "1", paramLabel = "FILE", description = "Replaced if it exists.") Path file)
+            throws IOException {
+        return run(target, admin -> {
+            admin.export(file);
+            return "wrote " + Files.size(file) + " bytes to " + file;
+        });
+    }
+
+    private static ServiceAdmin connect(Target target) throws IOException {
+        Duration patience = ClusterOptions.duration("--wait", target.wait);
+        return ServiceAdmin.connect(
+                        target.addresses, target.peerKey, ClusterOptions.duration("--timeout", target.timeout))
+                .patience(patience);
+    }
+
+    private int run(Target target, Work work) throws IOException {
+        String result;
+        try (ServiceAdmin admin = connect(target);
+                ProgressLine progress = new ProgressLine(console)) {
+            result = work.run(admin.onProgress(progress::show));
+        }
+        console.out().println(result);
+        return ExitCode.OK;
+    }
+}
