@@ -10,7 +10,7 @@ public interface Cluster extends AutoCloseable {
     void start(Path folder, int groups) throws Exception;
 
     /**
-     * Proposes an entry at the leader of a group, without a client in between.
+     * Proposes an entry at the leader of a group. Only the classes named "Remote" have a client in between; they have one group.
      *
      * @param entry not changed by anybody
      */

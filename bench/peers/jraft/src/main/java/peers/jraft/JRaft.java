@@ -12,10 +12,13 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.Task;
 import com.alipay.sofa.jraft.option.NodeOptions;
 import com.alipay.sofa.jraft.rpc.RaftRpcServerFactory;
+import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.alipay.sofa.jraft.rpc.RpcServer;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import peers.Cluster;
 
 /**
@@ -24,8 +27,14 @@ import peers.Cluster;
  * are shared if there are many groups. There are no snapshots, as no folder for them is set.
  */
 public final class JRaft implements Cluster {
+    private final List<RpcProcessor<?>> processors = new ArrayList<>();
     private Node[][] nodes;
     private volatile Node[] leaders;
+
+    /** Adds a handler for requests of clients. Call it before {@link #start}. */
+    void serve(RpcProcessor<?> processor) {
+        processors.add(processor);
+    }
 
     @Override
     public void start(Path folder, int groups) throws Exception {
@@ -35,6 +44,7 @@ public final class JRaft implements Cluster {
             PeerId self = PeerId.parsePeer("127.0.0.1:" + (7401 + i));
             NodeManager.getInstance().addAddress(self.getEndpoint());
             RpcServer rpc = RaftRpcServerFactory.createRaftRpcServer(self.getEndpoint());
+            processors.forEach(rpc::registerProcessor);
             if (!rpc.init(null)) {
                 throw new IllegalStateException("no RPC server at " + self);
             }

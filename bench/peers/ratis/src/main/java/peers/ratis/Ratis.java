@@ -78,6 +78,10 @@ public final class Ratis implements Cluster {
         }
     }
 
+    RaftGroup firstGroup() {
+        return groups[0];
+    }
+
     private RaftServer server(int i, Path folder) throws IOException {
         RaftProperties properties = new RaftProperties();
         RaftConfigKeys.Rpc.setType(properties, SupportedRpcType.GRPC);
