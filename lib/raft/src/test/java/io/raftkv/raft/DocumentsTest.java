@@ -23,6 +23,8 @@ class DocumentsTest {
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
     private static final Pattern CLASS = Pattern.compile("`([A-Z][a-z]+[A-Z]\\w*)[^`]*`");
 
+    private static final Pattern SAMPLE = Pattern.compile("(?s)(?:```java|<pre>\\{@code)(.*?)(?:```|\\}</pre>)");
+
     private static List<Path> documents() throws IOException {
         List<Path> documents = new ArrayList<>();
         try (Stream<Path> inRoot = Files.list(ROOT);
@@ -34,6 +36,7 @@ class DocumentsTest {
                     .filter(file -> file.toString().endsWith(".md"))
                     .forEach(documents::add);
         }
+        documents.add(ROOT.resolve("examples/tickets/README.md"));
         documents.add(ROOT.resolve("lib/raft/src/test/README.md"));
         documents.add(ROOT.resolve("packages/helm/raftkv/README.md"));
         return documents;
@@ -79,17 +82,37 @@ class DocumentsTest {
                         .toList());
     }
 
-    /** The build of the examples compiles and runs these blocks. */
+    private static Stream<String> javaFiles(String... folders) throws IOException {
+        List<String> texts = new ArrayList<>();
+        for (String folder : folders) {
+            try (Stream<Path> files = Files.walk(ROOT.resolve(folder))) {
+                for (Path file :
+                        files.filter(path -> path.toString().endsWith(".java")).toList()) {
+                    texts.add(Files.readString(file));
+                }
+            }
+        }
+        return texts.stream();
+    }
+
+    private static String withoutLayout(String code) {
+        return code.replaceAll("(?m)^ *\\*|//.*|@Override|\\s", "");
+    }
+
+    /** {@link SamplesTest} and the builds of the examples compile and run their code. */
     @Test
-    void theCodeForSessionsAndMembersComesFromTheExamples() throws IOException {
-        Path examples = ROOT.resolve("examples/counter/src/main/java/counter");
-        String sources = Files.readString(examples.resolve("SessionExample.java"))
-                + Files.readString(examples.resolve("GrowthExample.java"));
-        String manual = Files.readString(ROOT.resolve("docs/raft-library.md"));
-        String sections = manual.substring(manual.indexOf("## Exactly once"), manual.indexOf("**To place many groups"));
-        assertThat(Pattern.compile("(?s)```java(.*?)```").matcher(sections).results())
-                .isNotEmpty()
-                .allSatisfy(block -> assertThat(sources).containsIgnoringWhitespaces(block.group(1)));
+    void eachSampleOfTheLibraryIsRun() throws IOException {
+        String run = withoutLayout(Files.readString(
+                        ROOT.resolve("lib/raft/src/test/java/io/raftkv/raft/SamplesTest.java"))
+                + javaFiles("examples/counter/src", "examples/tickets/src").collect(Collectors.joining()));
+        String texts = Files.readString(ROOT.resolve("docs/raft-library.md"))
+                + Files.readString(ROOT.resolve("docs/raft-service.md"))
+                + javaFiles("lib/raft/src/main", "lib/service/src/main").collect(Collectors.joining());
+
+        assertThat(SAMPLE.matcher(texts).results().map(sample -> sample.group(1)))
+                .hasSizeGreaterThan(20)
+                .filteredOn(sample -> !run.contains(withoutLayout(sample)))
+                .isEmpty();
     }
 
     @Test
