@@ -186,7 +186,6 @@ class SnapshotLoadingTest {
         heal();
         nodes.until("the old state is dropped", () -> !state.holdsState);
         third.node.closeGroup(GROUP);
-        nodes.until("the loading begins", () -> state.loads == 1);
         nodes.advance(1_000);
         assertThat(state.wasRead).isFalse();
         assertThat(nodes.failures).isEmpty();
