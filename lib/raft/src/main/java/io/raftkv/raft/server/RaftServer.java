@@ -72,6 +72,7 @@ public final class RaftServer implements AutoCloseable {
     private final @Nullable Configuration initial;
 
     private final RaftNode node;
+    private final BareReplicas bareReplicas;
     private final ServerCloser closer;
     private volatile boolean isDrained;
 
@@ -81,6 +82,7 @@ public final class RaftServer implements AutoCloseable {
         this.peers = peers;
         this.initial = initial;
         this.node = node;
+        this.bareReplicas = new BareReplicas(node.options().disk());
         this.closer = new ServerCloser(() -> drainAndClose(resources));
         OPEN.add(this);
     }
@@ -117,7 +119,16 @@ public final class RaftServer implements AutoCloseable {
      * @throws IOException if the file is damaged, or {@code machine} cannot load it; the call may be repeated
      */
     public RaftGroup foundGroup(long groupId, StateMachine machine, Path snapshot) throws IOException {
-        return node.foundGroup(groupId, new ReplicaId(id, 1), founders(groupId), machine, snapshot);
+        Configuration founders = founders(groupId);
+        checkWrapper(groupId, machine);
+        return node.foundGroup(groupId, new ReplicaId(id, 1), founders, machine, snapshot);
+    }
+
+    private void checkWrapper(long groupId, StateMachine machine) throws IOException {
+        // Another process may use the folder of a closed server. The node refuses the call then.
+        if (OPEN.contains(this)) {
+            bareReplicas.check(groupId, !node.holds(groupId), machine);
+        }
     }
 
     private Configuration founders(long groupId) throws IOException {
@@ -217,6 +228,7 @@ public final class RaftServer implements AutoCloseable {
      */
     public RaftGroup openGroup(long groupId, long incarnation, @Nullable Configuration initial, StateMachine machine)
             throws IOException {
+        checkWrapper(groupId, machine);
         return node.openGroup(groupId, new ReplicaId(id, incarnation), initial, machine);
     }
 

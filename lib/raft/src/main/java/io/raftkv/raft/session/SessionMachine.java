@@ -64,10 +64,11 @@ public final class SessionMachine implements StateMachine {
 
     /**
      * Wraps the state machine of a group that runs without sessions. Restart one replica after the other with this wrapper, and keep
-     * it for good. Then pass {@link #FEATURE} to {@link io.raftkv.raft.RaftGroup#enable}. Until then, the replica equals one without
-     * the wrapper.
+     * it for good. Then pass {@link #FEATURE} to {@link io.raftkv.raft.RaftGroup#enable}. Until then, the replica applies its log as one
+     * without the wrapper.
      *
-     * <p>Bare commands keep working. They must not begin with the byte 1, as those of {@link SessionCommand} do.
+     * <p>Bare commands keep working, unless they begin with the byte 1, as those of {@link SessionCommand} do. Send these as {@link
+     * SessionCommand#plain} from the first restart on, and repeat them until the sessions are enabled.
      */
     public static SessionMachine addedTo(StateMachine inner, ResultCodec results) {
         return new SessionMachine(inner, results, true);
@@ -212,9 +213,8 @@ public final class SessionMachine implements StateMachine {
         long timeMs = entry.logTimeMs();
         lastTimeMs = timeMs;
         int kind = SessionCommand.kindOf(command);
-        if (!hasSessions && kind != SessionCommand.MALFORMED) {
-            throw new IllegalStateException("the command has the form of a SessionCommand, but the sessions of"
-                    + " SessionMachine.addedTo are not enabled; open the group with its former state machine");
+        if (!hasSessions) {
+            return inner.apply(entry, command);
         }
         return switch (kind) {
             case SessionCommand.PLAIN -> inner.apply(entry, SessionCommand.payload(kind, command));

@@ -6,16 +6,23 @@ import static io.raftkv.raft.server.TestCluster.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftkv.raft.Bytes;
+import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.ReadMode;
 import io.raftkv.raft.ReplicaId;
+import io.raftkv.raft.ResultCodec;
+import io.raftkv.raft.SmallStateMachine;
+import io.raftkv.raft.session.SessionMachine;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
@@ -97,5 +104,35 @@ class FoundingTest {
         assertThat(leader.status().configuration().learners()).isEqualTo(replicas(2));
         assertThatThrownBy(() -> get(leader.changeMembers(replicas(2), replicas(1), 2)))
                 .hasMessageContaining("cannot become read-only");
+    }
+
+    @Test
+    void commandsThatLookLikeThoseOfSessionsStayBare() throws IOException {
+        Bytes command = Bytes.wrap(new byte[] {1, 0, 0, 0, 8});
+        List<Bytes> applied = new CopyOnWriteArrayList<>();
+        SmallStateMachine machine = new SmallStateMachine() {
+            @Override
+            public Object apply(EntryInfo entry, Bytes bytes) {
+                return applied.add(bytes);
+            }
+
+            @Override
+            public byte[] save() {
+                throw new UnsupportedOperationException();
+            }
+
+            @Override
+            public void restore(byte[] state) {}
+        };
+        RaftGroup group = cluster.start(1, 1).openGroup(GROUP, machine);
+        until(group::isLeader);
+        get(group.propose(command));
+        cluster.stop(1);
+        RaftServer server = cluster.start(1, 1);
+
+        assertThatThrownBy(() -> server.openGroup(GROUP, new SessionMachine(machine, ResultCodec.BYTES)))
+                .hasMessageContaining("addedTo");
+        server.openGroup(GROUP, SessionMachine.addedTo(machine, ResultCodec.BYTES));
+        until(() -> applied.equals(List.of(command, command)));
     }
 }

@@ -26,7 +26,6 @@ final class ChangingRun {
     static final List<String> CAUSES = List.of(
             "written without sessions",
             "does not contain sessions",
-            "are not enabled",
             "from its beginning",
             "\"" + SessionMachine.FEATURE + "\"",
             "\"" + ChangingHost.SECOND_CODEC + "\"",
