@@ -35,14 +35,17 @@ final class CallCommands {
     }
 
     void close(RespConnection connection, byte[][] args, Reply reply) {
-        steward.leaderForCommands().propose(SessionCommand.close(Wire.number(args[1])), ofSession(reply));
+        steward.leaderForCommands().propose(SessionCommand.close(masked(Wire.number(args[1]))), ofSession(reply));
     }
 
     void submit(RespConnection connection, byte[][] args, Reply reply) {
         RaftGroup group = steward.leaderForCommands();
         long version = Wire.number(args[1]);
         Bytes command = SessionCommand.command(
-                Wire.number(args[2]), Wire.number(args[3]), Wire.number(args[4]), state.command(version, args[5]));
+                masked(Wire.number(args[2])),
+                Wire.number(args[3]),
+                Wire.number(args[4]),
+                state.command(version, args[5]));
         steward.requireCodecs(group, (int) version);
         group.propose(command, ofSession(reply));
     }
@@ -55,23 +58,30 @@ final class CallCommands {
                         Wire.replying(reply, result -> valueOf(result, reply)));
     }
 
-    private static Completion ofSession(Reply reply) {
+    /**
+     * Converts between the id of a session in the log and that for clients. A service that is founded anew repeats the ids in the log, and a
+     * client of the former service must not get the replies of another client.
+     */
+    private long masked(long session) {
+        return session ^ (Objects.requireNonNull(self.roster()).serviceId() & Long.MAX_VALUE);
+    }
+
+    private Completion ofSession(Reply reply) {
         return Wire.replying(reply, result -> {
             SessionReply outcome = (SessionReply) Objects.requireNonNull(result);
             return switch (outcome.status()) {
                 case EXECUTED, REPEATED -> valueOf(outcome.result(), reply);
-                case REGISTERED -> RespValue.integer(outcome.session());
+                case REGISTERED -> RespValue.integer(masked(outcome.session()));
                 case CLOSED -> RespValue.ok();
                 case RESULT_DROPPED ->
                     Wire.error(
                             ServiceException.NO_RESULT,
-                            "the command was executed once, but "
-                                    + Objects.requireNonNullElse(outcome.result(), "its reply was not kept"));
+                            "the command was executed once, but " + ServiceState.whyDropped(outcome.result()));
                 case NO_SESSION -> Wire.error(ServiceException.NO_SESSION, "the session has expired, or was closed");
                 case TOO_MANY_SESSIONS ->
                     Wire.error(Wire.TRY_AGAIN, "the service has " + LIMITS.maxSessions() + " sessions");
                 case WINDOW_FULL, GROUP_FULL -> Wire.error(Wire.TRY_AGAIN, "too many replies are not acknowledged");
-                case ALREADY_ACKED -> Wire.error(ServiceException.REFUSED, "the client has acknowledged this number");
+                case ALREADY_ACKED -> Wire.error(ServiceException.NO_RESULT, "the client has acknowledged this number");
                 case ACKNOWLEDGED, SESSIONS_EXPIRED, MALFORMED ->
                     Wire.error(Wire.UNKNOWN, "unexpected result " + outcome.status());
             };

@@ -6,7 +6,7 @@ import java.util.Objects;
  * What the members and the clients of a service share.
  *
  * @param service 1 to 64 letters, digits, dots, dashes and underscores. Members, clients and snapshots of other services are refused
- * @param version from 1. Raise it when the bytes of a codec or the meaning of a command change, and pass the earlier codecs to
+ * @param version from 1. Raise it when the bytes of a codec or of the snapshots, or the meaning of a command change, and pass the earlier codecs to
  *     {@link RaftService.Builder#alsoAccept}
  * @param <C> commands, which change the state
  * @param <Q> queries, which only read it

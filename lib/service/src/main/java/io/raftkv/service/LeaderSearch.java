@@ -4,7 +4,9 @@ import io.raftkv.client.ClientRequest;
 import io.raftkv.client.RequestEngine;
 import io.raftkv.config.HostPort;
 import io.raftkv.net.tls.PeerKey;
+import io.raftkv.resp.RespClient;
 import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -19,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the members and the leader of a service, for a client. It asks all members at once, so a dead one delays nothing. The client
- * stays with the first service that replies: sessions of another one would have other numbers.
+ * stays with the first service that replies: another one at the same addresses has another history.
  *
  * <p>Threads: the loop.
  */
@@ -33,14 +35,17 @@ final class LeaderSearch {
     private final Links links;
 
     private final Set<HostPort> asked = new HashSet<>();
-    /** The addresses whose present connection has shown this service. */
-    private final Set<HostPort> members = new HashSet<>();
+    /** The connections that have shown this service. A later connection to the same address may lead to another one. */
+    private final Map<HostPort, RespClient> members = new HashMap<>();
     /** Why each address was not the leader at its last reply. */
     private final Map<HostPort, String> obstacles = new LinkedHashMap<>();
 
     private final Queue<ClientRequest> waiting = new ArrayDeque<>();
     private @Nullable Roster roster;
     private @Nullable HostPort leader;
+    /** The leader that a member has named last. One that is being removed leads until the others can do without it. */
+    private @Nullable HostPort named;
+
     private boolean isSearching;
 
     /** @param service the name that members must report; null for any */
@@ -69,12 +74,13 @@ final class LeaderSearch {
     /** Returns the leader if a connection to it is open. */
     @Nullable
     HostPort leader() {
-        return leader != null && links.open(leader) != null ? leader : null;
+        return leader != null && reaches(leader) ? leader : null;
     }
 
     /** Returns whether an open connection leads to a member of this service. */
     boolean reaches(HostPort address) {
-        return links.open(address) != null && members.contains(address);
+        RespClient connection = links.open(address);
+        return connection != null && connection.equals(members.get(address));
     }
 
     /** The member has refused a request as a follower, or its connection broke. */
@@ -104,10 +110,13 @@ final class LeaderSearch {
     }
 
     /** The first addresses stay candidates, because a name may later lead to another member. */
-    private Set<HostPort> candidates() {
+    Set<HostPort> candidates() {
         Set<HostPort> all = new LinkedHashSet<>(seeds);
         if (roster != null) {
             all.addAll(roster.addresses());
+        }
+        if (named != null) {
+            all.add(named);
         }
         return all;
     }
@@ -117,7 +126,7 @@ final class LeaderSearch {
         Set<HostPort> all = candidates();
         links.retain(all);
         obstacles.keySet().retainAll(all);
-        members.retainAll(all);
+        members.keySet().retainAll(all);
         boolean isLost = all.stream().noneMatch(this::reaches);
         (roster == null || isLost ? all : roster.addresses())
                 .stream().filter(address -> !reaches(address)).forEach(this::askOnce);
@@ -131,9 +140,6 @@ final class LeaderSearch {
 
     /** Returns the report of a member, and learns from it. Fails if it belongs to another service. */
     CompletableFuture<Report> ask(HostPort address) {
-        if (links.open(address) == null) {
-            members.remove(address);
-        }
         return links.ask(address, STATUS)
                 .thenApply(report -> accept(address, report))
                 .whenComplete((report, failure) -> {
@@ -149,14 +155,17 @@ final class LeaderSearch {
         if (service != null && !service.equals(report.service())) {
             throw new IllegalArgumentException("it is a member of " + report.service() + ", not of " + service);
         } else if (theirs != null && roster != null && theirs.serviceId() != roster.serviceId()) {
-            throw new IllegalArgumentException("it belongs to another service of this name, which was founded apart");
+            throw new IllegalArgumentException(
+                    "it belongs to a service of this name that was founded apart or anew; only a new client can use it");
         }
-        if (theirs != null) {
-            members.add(address);
+        RespClient connection = links.open(address);
+        if (theirs != null && connection != null) {
+            members.put(address, connection);
+            named = report.leader() == null ? named : report.leader();
             roster = roster == null || theirs.isNewerThan(roster) ? theirs : roster;
         }
         obstacles.put(address, report.problem().isEmpty() ? "it does not lead" : report.problem());
-        if (report.state() == MemberStatus.State.LEADER) {
+        if (report.state() == MemberStatus.State.LEADER && reaches(address)) {
             leader = address;
             for (int left = waiting.size(); left > 0; left--) {
                 waiting.remove().run();

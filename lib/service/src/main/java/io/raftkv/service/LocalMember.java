@@ -1,5 +1,6 @@
 package io.raftkv.service;
 
+import io.raftkv.config.HostPort;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.GroupFailure;
@@ -130,12 +131,22 @@ final class LocalMember {
 
     @Nullable
     InetSocketAddress addressOf(long id) {
+        HostPort address = listedAddressOf(id);
+        return address == null ? null : InetSocketAddress.createUnresolved(address.host(), address.port());
+    }
+
+    /** Returns the address of the leader, or null if it is unknown. */
+    @Nullable
+    HostPort leaderAddress() {
+        RaftGroup replica = group;
+        ReplicaId leader = replica == null ? null : replica.leader();
+        return leader == null ? null : listedAddressOf(leader.server());
+    }
+
+    private @Nullable HostPort listedAddressOf(long id) {
         Roster known = roster;
         Roster.Member member = known == null ? null : known.find(id);
-        return member == null
-                ? null
-                : InetSocketAddress.createUnresolved(
-                        member.address().host(), member.address().port());
+        return member == null ? null : member.address();
     }
 
     /** Adopts a roster if it is newer, or if it adds this member. */
@@ -303,6 +314,7 @@ final class LocalMember {
                 status == null ? 0 : status.lastApplied(),
                 state.versions(),
                 Objects.requireNonNullElse(problem, ""),
+                leaderAddress(),
                 roster);
     }
 

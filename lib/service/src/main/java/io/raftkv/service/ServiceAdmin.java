@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Founds a service, shows and changes its members, and exports its state. {@code raftkv service} makes the same calls.
  *
- * <p>Each call blocks until its change is complete, and may be repeated. It throws a {@link ServiceException} if it is refused, or if
+ * <p>Each call blocks until its change is complete, and may be repeated after a failure. It throws a {@link ServiceException} if it is refused, or if
  * the service has no leader for the time limit of one call. A change that has begun continues without the caller.
  *
  * <p>Threads: any.
@@ -80,11 +80,26 @@ public final class ServiceAdmin implements AutoCloseable {
      * Founds a service whose voters are all addresses of this client. The members must reach each other there. All of them must reply,
      * so the call is safe at each start of a program.
      *
-     * @return false if one of them belongs to a service already; nothing is changed then
+     * @return false if they are members of one service already
+     * @throws ServiceException if only some of them are
      */
     public boolean found() {
         Map<HostPort, Report> founders = founders();
-        return isNew(founders) && found(founders, 0);
+        if (isNew(founders)) {
+            return found(founders, 0);
+        }
+        Roster roster = founders.values().stream()
+                .map(Report::roster)
+                .filter(Objects::nonNull)
+                .max(Comparator.comparingLong(Roster::version))
+                .orElseThrow();
+        Set<Long> ids = roster.active().stream().map(Roster.Member::id).collect(Collectors.toSet());
+        founders.values().removeIf(report -> ids.contains(report.id()));
+        if (!founders.isEmpty()) {
+            throw refusal("the service exists, but " + founders.keySet()
+                    + " are not among its members; add each one with an empty folder");
+        }
+        return false;
     }
 
     /** Like {@link #found()}, with the state in a file from {@link #export}. Fails if one of the members belongs to a service. */
@@ -155,7 +170,7 @@ public final class ServiceAdmin implements AutoCloseable {
             return List.copyOf(all.values());
         }
         ask(
-                roster.addresses().stream()
+                get(onLoop(() -> CompletableFuture.completedFuture(core.search().candidates()))).stream()
                         .filter(address -> !all.containsKey(address))
                         .toList(),
                 all);

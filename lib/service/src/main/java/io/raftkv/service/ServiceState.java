@@ -4,6 +4,7 @@ import io.raftkv.raft.Bytes;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.ResultCodec;
 import io.raftkv.raft.StateMachine;
+import io.raftkv.raft.UnsupportedFormat;
 import io.raftkv.raft.session.SessionCommand;
 import io.raftkv.raft.session.SessionMachine;
 import java.io.DataInputStream;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * command:   u8 0 | roster                         u8 1 | u32 version of the codecs | command of the user
- * snapshot:  u32 length | roster, empty before the founding | state of the user
+ * snapshot:  u32 newest version of the codecs | u32 length | roster, empty before the founding | state of the user
  * </pre>
  *
  * <p>The features of the group name this layout and each version of the codecs, before the first command that needs them.
@@ -43,7 +44,7 @@ final class ServiceState<C, Q, R> implements StateMachine {
             if (result instanceof Bytes bytes) {
                 return bytes;
             }
-            throw new IllegalArgumentException(result.toString());
+            throw new IllegalArgumentException(NO_REPLY + result);
         }
 
         @Override
@@ -52,6 +53,7 @@ final class ServiceState<C, Q, R> implements StateMachine {
         }
     };
 
+    private static final String NO_REPLY = "no reply: ";
     private static final byte ROSTER = 0;
     private static final byte COMMAND = 1;
     private static final int COMMAND_AT = 1 + Integer.BYTES;
@@ -72,6 +74,13 @@ final class ServiceState<C, Q, R> implements StateMachine {
         this.codecs = codecs;
         this.name = codecs.firstEntry().getValue().service();
         this.executor = executor;
+    }
+
+    /** Returns why a session has kept no reply, without the words about {@link #REPLIES}. */
+    static String whyDropped(@Nullable Object failure) {
+        String text = String.valueOf(failure);
+        int at = text.indexOf(NO_REPLY);
+        return at < 0 ? "its reply was not kept" : text.substring(at + NO_REPLY.length());
     }
 
     /** Sets the listener of applied and loaded rosters, before the group is opened. */
@@ -232,7 +241,9 @@ final class ServiceState<C, Q, R> implements StateMachine {
         return new FrozenState() {
             @Override
             public void writeTo(OutputStream out) throws IOException {
-                new DataOutputStream(out).writeInt(members.length);
+                DataOutputStream head = new DataOutputStream(out);
+                head.writeInt(codecs.lastKey());
+                head.writeInt(members.length);
                 out.write(members);
                 state.writeTo(out);
             }
@@ -251,7 +262,13 @@ final class ServiceState<C, Q, R> implements StateMachine {
 
     @Override
     public Runnable load(InputStream in) throws IOException {
-        byte[] members = in.readNBytes(new DataInputStream(in).readInt());
+        DataInputStream head = new DataInputStream(in);
+        int version = head.readInt();
+        if (version > codecs.lastKey()) {
+            throw new UnsupportedFormat("a program with \"" + featureOf(version)
+                    + "\" has written the snapshot, and this one has the versions " + codecs.keySet() + "; upgrade it");
+        }
+        byte[] members = in.readNBytes(head.readInt());
         Roster loaded = members.length == 0 ? null : Roster.ofBytes(members);
         Runnable swap = machine.load(in);
         return () -> {

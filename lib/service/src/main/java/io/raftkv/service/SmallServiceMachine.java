@@ -1,6 +1,7 @@
 package io.raftkv.service;
 
 import io.raftkv.raft.StateMachine;
+import io.raftkv.raft.UnsupportedFormat;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -15,7 +16,7 @@ public interface SmallServiceMachine<C, Q, R> extends ServiceMachine<C, Q, R> {
     /** Writes the whole state. */
     void save(DataOutputStream out) throws IOException;
 
-    /** Replaces the whole state by one that {@link #save} has written, perhaps in an earlier version of the program. */
+    /** Replaces the whole state by one that {@link #save} has written, perhaps in an earlier version of the program. Must read all bytes. */
     void restore(DataInputStream in) throws IOException;
 
     @Override
@@ -42,7 +43,12 @@ public interface SmallServiceMachine<C, Q, R> extends ServiceMachine<C, Q, R> {
         byte[] state = in.readAllBytes();
         return () -> {
             try {
-                restore(new DataInputStream(new ByteArrayInputStream(state)));
+                InputStream rest = new ByteArrayInputStream(state);
+                restore(new DataInputStream(rest));
+                if (rest.available() > 0) {
+                    throw new UnsupportedFormat(
+                            "restore has left " + rest.available() + " of " + state.length + " bytes unread");
+                }
             } catch (IOException e) {
                 throw new UncheckedIOException("the state machine could not restore its state: " + e, e);
             }

@@ -1,9 +1,9 @@
 package io.raftkv.service;
 
+import io.raftkv.config.HostPort;
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.GroupStatus;
 import io.raftkv.raft.RaftGroup;
-import io.raftkv.raft.ReplicaId;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -90,10 +90,8 @@ final class Steward {
     RaftGroup leader() {
         RaftGroup group = self.replica();
         if (!group.isLeader()) {
-            ReplicaId leader = group.leader();
-            Roster roster = self.roster();
-            Roster.Member member = leader == null || roster == null ? null : roster.find(leader.server());
-            throw new Wire.Refusal(Wire.NOT_LEADER, member == null ? "there is no leader" : "ask " + member.address());
+            HostPort leader = self.leaderAddress();
+            throw new Wire.Refusal(Wire.NOT_LEADER, leader == null ? "there is no leader" : "ask " + leader);
         }
         return group;
     }

@@ -13,7 +13,9 @@ import io.raftkv.net.tls.IssuedCertificate;
 import io.raftkv.raft.transport.netty.NettyTransport;
 import io.raftkv.resp.RespClient;
 import io.raftkv.testkit.Patience;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -84,7 +86,7 @@ class CallsTest {
         assertThat(Members.failure(client.query("reply never"))).hasMessageContaining("NumberFormatException");
         assertThat(Members.failure(client.query("reply badly"))).hasMessageContaining("the codec of the replies");
         assertThat(Members.failure(client.submit("reply badly")))
-                .hasMessageContainingAll("executed once", "the codec of the replies")
+                .hasMessageContaining("executed once, but the codec of the replies")
                 .returns(true, ServiceException::mayHaveHappened);
 
         assertThat(client.submit("reply null").join()).isNull();
@@ -163,10 +165,17 @@ class CallsTest {
         var client = members.found(1);
         client.submit("a").join();
         try (Socket socket = new Socket("127.0.0.1", members.service(1).port())) {
-            for (int session = 1; session < 20; session++) {
-                socket.getOutputStream().write(("CLOSE " + session + "\r\n").getBytes(StandardCharsets.UTF_8));
-                assertThat(socket.getInputStream().readNBytes(5)).asString().isEqualTo("+OK\r\n");
+            BufferedReader replies =
+                    new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
+            socket.getOutputStream().write("OPEN\r\n".getBytes(StandardCharsets.UTF_8));
+            long own = Long.parseLong(replies.readLine().substring(1));
+            // The ids of the first sessions differ only in their last bits.
+            for (int bits = 0; bits < 64; bits++) {
+                socket.getOutputStream().write(("CLOSE " + (own ^ bits) + "\r\n").getBytes(StandardCharsets.UTF_8));
+                assertThat(replies.readLine()).isNotEmpty();
             }
+            socket.getOutputStream().write(("SUBMIT 1 " + own + " 1 1 x\r\n").getBytes(StandardCharsets.UTF_8));
+            assertThat(replies.readLine()).startsWith("-NOSESSION");
         }
         assertThat(client.submit("b").join()).isEqualTo("2");
     }
@@ -264,5 +273,22 @@ class CallsTest {
         members.start(3);
         assertThatThrownBy(members.service(3)::awaitEnd).hasMessageContaining("\"codecs notes 2\"");
         assertThat(members.notes(3).notes).containsExactly("first");
+    }
+
+    @Test
+    void anOldProgramStopsAtTheSnapshotOfANewOne() throws Exception {
+        var client = members.found(1);
+        members.stop(1);
+        members.start(
+                1,
+                new Codecs<>("notes", 2, Codec.TEXT, Codec.TEXT, Codec.TEXT),
+                builder -> builder.alsoAccept(Notes.CODECS));
+        client.submit("a").join();
+        client.admin().export(folder.resolve("export"));
+        members.start(2);
+
+        assertThatThrownBy(() -> client.admin().add(members.address(2)))
+                .hasMessageContaining("\"codecs notes 2\" has written the snapshot");
+        assertThat(members.notes(2).notes).isEmpty();
     }
 }

@@ -20,7 +20,7 @@ class FormatTest {
             new Roster(7, 2, List.of(new Roster.Member(9, HostPort.parse("a:1"), Roster.Part.VOTER)));
     private static final String ROSTER_BYTES = "*3\r\n:7\r\n:2\r\n*1\r\n*3\r\n:9\r\n$3\r\na:1\r\n$5\r\nVOTER\r\n";
     private static final String STATE_BYTES =
-            "\0\0\0" + (char) ROSTER_BYTES.length() + ROSTER_BYTES + "\0\0\0\1\0\0\0\1x";
+            "\0\0\0\1\0\0\0" + (char) ROSTER_BYTES.length() + ROSTER_BYTES + "\0\0\0\1\0\0\0\1x";
 
     private final Notes notes = new Notes();
     private final ServiceState<String, String, String> state =

@@ -6,8 +6,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftkv.service.MemberStatus.State;
 import java.io.IOException;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -90,7 +93,7 @@ class MembersTest {
         assertThatThrownBy(impatient.admin()::found).hasMessageContaining("no reply to STATUS");
         assertThat(Members.failure(impatient.submit("b")).mayHaveHappened()).isFalse();
         members.start(3);
-        assertThat(client.admin().found()).isFalse();
+        assertThatThrownBy(client.admin()::found).hasMessageContainingAll(members.address(1), "not among its members");
         assertThat(client.admin().status())
                 .filteredOn(MemberStatus::state, State.WAITING)
                 .hasSize(2);
@@ -241,5 +244,42 @@ class MembersTest {
                         1, new Codecs<>("other", 1, Codec.TEXT, Codec.TEXT, Codec.TEXT), builder -> builder))
                 .hasMessageContaining("\"notes\"");
         members.start(1);
+    }
+
+    @Test
+    void aClientStaysOutOfAServiceThatIsFoundedAnewAtItsAddress() throws IOException {
+        members.found(1);
+        var old = members.client(builder -> builder.timeout(Duration.ofSeconds(2)), 1);
+        await().ignoreExceptions().until(() -> old.submit("old").join() != null);
+        members.stop(1);
+        members.start(1, Notes.CODECS, builder -> builder.dataFolder(folder.resolve("empty")));
+        var fresh = members.client(builder -> builder, 1);
+        fresh.admin().found();
+        fresh.submit("new").join();
+        old.admin().status();
+
+        await().untilAsserted(() ->
+                assertThat(Members.failure(old.submit("lost"))).hasMessageContaining("founded apart or anew"));
+        assertThat(fresh.query("all").join()).isEqualTo("new");
+    }
+
+    @Test
+    void clientsFindALeaderThatCannotLeaveYet() throws Exception {
+        ServiceAdmin admin = members.found(1, 2, 3).admin();
+        admin.moveLeader(members.address(1));
+        // No member runs at this address, so its addition never completes.
+        try (Socket socket = new Socket("127.0.0.1", members.service(1).port())) {
+            socket.getOutputStream()
+                    .write(("ADD 4 " + members.address(4) + " VOTER\r\n").getBytes(StandardCharsets.UTF_8));
+            assertThat(socket.getInputStream().read()).isEqualTo('$');
+        }
+        assertThatThrownBy(() -> admin.patience(Duration.ofMillis(1)).remove(members.address(1)))
+                .hasMessageContaining("continues");
+
+        var client = members.client(builder -> builder, 2);
+        assertThat(client.submit("a").join()).isEqualTo("1");
+        assertThat(states(client.admin())).contains(State.LEADER);
+        client.admin().remove(members.address(4));
+        members.service(1).awaitEnd();
     }
 }
