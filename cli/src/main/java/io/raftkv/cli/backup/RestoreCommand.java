@@ -5,6 +5,7 @@ import io.raftkv.cli.Console;
 import io.raftkv.cli.ExitCode;
 import io.raftkv.cli.transfer.ClusterServers;
 import io.raftkv.cli.transfer.Keyspace;
+import io.raftkv.cli.transfer.RealDeadlines;
 import io.raftkv.cli.transfer.Transfer;
 import io.raftkv.cli.transfer.WriteOrder;
 import io.raftkv.config.DatabasePolicies;
@@ -12,7 +13,6 @@ import io.raftkv.config.DatabaseSet;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.function.LongUnaryOperator;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -109,7 +109,7 @@ public final class RestoreCommand implements Callable<Integer> {
     }
 
     private boolean prove(String what, Transfer transfer) throws IOException {
-        boolean isSound = skipsComparison ? transfer.hasSucceeded() : transfer.prove(LongUnaryOperator.identity());
+        boolean isSound = skipsComparison ? transfer.hasSucceeded() : transfer.prove(RealDeadlines.SAME);
         console.out().println(what + ": " + transfer.summary());
         return isSound;
     }

@@ -9,6 +9,7 @@ import io.raftkv.cli.transfer.Comparison;
 import io.raftkv.cli.transfer.DatabaseOptions;
 import io.raftkv.cli.transfer.Keyspace;
 import io.raftkv.cli.transfer.RdbFiles;
+import io.raftkv.cli.transfer.RealDeadlines;
 import io.raftkv.cli.transfer.Source;
 import io.raftkv.cli.transfer.TransferProgress;
 import java.io.IOException;
@@ -17,7 +18,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
-import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -77,7 +77,7 @@ public final class CompareCommand implements Callable<Integer> {
             }
             target.requireRoomFor(source, ofSource.databases());
             try (TransferProgress progress = new TransferProgress(console, "comparing, 2 of 2: the cluster")) {
-                target.read(comparison.cluster(LongUnaryOperator.identity()), progress);
+                target.read(comparison.cluster(RealDeadlines.SAME), progress);
             }
             Comparison.Result result = comparison.result(false, source.deadlineErrorMs());
             result.print(console.out());

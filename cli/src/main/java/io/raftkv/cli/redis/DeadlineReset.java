@@ -63,10 +63,11 @@ final class DeadlineReset implements Visitor, AutoCloseable {
 
     /** @param names a key, and perhaps a field */
     private void note(int database, long deadlineMs, byte[]... names) throws IOException {
-        if (ShiftedDeadlines.real(deadlineMs) != deadlineMs) {
+        long realMs = (names.length > 1 ? ShiftedDeadlines.FIELDS : ShiftedDeadlines.KEYS).real(deadlineMs);
+        if (realMs != deadlineMs) {
             commands++;
             out.writeByte(database);
-            out.writeLong(ShiftedDeadlines.real(deadlineMs));
+            out.writeLong(realMs);
             out.writeBoolean(names.length > 1);
             for (byte[] name : names) {
                 out.writeInt(name.length);

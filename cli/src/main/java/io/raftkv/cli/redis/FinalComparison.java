@@ -60,7 +60,7 @@ record FinalComparison(
     private Comparison.Result compare(RedisScan scan) throws IOException {
         Keyspace target = marker.target();
         try (Comparison comparison = new Comparison();
-                DeadlineReset reset = new DeadlineReset(comparison.cluster(ShiftedDeadlines::real))) {
+                DeadlineReset reset = new DeadlineReset(comparison.cluster(ShiftedDeadlines.REAL))) {
             try (TransferProgress progress = new TransferProgress(console, "comparing, 1 of 2: " + source.name())) {
                 scan.read(Source.PART_BYTES, comparison.source(target), progress);
             }

@@ -6,6 +6,7 @@ import io.raftkv.cli.ExitCode;
 import io.raftkv.cli.transfer.ClusterServers;
 import io.raftkv.cli.transfer.DatabaseOptions;
 import io.raftkv.cli.transfer.Keyspace;
+import io.raftkv.cli.transfer.RealDeadlines;
 import io.raftkv.cli.transfer.Transfer;
 import io.raftkv.cli.transfer.WriteOrder;
 import java.io.IOException;
@@ -15,7 +16,6 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -101,7 +101,8 @@ public final class ImportCommand implements Callable<Integer> {
     private boolean importFiles(SavedFiles saved, ClusterServers cluster) throws IOException {
         Keyspace target = databases.in(cluster, false);
         try (Transfer transfer = new Transfer(console, saved.snapshot(), target)) {
-            Set<Integer> used = transfer.check();
+            Set<Integer> used =
+                    transfer.check(saved.commands().isEmpty() ? Transfer.Change.NONE : ShiftedDeadlines::shifted);
             if (!saved.commands().isEmpty()) {
                 new AppendOnlyImport(console, saved, transfer, target).run(used, replaces, !skipsComparison);
                 return true;
@@ -142,7 +143,7 @@ public final class ImportCommand implements Callable<Integer> {
     private boolean writeKeys(Transfer transfer, ClusterServers cluster) throws IOException {
         transfer.setOrder(WriteOrder.of(cluster, Map.of()));
         transfer.write(replaces, Transfer.Change.NONE);
-        boolean isSound = skipsComparison ? transfer.hasSucceeded() : transfer.prove(LongUnaryOperator.identity());
+        boolean isSound = skipsComparison ? transfer.hasSucceeded() : transfer.prove(RealDeadlines.SAME);
         console.out().println(transfer.summary());
         return isSound;
     }

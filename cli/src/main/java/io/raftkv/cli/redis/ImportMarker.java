@@ -38,6 +38,11 @@ record ImportMarker(Keyspace target, Uploader uploader, String id) {
         if (stored instanceof RespValue.Error error && !error.code().equals("WRONGTYPE")) {
             throw new IOException("the cluster has refused GET: " + error.message());
         }
+        if (Stream.of(Phase.values()).anyMatch(phase -> stored.equals(RespValue.bulk(id + " " + phase)))) {
+            throw new IOException(
+                    "raftkv 0.3 has begun this import, and shifts deadlines in another way; complete it with that release, or begin"
+                            + " again: run FLUSHALL, and delete the folder of the import");
+        }
         return Stream.of(Phase.values())
                 .filter(phase -> stored.equals(RespValue.bulk(text(phase))))
                 .findFirst()
@@ -45,7 +50,7 @@ record ImportMarker(Keyspace target, Uploader uploader, String id) {
     }
 
     private String text(Phase phase) {
-        return id + " " + phase;
+        return id + " " + phase + " 2";
     }
 
     /** Returns the command that stores a phase. */
@@ -77,7 +82,7 @@ record ImportMarker(Keyspace target, Uploader uploader, String id) {
         target.clear(uploader);
         set(Phase.LOADING);
         snapshot.write(true, ShiftedDeadlines::shifted);
-        if (compares ? !snapshot.prove(ShiftedDeadlines::real) : !snapshot.hasSucceeded()) {
+        if (compares ? !snapshot.prove(ShiftedDeadlines.REAL) : !snapshot.hasSucceeded()) {
             throw new IOException("the snapshot has not arrived whole: " + snapshot.summary());
         }
         console.err().println("snapshot: " + snapshot.summary());

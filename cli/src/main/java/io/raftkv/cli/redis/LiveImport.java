@@ -63,6 +63,9 @@ final class LiveImport implements AutoCloseable {
         if (!Files.exists(options.spool)) {
             ImportMarker.requireEmpty(target, options.replaces); // Before Redis makes a snapshot in vain.
         }
+        if (options.compares) {
+            new RedisScan(source, target.cluster().loops()).tryRights();
+        }
         List<RdbFiles.File> snapshots = new ArrayList<>();
         for (RedisSource node : source.all()) {
             Feed feed = new Feed(node, options.spool, console);
@@ -91,7 +94,7 @@ final class LiveImport implements AutoCloseable {
 
     private void load(Transfer transfer, ImportMarker marker) throws IOException {
         try {
-            transfer.check();
+            transfer.check(ShiftedDeadlines::shifted);
             transfer.requireNoOwnKey();
         } catch (IOException | IllegalArgumentException e) {
             deleteSpool(); // The next attempt needs a new snapshot.

@@ -3,6 +3,7 @@ package io.raftkv.cli.redis;
 import static io.raftkv.cli.transfer.ServerLink.word;
 
 import io.netty.channel.EventLoopGroup;
+import io.raftkv.cli.transfer.OwnKeys;
 import io.raftkv.cli.transfer.ServerLink;
 import io.raftkv.cli.transfer.Source;
 import io.raftkv.cli.transfer.TransferProgress;
@@ -20,6 +21,7 @@ import java.util.Queue;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -34,6 +36,10 @@ final class RedisScan implements Source {
 
     private static final int MAX_WINDOW = 1_000;
     private static final long WINDOW_BYTES = 8 << 20;
+    /** Replies beyond so many bytes are dropped, and requested again. The next keys may be much larger than the last ones. */
+    private static final long MOST_KEPT_BYTES = 4 * WINDOW_BYTES;
+
+    private static final RespValue DROPPED = RespValue.simple("DROPPED");
 
     private final RedisSource.Nodes nodes;
     private final EventLoopGroup loops;
@@ -85,6 +91,21 @@ final class RedisScan implements Source {
                                 (i + Math.min(1, done / total)) / nodes.all().size(), bytes);
                     } while (!cursor.equals("0"));
                 }
+            }
+        }
+    }
+
+    /** Throws if the user of Redis lacks a command that {@link #read} needs. */
+    void tryRights() throws IOException {
+        for (RedisSource server : nodes.all()) {
+            try (ServerLink link = server.connect(loops)) {
+                Node node = new Node(link, PART_BYTES, (database, value) -> {});
+                node.readFunctions();
+                node.read(List.of(word(OwnKeys.NAME)));
+                link.call("SCAN", "0", "COUNT", "1");
+            } catch (ServerLink.ErrorReply e) {
+                throw new IOException(
+                        "the comparison at the end would fail, so nothing was changed: " + e.getMessage(), e);
             }
         }
     }
@@ -145,6 +166,7 @@ final class RedisScan implements Source {
             if (number != database) {
                 link.call("SELECT", Integer.toString(number));
                 database = number;
+                window = 1;
             }
         }
 
@@ -172,23 +194,34 @@ final class RedisScan implements Source {
             for (int from = 0; from < keys.size(); ) {
                 List<byte[]> some = keys.subList(from, Math.min(keys.size(), from + window));
                 long before = bytes;
-                readAtOnce(some);
-                from += some.size();
-                long fitting = WINDOW_BYTES * some.size() / (1 + bytes - before);
+                int done = readAtOnce(some);
+                from += done;
+                long fitting = WINDOW_BYTES * done / (1 + bytes - before);
                 window = (int) Math.max(1, Math.min(fitting, Math.min(2L * window, MAX_WINDOW)));
             }
         }
 
-        private void readAtOnce(List<byte[]> keys) throws IOException {
+        /** Returns how many of the first keys it has read, at least one. */
+        private int readAtOnce(List<byte[]> keys) throws IOException {
+            AtomicLong arrived = new AtomicLong();
             Queue<CompletableFuture<RespValue>> replies = new ArrayDeque<>();
             for (byte[] key : keys) {
                 replies.add(deadlineOf(key));
-                replies.add(link.send(word("DUMP"), key));
+                boolean isFirst = replies.size() == 1;
+                replies.add(link.send(word("DUMP"), key)
+                        .thenApply(dump -> dump instanceof RespValue.Bulk payload
+                                        && arrived.addAndGet(payload.bytes().length) > MOST_KEPT_BYTES
+                                        && !isFirst
+                                ? DROPPED
+                                : dump));
             }
-            for (byte[] key : keys) {
+            for (int done = 0; done < keys.size(); done++) {
+                byte[] key = keys.get(done);
                 RespValue deadline = link.replyTo(replies.remove());
                 RespValue dump = link.replyTo(replies.remove());
-                if ((deadline.isError() ? deadline : dump) instanceof RespValue.Error error) {
+                if (dump.equals(DROPPED)) {
+                    return done;
+                } else if ((deadline.isError() ? deadline : dump) instanceof RespValue.Error error) {
                     if (!error.code().equals("MOVED") && !error.code().equals("ASK")) {
                         throw new ServerLink.ErrorReply(link.server(), error);
                     }
@@ -200,6 +233,7 @@ final class RedisScan implements Source {
                     RdbReader.readDump(key, deadlineMs, payload.bytes(), partBytes, visitor.from(database));
                 }
             }
+            return keys.size();
         }
 
         private CompletableFuture<RespValue> deadlineOf(byte[] key) {

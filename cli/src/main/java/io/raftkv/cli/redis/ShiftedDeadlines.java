@@ -2,6 +2,8 @@ package io.raftkv.cli.redis;
 
 import static io.raftkv.cli.transfer.ServerLink.word;
 
+import io.raftkv.cli.transfer.RealDeadlines;
+import io.raftkv.cli.transfer.ServerLink;
 import io.raftkv.rdb.BadDumpException;
 import io.raftkv.rdb.FieldDeadlines;
 import io.raftkv.rdb.RdbRecord;
@@ -23,37 +25,53 @@ import java.util.Set;
 final class ShiftedDeadlines {
     /** Later deadlines, from the year 2527 on, stay as they are. */
     private static final long NEAR_MS = 1L << 44;
-    /** The shifted deadlines lie in the years 3363 to 3920. Redis allows fields no deadline after 4199. */
-    static final long SHIFT_MS = 40L << 40;
+    /** Shifted keys expire in some 130 million years. The number is not round, so that no program uses it for "never". */
+    static final Shift KEYS = new Shift(0x3a5c_71e9L << 32);
+    /** Shifted fields expire in the years 3363 to 3920. Redis allows fields no deadline after 4199. */
+    static final Shift FIELDS = new Shift(40L << 40);
+
+    static final RealDeadlines REAL = new RealDeadlines(KEYS::real, FIELDS::real);
 
     private static final Set<String> TIMES = Set.of("EX", "PX", "EXAT", "PXAT");
     private static final Set<String> CONDITIONS = Set.of("IFEQ", "IFNE", "IFDEQ", "IFDNE");
 
     private ShiftedDeadlines() {}
 
-    static long shifted(long deadlineMs) {
-        return deadlineMs < NEAR_MS ? Math.max(0, deadlineMs) + SHIFT_MS : deadlineMs;
-    }
+    /** Moves the near deadlines to a range of their own. So a repeated {@link #real} has no effect. */
+    record Shift(long ms) {
+        /** @throws IllegalArgumentException if the deadline would be taken for a shifted one */
+        long shifted(long deadlineMs) {
+            if (real(deadlineMs) != deadlineMs) {
+                throw new IllegalArgumentException(
+                        "the deadline " + deadlineMs + ", which lies in a range that this import needs for itself;"
+                                + " change it, or import with --scan or from an RDB file");
+            }
+            return deadlineMs < NEAR_MS ? Math.max(0, deadlineMs) + ms : deadlineMs;
+        }
 
-    /** Reverses {@link #shifted(long)}. */
-    static long real(long deadlineMs) {
-        return deadlineMs >= SHIFT_MS && deadlineMs < SHIFT_MS + NEAR_MS ? deadlineMs - SHIFT_MS : deadlineMs;
+        long real(long deadlineMs) {
+            return deadlineMs >= ms && deadlineMs < ms + NEAR_MS ? deadlineMs - ms : deadlineMs;
+        }
     }
 
     static RdbRecord.Value shifted(RdbRecord.Value value) throws IOException {
-        return new RdbRecord.Value(
-                value.key(),
-                shifted(value.deadlineMs()),
-                withShiftedFields(value.payload()),
-                value.isFirst(),
-                value.isLast());
+        try {
+            return new RdbRecord.Value(
+                    value.key(),
+                    KEYS.shifted(value.deadlineMs()),
+                    withShiftedFields(value.payload()),
+                    value.isFirst(),
+                    value.isLast());
+        } catch (IllegalArgumentException e) {
+            throw new IOException("key " + ServerLink.shown(value.key()) + " has " + e.getMessage(), e);
+        }
     }
 
     private static byte[] withShiftedFields(byte[] payload) throws IOException {
         try {
             return FieldDeadlines.areIn(payload)
                     ? FieldDeadlines.change(
-                            (RdbValue.Fields) RdbValue.read(payload, Integer.MAX_VALUE), ShiftedDeadlines::shifted)
+                            (RdbValue.Fields) RdbValue.read(payload, Integer.MAX_VALUE), FIELDS::shifted)
                     : payload;
         } catch (BadDumpException e) {
             throw new IOException("a hash with deadlines cannot be read", e);
@@ -70,16 +88,17 @@ final class ShiftedDeadlines {
         String name = command.name();
         try {
             return switch (name) {
-                case "set" -> withOptions(words, 3, nowMs);
-                case "getex", "increx", "hsetex", "hgetex" -> withOptions(words, 2, nowMs);
-                case "msetex" -> withOptions(words, 2 + 2 * Math.toIntExact(number(words[1])), nowMs);
+                case "set" -> withOptions(words, 3, KEYS, nowMs);
+                case "getex", "increx" -> withOptions(words, 2, KEYS, nowMs);
+                case "hsetex", "hgetex" -> withOptions(words, 2, FIELDS, nowMs);
+                case "msetex" -> withOptions(words, 2 + 2 * Math.toIntExact(number(words[1])), KEYS, nowMs);
                 case "setex", "psetex" ->
                     new byte[][] {
                         word("SET"),
                         words[1],
                         words[3],
                         word("PXAT"),
-                        time(name.equals("setex") ? "EX" : "PX", words[2], nowMs)
+                        time(name.equals("setex") ? "EX" : "PX", words[2], KEYS, nowMs)
                     };
                 case "expire", "pexpire", "expireat", "pexpireat", "hexpire", "hpexpire", "hexpireat", "hpexpireat" ->
                     expire(name, words, nowMs);
@@ -88,18 +107,25 @@ final class ShiftedDeadlines {
             };
         } catch (NumberFormatException | ArithmeticException | IndexOutOfBoundsException e) {
             throw new IOException(command + " has wrong arguments", e);
+        } catch (IllegalArgumentException e) {
+            throw new IOException(command + " has " + e.getMessage(), e);
         }
     }
 
+    /** Redis passes the command for a key on only if its condition was true. With shifted deadlines, GT and LT could be false. */
     private static byte[][] expire(String name, byte[][] words, long nowMs) {
-        byte[][] changed = words.clone();
-        changed[0] = word(name.startsWith("h") ? "HPEXPIREAT" : "PEXPIREAT");
-        changed[2] =
-                time((name.contains("pexpire") ? "PX" : "EX") + (name.endsWith("at") ? "AT" : ""), words[2], nowMs);
+        boolean isForFields = name.startsWith("h");
+        byte[][] changed = isForFields ? words.clone() : Arrays.copyOf(words, 3);
+        changed[0] = word(isForFields ? "HPEXPIREAT" : "PEXPIREAT");
+        changed[2] = time(
+                (name.contains("pexpire") ? "PX" : "EX") + (name.endsWith("at") ? "AT" : ""),
+                words[2],
+                isForFields ? FIELDS : KEYS,
+                nowMs);
         return changed;
     }
 
-    private static byte[][] withOptions(byte[][] words, int from, long nowMs) {
+    private static byte[][] withOptions(byte[][] words, int from, Shift shift, long nowMs) {
         byte[][] changed = words.clone();
         for (int i = from; i + 1 < words.length; i++) {
             String option = StreamCommand.option(words[i]);
@@ -109,7 +135,7 @@ final class ShiftedDeadlines {
                                 * (StreamCommand.option(words[0]).equals("HSETEX") ? 2 : 1);
             } else if (TIMES.contains(option)) {
                 changed[i++] = word("PXAT");
-                changed[i] = time(option, words[i], nowMs);
+                changed[i] = time(option, words[i], shift, nowMs);
             } else if (CONDITIONS.contains(option)) {
                 i++; // Any text.
             }
@@ -124,7 +150,7 @@ final class ShiftedDeadlines {
         if (number(words[2]) != 0) {
             boolean isDate = changed.stream().skip(4).anyMatch(option -> StreamCommand.option(option)
                     .equals("ABSTTL"));
-            changed.set(2, time(isDate ? "PXAT" : "PX", words[2], nowMs));
+            changed.set(2, time(isDate ? "PXAT" : "PX", words[2], KEYS, nowMs));
             if (!isDate) {
                 changed.add(4, word("ABSTTL"));
             }
@@ -133,9 +159,9 @@ final class ShiftedDeadlines {
     }
 
     /** Redis has accepted the time, so nothing overflows. */
-    private static byte[] time(String option, byte[] text, long nowMs) {
+    private static byte[] time(String option, byte[] text, Shift shift, long nowMs) {
         long ms = number(text) * (option.startsWith("E") ? 1_000 : 1);
-        return word(shifted(option.endsWith("AT") ? ms : nowMs + ms));
+        return word(shift.shifted(option.endsWith("AT") ? ms : nowMs + ms));
     }
 
     private static long number(byte[] text) {

@@ -17,6 +17,8 @@ final class StreamReceiver implements Runnable, AutoCloseable {
     private static final long ACKNOWLEDGE_NANOS = TimeUnit.MILLISECONDS.toNanos(ACKNOWLEDGE_MS);
     /** Redis sends something every 10 s. */
     private static final int SILENCE_SECONDS = 60;
+    /** Whose files this release reads. */
+    private static final String NEWEST_VALKEY = "9.1.0";
 
     private final RedisSource source;
     private final ImportFolder folder;
@@ -44,6 +46,9 @@ final class StreamReceiver implements Runnable, AutoCloseable {
             link.call("PING");
             link.call("REPLCONF", "listening-port", "0");
             link.call("REPLCONF", "capa", "eof", "capa", "psync2");
+            // Without a version, Valkey sends a format that lacks the deadlines of fields. Redis refuses the option.
+            link.send("REPLCONF", "version", NEWEST_VALKEY);
+            link.line();
             return link;
         } catch (IOException e) {
             link.close();

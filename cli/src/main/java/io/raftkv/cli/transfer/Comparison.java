@@ -12,7 +12,6 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntUnaryOperator;
-import java.util.function.LongUnaryOperator;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -74,12 +73,12 @@ public final class Comparison implements AutoCloseable {
     public final class Side implements Visitor {
         private final boolean isCluster;
         private final IntUnaryOperator databases;
-        private final LongUnaryOperator deadlines;
+        private final RealDeadlines deadlines;
         private int batch;
         private @Nullable ValueDigest digest;
         private final Set<Integer> used = new TreeSet<>();
 
-        private Side(boolean isCluster, IntUnaryOperator databases, LongUnaryOperator deadlines) {
+        private Side(boolean isCluster, IntUnaryOperator databases, RealDeadlines deadlines) {
             this.isCluster = isCluster;
             this.databases = databases;
             this.deadlines = deadlines;
@@ -89,7 +88,7 @@ public final class Comparison implements AutoCloseable {
         @Override
         public void value(int database, RdbRecord.Value value) throws IOException {
             if (digest == null || value.isFirst()) {
-                digest = new ValueDigest(deadlines, begunMs);
+                digest = new ValueDigest(deadlines.ofField(), begunMs);
                 used.add(database);
             }
             Inspection.add(value, digest);
@@ -97,7 +96,7 @@ public final class Comparison implements AutoCloseable {
                 ledger.add(
                         databases.applyAsInt(database),
                         value.key(),
-                        new Ledger.Note(batch, deadlines.applyAsLong(value.deadlineMs()), digest.result()));
+                        new Ledger.Note(batch, deadlines.ofKey().applyAsLong(value.deadlineMs()), digest.result()));
             }
         }
 
@@ -139,11 +138,11 @@ public final class Comparison implements AutoCloseable {
 
     /** Returns the visitor for a source, whose keys should be in this keyspace. */
     public Side source(Keyspace target) {
-        return new Side(false, target::databaseFor, LongUnaryOperator.identity());
+        return new Side(false, target::databaseFor, RealDeadlines.SAME);
     }
 
-    /** @param deadlines returns the real deadline for a stored one */
-    public Side cluster(LongUnaryOperator deadlines) {
+    /** Returns the visitor for the cluster. */
+    public Side cluster(RealDeadlines deadlines) {
         return new Side(true, IntUnaryOperator.identity(), deadlines);
     }
 

@@ -41,6 +41,7 @@ public final class Inspection implements Visitor {
     private final SortedSet<String> modules = new TreeSet<>();
     private final List<String> problems = new ArrayList<>();
     private long problemCount;
+    private Transfer.Change change = Transfer.Change.NONE;
     private boolean isKeyRefused;
     private byte @Nullable [] ownKey;
 
@@ -64,7 +65,7 @@ public final class Inspection implements Visitor {
      */
     public static long check(Source source, Console console) throws IOException {
         Inspection inspection = new Inspection(Capacity.LARGEST, (database, value) -> add(value, new ValueDigest()));
-        inspection.read(source, console);
+        inspection.read(source, Transfer.Change.NONE, console);
         inspection.refuse(source);
         return inspection.keyCount();
     }
@@ -98,7 +99,8 @@ public final class Inspection implements Visitor {
         }
     }
 
-    void read(Source source, Console console) throws IOException {
+    void read(Source source, Transfer.Change planned, Console console) throws IOException {
+        change = planned;
         try (TransferProgress progress = new TransferProgress(console, "checking " + source.name())) {
             source.read(capacity.partBytes(), this, progress);
         }
@@ -123,6 +125,7 @@ public final class Inspection implements Visitor {
         String problem;
         try {
             next.value(database, value);
+            change.apply(value);
             problem = problemOf(database, value);
         } catch (Damaged e) {
             problem = "has a damaged value";

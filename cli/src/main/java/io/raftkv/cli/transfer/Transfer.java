@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.LongUnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -60,7 +59,12 @@ public final class Transfer implements AutoCloseable {
 
     /** Reads the whole source, and throws unless the cluster can keep all of it. Returns the databases that have keys. */
     public Set<Integer> check() throws IOException {
-        inspection.read(source, console);
+        return check(Change.NONE);
+    }
+
+    /** Like {@link #check()}, and throws if a value cannot be changed so. */
+    public Set<Integer> check(Change change) throws IOException {
+        inspection.read(source, change, console);
         inspection.refuse(source);
         requireRoomFor(inspection.databases());
         return inspection.databases();
@@ -168,7 +172,7 @@ public final class Transfer implements AutoCloseable {
      *
      * @param deadlines returns the real deadline for a stored one
      */
-    public boolean prove(LongUnaryOperator deadlines) throws IOException {
+    public boolean prove(RealDeadlines deadlines) throws IOException {
         if (!hasSucceeded()
                 || count(Outcome.STORED) == 0
                         && count(Outcome.KEPT) + count(Outcome.EXPIRED) >= inspection.keyCount()) {

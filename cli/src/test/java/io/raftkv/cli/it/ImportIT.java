@@ -409,4 +409,88 @@ class ImportIT {
             assertThat(databases.call("GET", "a")).isEqualTo("secret");
         }
     }
+
+    /** {@code -Dtransfer.seed} chooses other data. */
+    @ParameterizedTest
+    @EnumSource(names = {"REDIS_7", "REDIS_8", "VALKEY_9"})
+    void extremeValuesComeBackToRedisUnchanged(Peer peer) throws Exception {
+        try (RedisServer redis = new RedisServer(
+                peer, folder.resolve("redis"), "--appendonly", "yes", "--enable-debug-command", "yes")) {
+            RandomData data = new RandomData(Long.getLong("transfer.seed", 1), redis.keys, RandomData.Feature.of(peer));
+            List<byte[]> names = new ArrayList<>(data.writeExtremes("", 200));
+            List<Object> expected;
+            try (Follower live = new Follower(redis)) {
+                names.addAll(data.writeExtremes("late", 200));
+                expected = deadlines(peer, redis.keys, names);
+                assertThat(live.pressEnter().succeeded()).doesNotContain("once more");
+            }
+            assertThat(deadlines(peer, databases, names)).isEqualTo(expected);
+            clear();
+            cluster.raftkv("import", "--plain", redis.folder.resolve("appendonlydir"))
+                    .succeeded();
+            cluster.raftkv("backup", "--keys-only", folder.resolve("backup")).succeeded();
+            clear();
+            cluster.raftkv("restore", folder.resolve("backup")).succeeded();
+            Path back = Files.createDirectory(folder.resolve("back"));
+            cluster.raftkv("export", "--plain", back.resolve("dump.rdb")).succeeded();
+
+            // Valkey has another format for the deadlines of fields, and another digest.
+            try (RedisServer loaded = new RedisServer(
+                    peer == Peer.VALKEY_9 ? Peer.REDIS_8 : peer, back, "--enable-debug-command", "yes")) {
+                assertThat(deadlines(peer, loaded.keys, names)).isEqualTo(expected);
+                Keys.assertEqual(loaded.keys.contents(0), redis.keys.contents(0));
+                if (peer != Peer.VALKEY_9) {
+                    assertThat(loaded.keys.call("DEBUG", "DIGEST")).isEqualTo(redis.keys.call("DEBUG", "DIGEST"));
+                }
+            }
+        }
+    }
+
+    private static List<Object> deadlines(Peer source, Keys server, List<byte[]> names) {
+        List<Object> all = new ArrayList<>();
+        for (byte[] name : names) {
+            all.add(server.call("PEXPIRETIME", name));
+            if (source != Peer.REDIS_7 && server.call("TYPE", name).equals("hash")) {
+                all.add(server.call("HPEXPIRETIME", name, "FIELDS", 2, "", "other"));
+            }
+        }
+        return all;
+    }
+
+    @Test
+    void whatWouldFailAtTheEndIsRefusedFirst() throws Exception {
+        databases.call("SET", "old", "stays");
+        try (RedisServer redis = new RedisServer(Peer.REDIS_8, folder.resolve("redis"))) {
+            redis.keys.call("HSETEX", "h", "PXAT", 50_000_000_000_000L, "FIELDS", 1, "f", 1);
+            assertThat(importFrom(redis, "--replace").failed(1))
+                    .contains("key 'h' has the deadline 50000000000000", "--scan");
+
+            redis.keys.call("ACL", "SETUSER", "default", "-function");
+            assertThat(importFrom(redis, "--replace").failed(1)).contains("NOPERM", "nothing was changed");
+        }
+        assertThat(databases.call("GET", "old")).isEqualTo("stays");
+    }
+
+    @Test
+    void largeKeysBehindSmallOnesNeedLittleHeap() throws Exception {
+        try (RedisServer redis = new RedisServer(Peer.REDIS_7, folder.resolve("redis"), "--rdbcompression", "no")) {
+            for (int i = 0; i < 3_000; i++) {
+                redis.keys.send("SET", i, "x");
+            }
+            redis.keys.finish();
+            List<?> inOrder = (List<?>) ((List<?>) redis.keys.call("SCAN", 0, "COUNT", 10_000)).get(1);
+            inOrder.subList(2_500, 3_000).forEach(key -> redis.keys.call("SETRANGE", key, 400_000, "x"));
+            ProcessBuilder compare = new ProcessBuilder(Stream.concat(
+                            Stream.of(Build.PRESENT.home().resolve("bin/raftkv").toString()),
+                            Stream.of(cluster.withCoordinators("compare", "--from", redis.address())))
+                    .toList());
+            compare.environment().put("RAFTKV_JAVA_OPTS", "-Xmx128m");
+            Process process = compare.redirectErrorStream(true).start();
+
+            assertThat(process.getInputStream())
+                    .asString(StandardCharsets.UTF_8)
+                    .contains("and 2,990 more");
+            assertThat(process.waitFor()).isOne();
+        }
+    }
 }

@@ -61,6 +61,60 @@ final class RandomData {
         server.finish();
     }
 
+    /** Writes small keys whose names, numbers and deadlines lie at the ends of their ranges. Returns the names. */
+    List<byte[]> writeExtremes(String prefix, int count) {
+        List<byte[]> names = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            byte[] key = i == 0
+                    ? prefix.getBytes(ISO_8859_1)
+                    : (prefix + i + new String(bytes(random.nextInt(20)), ISO_8859_1)).getBytes(ISO_8859_1);
+            names.add(key);
+            switch (random.nextInt(4)) {
+                case 0 ->
+                    server.send("SET", key, oneOf("", "-0", "007", Long.MIN_VALUE, "9223372036854775808", bytes(3)));
+                case 1 ->
+                    server.send(
+                            "ZADD",
+                            key,
+                            oneOf("inf", "-inf", Double.MIN_VALUE, Double.MAX_VALUE, (1L << 53) + 1, 0.1),
+                            text());
+                case 2 ->
+                    server.send(
+                            "XADD",
+                            key,
+                            oneOf("0-1", Long.MAX_VALUE + "-0", "18446744073709551615-18446744073709551615"),
+                            "",
+                            text());
+                default -> {
+                    server.send("HSET", key, "", text(), "other", "");
+                    if (features.contains(Feature.FIELD_DEADLINES)) {
+                        server.send(
+                                "HPEXPIREAT",
+                                key,
+                                oneOf(DEADLINE_MS + i, 1L << 44, 32_503_680_000_000L, (1L << 46) - 1),
+                                "FIELDS",
+                                1,
+                                "");
+                    }
+                }
+            }
+            // The second one is later, as GT demands. Programs that pass milliseconds as seconds have such deadlines.
+            long farMs = Math.max(DEADLINE_MS + 1, random.nextLong() >>> 1 + random.nextInt(22));
+            server.send("PEXPIREAT", key, DEADLINE_MS);
+            server.send(
+                    "PEXPIREAT",
+                    key,
+                    oneOf(farMs, farMs, 44_500_000_000_000L, 51_800_000_000_000L, Long.MAX_VALUE - 1),
+                    "GT");
+        }
+        server.finish();
+        return names;
+    }
+
+    private Object oneOf(Object... values) {
+        return values[random.nextInt(values.length)];
+    }
+
     private byte[] bytes(int length) {
         byte[] bytes = new byte[length];
         random.nextBytes(bytes);

@@ -1,20 +1,23 @@
 package io.raftkv.cli.redis;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftkv.cli.transfer.ServerLink;
 import java.io.IOException;
+import java.util.List;
 import java.util.Locale;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class ShiftedDeadlinesTest {
     /** The time is 5,000 ms. {@code D} stands for the shifted deadline 7,000. */
     @ParameterizedTest
     @CsvSource({
         "PEXPIREAT k 7000, PEXPIREAT k D",
-        "PEXPIREAT k 7000 GT, PEXPIREAT k D GT",
+        "PEXPIREAT k 7000 GT, PEXPIREAT k D",
         "PEXPIREAT k 9223372036854774808, PEXPIREAT k 9223372036854774808",
         "EXPIREAT k 7, PEXPIREAT k D",
         "expire k 2, PEXPIREAT k D",
@@ -41,16 +44,29 @@ class ShiftedDeadlinesTest {
         StreamCommand command = new StreamCommand(words[0].toLowerCase(Locale.ROOT), 0, 0, ServerLink.bytes(words));
 
         assertThat(ShiftedDeadlines.shifted(command, 5_000))
-                .isDeepEqualTo(ServerLink.bytes(
-                        expected.replaceAll("\\bD\\b", Long.toString(7_000 + ShiftedDeadlines.SHIFT_MS))
-                                .split(" ")));
+                .isDeepEqualTo(ServerLink.bytes(expected.replaceAll(
+                                "\\bD\\b",
+                                Long.toString(7_000
+                                        + (text.startsWith("H") ? ShiftedDeadlines.FIELDS : ShiftedDeadlines.KEYS)
+                                                .ms()))
+                        .split(" ")));
     }
 
-    @ParameterizedTest
-    @ValueSource(
-            longs = {0, 1_800_000_000_000L, (1L << 44) - 1, 1L << 44, (1L << 46) - 1, (1L << 53) - 1, Long.MAX_VALUE})
-    void theRealDeadlineComesBack(long deadlineMs) {
-        assertThat(ShiftedDeadlines.shifted(deadlineMs)).isGreaterThanOrEqualTo(1L << 44);
-        assertThat(ShiftedDeadlines.real(ShiftedDeadlines.shifted(deadlineMs))).isEqualTo(deadlineMs);
+    @Test
+    void eachDeadlineComesBackOrIsRefused() {
+        Random random = new Random(1);
+        for (int i = 0; i < 100_000; i++) {
+            long deadlineMs = random.nextLong() >>> 1 + random.nextInt(30);
+            long shifted = ShiftedDeadlines.KEYS.shifted(deadlineMs);
+            assertThat(shifted).isGreaterThanOrEqualTo(1L << 44);
+            assertThat(ShiftedDeadlines.KEYS.real(shifted)).isEqualTo(deadlineMs);
+            assertThat(ShiftedDeadlines.KEYS.real(deadlineMs))
+                    .as("a repeated reset")
+                    .isEqualTo(deadlineMs);
+        }
+        for (ShiftedDeadlines.Shift shift : List.of(ShiftedDeadlines.KEYS, ShiftedDeadlines.FIELDS)) {
+            assertThatThrownBy(() -> shift.shifted(shift.ms())).hasMessageContaining("--scan");
+            assertThat(shift.real(shift.shifted(shift.ms() - 1))).isEqualTo(shift.ms() - 1);
+        }
     }
 }

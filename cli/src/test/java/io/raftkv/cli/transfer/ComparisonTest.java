@@ -9,7 +9,6 @@ import io.raftkv.rdb.RdbRecord;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.function.LongUnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -22,7 +21,7 @@ class ComparisonTest {
 
     private final Comparison comparison = new Comparison();
     private final Visitor source = comparison.source(new Keyspace(null, true, null));
-    private final Visitor cluster = comparison.cluster(LongUnaryOperator.identity());
+    private final Visitor cluster = comparison.cluster(RealDeadlines.SAME);
 
     @AfterEach
     void close() throws IOException {
