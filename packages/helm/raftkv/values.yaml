@@ -49,9 +49,10 @@ backup:
   target: "" # s3://BUCKET/FOLDER; without it there are no backups
   schedule: "0 3 * * *"
   keep: 7
+  deadlineSeconds: 72000 # a backup that hangs must not block the next one
   secret: "" # its keys become variables: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_ENDPOINT_URL
   serviceAccount: "" # in place of keys: an account that has a role at AWS
-  resources:
+  resources: # 400Mi, and eight times the longest element of the data
     requests: {cpu: 500m, memory: 1Gi}
     limits: {memory: 1Gi}
 

@@ -11,6 +11,7 @@ spec:
   jobTemplate:
     spec:
       backoffLimit: 5
+      activeDeadlineSeconds: {{ .Values.backup.deadlineSeconds | default 72000 | int }}
       template:
         metadata:
           labels:

@@ -128,18 +128,13 @@ public final class BackupCommand implements Callable<Integer> {
         Instant now = Clock.systemUTC().instant().truncatedTo(ChronoUnit.MILLIS);
         try (BackupStore folder = store.open(location, spool, console);
                 ClusterServers cluster = new ClusterServers(options.resolve(console))) {
-            BackupSeries series = new BackupSeries(folder);
+            folder.tryRights(keep != null);
+            BackupSeries series = new BackupSeries(folder, console);
             String id = cluster.id();
-            console.out()
-                    .println(new BackupRun(
-                                    console,
-                                    cluster,
-                                    keep == null ? folder : series.next(id, leftOut, now),
-                                    leftOut,
-                                    now)
-                            .run(hasOnlyKeys));
+            BackupStore target = keep == null ? folder : series.next(id, leftOut, now);
+            console.out().println(new BackupRun(console, cluster, target, leftOut, now).run(hasOnlyKeys));
             if (keep != null) {
-                series.keep(keep, id, console);
+                series.keep(keep, id, target);
             }
         }
         return ExitCode.OK;

@@ -1,8 +1,10 @@
 package io.raftkv.cli.backup;
 
 import io.raftkv.cli.Console;
+import io.raftkv.cli.Failures;
 import io.raftkv.config.DatabaseSet;
 import java.io.IOException;
+import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -13,29 +15,58 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** A folder with several backups, each in a folder that is named after the time at which it began. */
-record BackupSeries(BackupStore folder) {
+final class BackupSeries {
     private static final DateTimeFormatter NAME =
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH-mm-ss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
     /** An older interrupted backup is not continued: its first files would be too old for a backup of today. */
     private static final Duration RECENT = Duration.ofHours(6);
 
+    private final BackupStore folder;
+    private final Console console;
+    /** The names of the folders whose manifests cannot be read. They are left alone. */
+    private final SortedSet<String> unreadable = new TreeSet<>();
+
     private record Member(String name, BackupStore folder, Manifest manifest) {}
+
+    BackupSeries(BackupStore folder, Console console) {
+        this.folder = folder;
+        this.console = console;
+    }
 
     /** Returns the backups, the newest first. Folders with other names do not belong to the series. */
     private List<Member> members() throws IOException {
         List<Member> members = new ArrayList<>();
         for (String name : folder.children()) {
-            Manifest manifest = name.matches("\\d{4}-\\d\\d-\\d\\dT\\d\\d-\\d\\d-\\d\\dZ")
-                    ? Manifest.read(folder.child(name))
-                    : null;
+            Manifest manifest = isTime(name) && !unreadable.contains(name) ? manifestOf(name) : null;
             if (manifest != null) {
                 members.add(0, new Member(name, folder.child(name), manifest));
             }
         }
         return members;
+    }
+
+    private static boolean isTime(String name) {
+        try {
+            return NAME.format(NAME.parse(name, Instant::from)).equals(name);
+        } catch (DateTimeException other) {
+            return false;
+        }
+    }
+
+    private @Nullable Manifest manifestOf(String name) {
+        try {
+            return Manifest.read(folder.child(name));
+        } catch (IOException e) {
+            unreadable.add(name);
+            console.err().println("WARNING: a backup cannot be read, and is left alone: " + Failures.text(e));
+            return null;
+        }
     }
 
     /** Returns the folder for the next backup: that of a recent interrupted one, or a new one. */
@@ -48,12 +79,18 @@ record BackupSeries(BackupStore folder) {
         if (!own.isEmpty()
                 && !own.get(0).manifest.isComplete()
                 && own.get(0).manifest.leftOut().equals(leftOut)
-                && own.get(0).manifest.created().isAfter(now.minus(RECENT))) {
+                && Duration.between(own.get(0).manifest.created(), now).abs().compareTo(RECENT) < 0) {
             return own.get(0).folder;
         }
         Set<String> used = folder.children();
         // The name of a deleted backup is free again, but would make the new one look older than others.
         Instant newest = own.isEmpty() ? now : NAME.parse(own.get(0).name, Instant::from);
+        if (newest.isAfter(now.plus(RECENT))) {
+            console.err()
+                    .println("WARNING: " + own.get(0).folder.location("")
+                            + " is dated in the future. Check the clock. New backups get"
+                            + " later names, so that they count as newer");
+        }
         return folder.child(Stream.iterate(newest.isAfter(now) ? newest : now, time -> time.plusSeconds(1))
                 .map(NAME::format)
                 .filter(name -> !used.contains(name))
@@ -70,8 +107,10 @@ record BackupSeries(BackupStore folder) {
     /**
      * Deletes all but the newest complete backups of a cluster. Those of other clusters stay: otherwise the timer of a new, empty cluster would
      * delete the backups of the lost one. The newest backup with users and services stays too, and so does the newest one of each database.
+     *
+     * @param made the backup of this run, which always stays
      */
-    void keep(int count, String cluster, Console console) throws IOException {
+    void keep(int count, String cluster, BackupStore made) throws IOException {
         int kept = 0;
         boolean keepsCoordinator = false;
         DatabaseSet unsaved = DatabaseSet.ALL;
@@ -79,12 +118,14 @@ record BackupSeries(BackupStore folder) {
             boolean hasCoordinator = member.manifest.isComplete() && member.manifest.coordinator() != null;
             DatabaseSet stillUnsaved = unsaved.intersection(member.manifest.leftOut());
             if (member.manifest.isComplete() && (kept < count || !stillUnsaved.equals(unsaved))
-                    || hasCoordinator && !keepsCoordinator) {
+                    || hasCoordinator && !keepsCoordinator
+                    || member.folder.location("").equals(made.location(""))) {
                 kept++;
                 unsaved = stillUnsaved;
                 keepsCoordinator |= hasCoordinator;
             } else if (kept > 0) {
                 // So it never looks complete while files are missing, and a later run finds the rest.
+                member.folder.delete(Manifest.FINAL_NAME::equals);
                 member.manifest.withFiles(List.of()).write(member.folder);
                 member.folder.delete(Manifest::isData);
                 member.folder.delete(Manifest.NAME::equals);
@@ -94,7 +135,7 @@ record BackupSeries(BackupStore folder) {
     }
 
     /** Returns the folder of the newest complete backup. */
-    BackupStore newest(Console console) throws IOException {
+    BackupStore newest() throws IOException {
         Map<String, Member> byCluster = new LinkedHashMap<>();
         members().stream()
                 .filter(member -> member.manifest.isComplete())
@@ -102,7 +143,12 @@ record BackupSeries(BackupStore folder) {
         List<String> locations = byCluster.values().stream()
                 .map(member -> member.folder.location(""))
                 .toList();
-        if (locations.isEmpty()) {
+        String chosen =
+                byCluster.values().stream().map(Member::name).findFirst().orElse("");
+        if (!unreadable.tailSet(chosen).isEmpty()) {
+            throw new IOException("the newest backup, " + folder.location(unreadable.last()) + ", cannot be read"
+                    + (locations.isEmpty() ? "" : "; to use an older one, name it: " + String.join(", ", locations)));
+        } else if (locations.isEmpty()) {
             throw new IOException(folder.location("") + " has no backup: the file " + Manifest.NAME + " is missing");
         } else if (locations.size() > 1) {
             throw new IllegalArgumentException(

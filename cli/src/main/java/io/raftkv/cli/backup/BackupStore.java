@@ -37,6 +37,14 @@ interface BackupStore extends AutoCloseable {
     /** Deletes the files with such names, their drafts and their parts. Then the folder is gone if it has no others. */
     void delete(Predicate<String> names) throws IOException;
 
+    /** Throws if a right is missing that a backup needs only after its first file. Changes nothing. */
+    default void tryRights(boolean deletes) throws IOException {}
+
+    /** Returns whether a request that was given up and repeated can still be executed, after later ones. */
+    default boolean mayWriteLate() {
+        return false;
+    }
+
     /** Stores a short file. */
     default void write(String name, String text) throws IOException {
         WholeFile.write(draft(name), text);

@@ -44,6 +44,9 @@ record Manifest(
         List<Part> files,
         @Nullable String coordinator) {
     static final String NAME = "backup.json";
+    /** A copy of the complete manifest. It counts first, because an earlier content of {@link #NAME} may still arrive. */
+    static final String FINAL_NAME = "complete.json";
+
     /** Format 1 has no file of the coordinator, and no type after Redis 7.0. Before format 3, a shard has its founding slots. */
     private static final long FORMAT = 3;
     /** Only for a backup that leaves out databases. Earlier releases must refuse it, because they would take it for a whole one. */
@@ -131,11 +134,13 @@ record Manifest(
 
     /** Reads the manifest of a folder, or returns null if there is none. */
     static @Nullable Manifest read(BackupStore folder) throws IOException {
-        if (!folder.files().containsKey(NAME)) {
+        Set<String> names = folder.files().keySet();
+        if (!names.contains(NAME)) {
             return null;
         }
-        String path = folder.location(NAME);
-        try (InputStream in = folder.open(NAME)) {
+        String newest = names.contains(FINAL_NAME) ? FINAL_NAME : NAME;
+        String path = folder.location(newest);
+        try (InputStream in = folder.open(newest)) {
             Map<?, ?> map = map(Json.parse(new String(in.readAllBytes(), StandardCharsets.UTF_8)));
             if (number(map, "format") < 1 || number(map, "format") > PARTIAL_FORMAT) {
                 throw new IOException(
@@ -199,7 +204,11 @@ record Manifest(
         map.put("complete", isComplete);
         map.put("coordinator", coordinator);
         map.put("files", files.stream().map(Manifest::fields).toList());
-        folder.write(NAME, Json.of(map).replace("{\"name\"", "\n  {\"name\"") + "\n");
+        String text = Json.of(map).replace("{\"name\"", "\n  {\"name\"") + "\n";
+        folder.write(NAME, text);
+        if (isComplete && folder.mayWriteLate()) {
+            folder.write(FINAL_NAME, text);
+        }
     }
 
     private static Map<String, Object> fields(Part file) {

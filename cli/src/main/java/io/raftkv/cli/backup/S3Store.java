@@ -8,6 +8,7 @@ import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
@@ -27,7 +28,7 @@ import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.http.HttpStatusCode;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
 import software.amazon.awssdk.regions.providers.AwsRegionProviderChain;
@@ -36,6 +37,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.MultipartUpload;
+import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.paginators.ListObjectsV2Iterable;
 import software.amazon.awssdk.utils.Md5Utils;
 
@@ -70,15 +72,16 @@ final class S3Store implements BackupStore {
      * Finds credentials as all tools of AWS do.
      *
      * @param endpoint of another server than that of AWS, or null
+     * @param patience for a request without progress
      * @param spool the folder for drafts
      */
-    static BackupStore open(String location, @Nullable URI endpoint, Path spool) {
+    static BackupStore open(String location, @Nullable URI endpoint, Duration patience, Path spool) {
         String[] names = location.substring(SCHEME.length()).split("/", 2);
         if (names[0].isEmpty()) {
             throw new IllegalArgumentException(location + " names no bucket; write s3://BUCKET/FOLDER");
         }
         S3Client client = S3Client.builder()
-                .httpClientBuilder(UrlConnectionHttpClient.builder())
+                .httpClientBuilder(defaults -> new ImpatientHttpClient(patience))
                 .region(region())
                 .endpointOverride(endpoint)
                 // Other servers have no host name for each bucket, and lack the newer checksums. Each request has an
@@ -117,10 +120,50 @@ final class S3Store implements BackupStore {
             throw new IOException(
                     location(name) + ": "
                             + (reason.startsWith("Unable to load credentials")
-                                    ? "no credentials found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or write ~/.aws/credentials"
+                                    ? "no credentials found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or write ~/.aws/credentials. "
+                                            + reason
                                     : reason),
                     e);
         }
+    }
+
+    @Override
+    public void tryRights(boolean deletes) throws IOException {
+        String key = prefix + "raftkv-has-no-such-file";
+        files();
+        tryRight("s3:ListBucketMultipartUploads", () -> unfinished(key));
+        tryRight(
+                "s3:ListMultipartUploadParts",
+                () -> client.listParts(list -> list.bucket(bucket).key(key).uploadId("none")));
+        if (deletes) {
+            tryRight(
+                    "s3:AbortMultipartUpload",
+                    () -> client.abortMultipartUpload(
+                            abort -> abort.bucket(bucket).key(key).uploadId("none")));
+            tryRight(
+                    "s3:DeleteObject",
+                    () -> client.deleteObject(delete -> delete.bucket(bucket).key(key)));
+        }
+    }
+
+    /** Only a refusal counts, because the request is about a file that does not exist. */
+    private void tryRight(String right, Runnable request) throws IOException {
+        call("", () -> {
+            try {
+                request.run();
+            } catch (S3Exception e) {
+                if (e.statusCode() == HttpStatusCode.FORBIDDEN) {
+                    throw new IOException(
+                            location("") + ": the backup needs the right " + right + ": " + e.getMessage(), e);
+                }
+            }
+            return right;
+        });
+    }
+
+    @Override
+    public boolean mayWriteLate() {
+        return true;
     }
 
     @Override
@@ -258,7 +301,8 @@ final class S3Store implements BackupStore {
 
     /** Continues an unfinished upload. Its parts stay if they have the checksum of the draft's parts. */
     private void putParts(String key, Path draft, long bytes) throws IOException {
-        String upload = unfinished(key::equals).stream()
+        String upload = unfinished(key).stream()
+                .filter(found -> found.key().equals(key))
                 .map(MultipartUpload::uploadId)
                 .findFirst()
                 .orElseGet(() -> client.createMultipartUpload(
@@ -293,19 +337,29 @@ final class S3Store implements BackupStore {
                 complete -> complete.bucket(bucket).key(key).uploadId(upload).multipartUpload(all -> all.parts(parts)));
     }
 
-    private List<MultipartUpload> unfinished(Predicate<String> keys) {
-        return client.listMultipartUploadsPaginator(list -> list.bucket(bucket).prefix(prefix)).uploads().stream()
-                .filter(upload -> upload.key().startsWith(prefix) && keys.test(upload.key()))
+    /** @param start of the keys. MinIO finds an upload only by its whole key */
+    private List<MultipartUpload> unfinished(String start) {
+        return client.listMultipartUploadsPaginator(list -> list.bucket(bucket).prefix(start)).uploads().stream()
+                .filter(upload -> upload.key().startsWith(start))
                 .toList();
+    }
+
+    private void abortUploads(String start, Predicate<String> names) throws IOException {
+        for (MultipartUpload upload : call("", () -> unfinished(start))) {
+            if (names.test(upload.key().substring(prefix.length()))) {
+                call(
+                        "",
+                        () -> client.abortMultipartUpload(
+                                abort -> abort.bucket(bucket).key(upload.key()).uploadId(upload.uploadId())));
+            }
+        }
     }
 
     @Override
     public void delete(Predicate<String> names) throws IOException {
-        for (MultipartUpload upload : call("", () -> unfinished(key -> names.test(key.substring(prefix.length()))))) {
-            call(
-                    "",
-                    () -> client.abortMultipartUpload(
-                            abort -> abort.bucket(bucket).key(upload.key()).uploadId(upload.uploadId())));
+        abortUploads(prefix, names);
+        for (String draft : new LocalStore(drafts()).files().keySet()) {
+            abortUploads(prefix + draft, names);
         }
         for (String name : files().keySet()) {
             if (names.test(name)) {

@@ -1,5 +1,6 @@
 package io.raftkv.cli.backup;
 
+import io.raftkv.cli.ClusterOptions;
 import io.raftkv.cli.Console;
 import java.net.URI;
 import java.nio.file.Path;
@@ -18,10 +19,16 @@ final class StoreOptions {
                     "The S3 server, if it is not that of AWS. Default: $AWS_ENDPOINT_URL_S3, else $AWS_ENDPOINT_URL.")
     private @Nullable String endpoint;
 
+    @Option(
+            names = "--s3-timeout",
+            paramLabel = "TIME",
+            description = "A request to S3 without progress for this time is repeated, up to 7 times. Default: 30s.")
+    private String patience = "30s";
+
     /** @param spool the folder for files on their way to S3 */
     BackupStore open(String location, Path spool, Console console) {
         if (location.startsWith(S3Store.SCHEME)) {
-            return S3Store.open(location, endpoint(console), spool);
+            return S3Store.open(location, endpoint(console), ClusterOptions.duration("--s3-timeout", patience), spool);
         } else if (location.matches("[A-Za-z0-9]+://.*")) {
             throw new IllegalArgumentException(location + " is not supported; name a folder, or s3://BUCKET/FOLDER");
         }

@@ -25,7 +25,7 @@ record StoredBackup(
         BackupStore folder, Manifest manifest, @Nullable CoordinatorBackup coordinator) {
     /** Opens the backup in a folder, or the newest one of a series. */
     static StoredBackup open(BackupStore named, Console console) throws IOException {
-        BackupStore folder = Manifest.read(named) != null ? named : new BackupSeries(named).newest(console);
+        BackupStore folder = Manifest.read(named) != null ? named : new BackupSeries(named, console).newest();
         Manifest manifest = Objects.requireNonNull(Manifest.read(folder));
         if (!manifest.isComplete()) {
             throw new IOException("the backup in " + folder.location("")

@@ -265,4 +265,23 @@ class RoundTripIT {
         assertThat(files.toFile().list()).hasSize(3);
         assertThat(disk.cluster.raftkv("restore", files).failed(2)).contains("has backups of several clusters");
     }
+
+    @Test
+    void wrongDatesAndDamagedBackupsStopNoNewOne(@TempDir Path files) throws Exception {
+        memory.cluster
+                .raftkv("backup", "--keys-only", files.resolve("2999-03-01T00-00-00Z"))
+                .succeeded();
+        Path damaged = Files.createDirectory(files.resolve("2001-01-01T00-00-00Z"));
+        Files.writeString(damaged.resolve("backup.json"), "");
+        memory.keys.call("SET", "key", "new");
+
+        Processes.Result made = memory.cluster.raftkv("backup", "--keys-only", "--keep", 1, files);
+        made.succeeded();
+        assertThat(made.err()).contains("dated in the future", damaged.resolve("backup.json") + " is damaged");
+        disk.cluster.raftkv("restore", files).succeeded();
+        assertThat(disk.keys.call("GET", "key")).isEqualTo("new");
+
+        Files.move(damaged, files.resolve("3000-01-01T00-00-00Z"));
+        assertThat(disk.cluster.raftkv("restore", files).failed(1)).contains("the newest backup", "name it");
+    }
 }

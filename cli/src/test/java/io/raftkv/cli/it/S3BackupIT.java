@@ -9,6 +9,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,6 +17,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -28,15 +31,18 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
+import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 
-/** Makes backups in a real S3 server, through a relay that can stop an upload or break a download. */
+/** Makes backups in a real S3 server, through a relay that can stall, cut and refuse requests. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 @Tag("full")
 class S3BackupIT {
     private static final int MEGABYTES = 30;
     private static final String LOCATION = "s3://backups/of the cluster";
+
+    private static final String REFUSAL = "HTTP/1.1 503 Slow Down\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
 
     @TempDir
     Path folder;
@@ -48,6 +54,19 @@ class S3BackupIT {
     private volatile long uploadLimit = Long.MAX_VALUE;
 
     private final AtomicBoolean breaksDownload = new AtomicBoolean();
+    /** Chooses a fault for each connection; null for none. */
+    private volatile Random faults;
+
+    private final Map<Fault, Integer> happened = new ConcurrentHashMap<>();
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+    private enum Fault {
+        STALL,
+        CUT,
+        REFUSE,
+        LOSE_REPLY
+    }
+
     private ServerSocket relay;
     private Process s3;
 
@@ -92,6 +111,7 @@ class S3BackupIT {
     @AfterEach
     void stop() throws IOException {
         relay.close();
+        ended.complete(null);
         s3.destroyForcibly().onExit().join();
     }
 
@@ -100,6 +120,10 @@ class S3BackupIT {
             while (true) {
                 Socket client = relay.accept();
                 Socket server = new Socket(InetAddress.getLoopbackAddress(), s3Port);
+                if (faults != null) {
+                    disturb(client, server, faults);
+                    continue;
+                }
                 new Thread(() -> copy(client, server, count -> uploaded.addAndGet(count) <= uploadLimit)).start();
                 new Thread(() -> copy(server, client, count -> {
                             if (downloaded.addAndGet(count) > 5 << 20 && breaksDownload.getAndSet(false)) {
@@ -112,6 +136,28 @@ class S3BackupIT {
         } catch (IOException closed) {
             // The test has ended.
         }
+    }
+
+    /** The fault strikes after a random number of bytes, so at any place of any request. */
+    private void disturb(Socket client, Socket server, Random random) {
+        Fault fault = Fault.values()[random.nextInt(Fault.values().length)];
+        AtomicLong left = new AtomicLong(random.nextInt(random.nextBoolean() ? 10_000 : 24 << 20));
+        AtomicBoolean hasStruck = new AtomicBoolean();
+        new Thread(() -> copy(client, server, count -> {
+                    if (left.addAndGet(-count) >= 0 || hasStruck.getAndSet(true)) {
+                        return true;
+                    }
+                    happened.merge(fault, 1, Integer::sum);
+                    switch (fault) {
+                        case STALL -> ended.join();
+                        case CUT -> client.close();
+                        case REFUSE -> client.getOutputStream().write(REFUSAL.getBytes(StandardCharsets.US_ASCII));
+                        case LOSE_REPLY -> {}
+                    }
+                    return fault == Fault.LOSE_REPLY;
+                }))
+                .start();
+        new Thread(() -> copy(server, client, count -> !hasStruck.get())).start();
     }
 
     private interface Gate {
@@ -211,8 +257,49 @@ class S3BackupIT {
             assertThat(run("secret", backup).succeeded()).contains("deleted " + LOCATION);
             assertThat(client.listObjectsV2(list -> list.bucket("backups")).contents())
                     .filteredOn(file -> file.size() > 0)
-                    .hasSize(3);
+                    .hasSize(4);
+
+            // A request that was given up may be executed late.
+            client.listObjectsV2(list -> list.bucket("backups")).contents().stream()
+                    .filter(file -> file.key().endsWith("/backup.json"))
+                    .forEach(file -> client.putObject(
+                            put -> put.bucket("backups").key(file.key()), RequestBody.fromString("earlier")));
+            run("secret", "backup", "verify", LOCATION).succeeded();
+
             assertThat(run("wrong", "backup", "verify", LOCATION).failed(1)).contains(LOCATION, "signature");
+        }
+    }
+
+    /** {@code -Ds3.runs} sets the number of backups. */
+    @Test
+    void eachBackupThroughABadNetworkEndsCompleteOrWithAClearError() throws Exception {
+        try (Processes cluster = new Processes(folder, 1, 1, 1).startAll();
+                Keys keys = new Keys(cluster.serverPorts().get(0));
+                S3Client client = client()) {
+            Processes.patiently().until(() -> client.createBucket(create -> create.bucket("backups")) != null);
+            byte[] value = new byte[1 << 20];
+            for (int i = 0; i < 10; i++) {
+                new Random(i).nextBytes(value);
+                keys.call("SET", "large" + i, value);
+            }
+            Random random = new Random(1);
+            int complete = 0;
+            for (int run = 0;
+                    run < Integer.getInteger("s3.runs", 1) || complete == 0 || happened.size() < Fault.values().length;
+                    run++) {
+                faults = random;
+                Processes.Result result =
+                        run("secret", cluster.withCoordinators("backup", "--keep", 1, "--s3-timeout", "1s", LOCATION));
+                faults = null;
+                if (result.code() == 0) {
+                    complete++;
+                    assertThat(run("secret", "backup", "verify", LOCATION).succeeded())
+                            .contains("sound: 10 keys");
+                } else {
+                    assertThat(result.failed(1).lines()).last().asString().contains(LOCATION);
+                }
+            }
+            System.out.println(complete + " complete backups through " + happened);
         }
     }
 }
