@@ -66,14 +66,27 @@ class SentinelTest {
             };
             try (Jedis sentinel = connect(cluster, 3)) {
                 CompletableFuture<Void> listening = CompletableFuture.runAsync(
-                        () -> sentinel.subscribe(listener, "+switch-master"), task -> new Thread(task).start());
-                await().until(listener::isSubscribed);
+                        () -> sentinel.subscribe(listener, "+switch-master", "+sdown"),
+                        task -> new Thread(task).start());
+                await().until(() -> listener.getSubscribedChannels() == 2);
+                String forged = "mymaster 127.0.0.1 1 127.0.0.1 9";
+                assertThat(clients.ask(cluster.plain(first), "PUBLISH", "+switch-master", forged)
+                                .asLong())
+                        .isZero();
+                clients.ask(
+                        cluster.plain(first), "EVAL", "redis.call('PUBLISH', '+switch-master', ARGV[1])", "0", forged);
+                assertThat(clients.ask(cluster.plain(3), "SENTINEL", "MASTER", forged)
+                                .isError())
+                        .isTrue();
                 cluster.stop(first);
                 int second = await().until(() -> master(cluster, 3), others::contains);
                 await().until(() -> others.stream().allMatch(server -> master(cluster, server) == second));
                 String change = " 127.0.0.1 " + cluster.plain(first).port() + " 127.0.0.1 "
                         + cluster.plain(second).port();
                 await().untilAsserted(() -> assertThat(messages).contains("any" + change, "mymaster" + change));
+                assertThat(messages)
+                        .contains("master any 127.0.0.1 " + cluster.plain(first).port())
+                        .noneMatch(text -> text.contains(forged));
                 await().untilAsserted(
                                 () -> assertThat(clients.ask(cluster.plain(second), "SENTINEL", "CKQUORUM", "any"))
                                         .isEqualTo(RespValue.ok()));

@@ -152,13 +152,22 @@ public final class PubSub {
         });
     }
 
-    /**
-     * Sends a message to the subscribers of a channel and of matching patterns.
+    /** Sends a message of a client to the subscribers of a channel and of matching patterns. Clients trust the channels of Sentinel, so
+     * these get no such message.
      *
      * @param publisher see {@link Broadcaster#send}
      * @return the number of clients and patterns that get the message
      */
     public int publish(@Nullable RespConnection publisher, byte[] channel, byte[] message) {
+        return SentinelChannel.has(channel) ? 0 : deliver(publisher, channel, message);
+    }
+
+    /** Sends a message of this server as a Sentinel. */
+    public void announce(SentinelChannel channel, String message) {
+        deliver(null, channel.bytes().toArray(), message.getBytes(StandardCharsets.UTF_8));
+    }
+
+    private int deliver(@Nullable RespConnection publisher, byte[] channel, byte[] message) {
         int count = send(channels.of(Bytes.wrap(channel)), publisher, MESSAGE, channel, message);
         if (patterns.isEmpty()) {
             return count;

@@ -7,10 +7,10 @@ import io.raftkv.kvserver.cluster.Topology;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.pubsub.PubSub;
+import io.raftkv.kvserver.pubsub.SentinelChannel;
 import io.raftkv.kvserver.pubsub.Subscriptions;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.Feature;
-import io.raftkv.raft.Bytes;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
@@ -45,7 +45,7 @@ public final class Sentinel {
     private static final int CUT_OFF_TICKS = 13;
 
     private static final int MAX_NAMES = 16;
-    private static final Bytes CHANNEL = Bytes.utf8("+switch-master");
+
     private static final Logger LOG = LoggerFactory.getLogger(Sentinel.class);
 
     /**
@@ -116,7 +116,7 @@ public final class Sentinel {
 
     /** Returns whether a client waits for the messages of this Sentinel. */
     public static boolean isListener(Subscriptions client) {
-        return client.names(Subscriptions.Kind.CHANNEL).contains(CHANNEL);
+        return client.names(Subscriptions.Kind.CHANNEL).contains(SentinelChannel.SWITCH_MASTER.bytes());
     }
 
     private HostPort address() {
@@ -224,8 +224,11 @@ public final class Sentinel {
     private void announce(HostPort from, HostPort to) {
         LOG.info("Sentinel: the master is now {}", to);
         for (String used : names) {
-            String message = used + " " + from.host() + " " + from.port() + " " + to.host() + " " + to.port();
-            pubsub.publish(null, CHANNEL.toArray(), message.getBytes(StandardCharsets.UTF_8));
+            String lost = used + " " + from.host() + " " + from.port();
+            // node-redis listens only to the first two.
+            pubsub.announce(SentinelChannel.SEEMS_DOWN, "master " + lost);
+            pubsub.announce(SentinelChannel.IS_DOWN, "master " + lost + " #quorum " + quorum() + "/" + quorum());
+            pubsub.announce(SentinelChannel.SWITCH_MASTER, lost + " " + to.host() + " " + to.port());
         }
     }
 
@@ -280,8 +283,11 @@ public final class Sentinel {
         return settled.thenApply(nothing -> viewNow());
     }
 
+    private int quorum() {
+        return shards().findFirst().map(first -> first.members() / 2 + 1).orElse(1);
+    }
+
     private synchronized View viewNow() {
-        int quorum = shards().findFirst().map(first -> first.members() / 2 + 1).orElse(1);
         OptionalInt leaderless = shards().filter(one -> one.service() != Topology.Service.SERVED)
                 .mapToInt(Topology.Shard::number)
                 .findFirst();
@@ -293,6 +299,6 @@ public final class Sentinel {
                 missing,
                 silentTicks >= CUT_OFF_TICKS,
                 silentTicks * TICK_MS,
-                quorum);
+                quorum());
     }
 }

@@ -11,6 +11,7 @@ import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -20,6 +21,9 @@ import java.util.stream.Stream;
  */
 public final class SentinelCommand implements CommandHandler {
     private static final Set<String> WITHOUT_NAME = Set.of("help", "masters", "myid");
+    /** Clients split the announcements at spaces. */
+    private static final Pattern ONE_WORD = Pattern.compile("[^\\p{Z}\\p{C}]+");
+
     private static final String HELP = """
         SENTINEL <subcommand> [<name of the master>]. Subcommands are:
         GET-MASTER-ADDR-BY-NAME <name>
@@ -44,7 +48,7 @@ public final class SentinelCommand implements CommandHandler {
     @Override
     public void command(RespConnection connection, byte[][] args, Reply reply) {
         String subcommand = CommandSpec.lowerCase(args[1]);
-        // Any name is correct, because there is one master.
+        // Any word is correct, because there is one master.
         String name = args.length > 2 ? new String(args[2], StandardCharsets.UTF_8) : sentinel.name();
         Function<Sentinel.View, RespValue> result =
                 switch (subcommand) {
@@ -69,6 +73,8 @@ public final class SentinelCommand implements CommandHandler {
             reply.error(CommandTable.unknownSubcommand(args));
         } else if (args.length != (WITHOUT_NAME.contains(subcommand) ? 2 : 3)) {
             reply.error(CommandTable.wrongArity("sentinel|" + subcommand));
+        } else if (!ONE_WORD.matcher(name).matches()) {
+            reply.error("ERR No such master with that name");
         } else {
             if (subcommand.contains("master")) {
                 sentinel.asked(name);
