@@ -76,7 +76,12 @@ public final class Main {
                 Boolean.getBoolean("raftkv.out.terminal"),
                 Integer.getInteger("raftkv.out.columns", 0),
                 System::getenv);
-        int code = run(args, console);
+        // The program of a runner gets its arguments from the start script.
+        String problem = args.length == 0 || RUNNERS.contains(args[0]) ? null : Arguments.problemOf(args);
+        if (problem != null) {
+            err.println("raftkv: " + problem);
+        }
+        int code = problem == null ? run(args, console) : ExitCode.USAGE;
         out.flush();
         err.flush();
         System.exit(code);
