@@ -84,7 +84,7 @@ groups:
           description: "Its shards on disk change faster than it can store them. Look for other programs that use it, or add servers."
 
       - alert: RaftKVDiskNearlyFull
-        expr: raftkv_disk_free_bytes < 2e9 or predict_linear(raftkv_disk_free_bytes[6h], 4 * 3600) < 0
+        expr: raftkv_disk_free_bytes < 1e9 or predict_linear(raftkv_disk_free_bytes[6h], 4 * 3600) < 0
         for: 10m
         labels: {severity: critical}
         annotations:

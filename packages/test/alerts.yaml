@@ -187,7 +187,8 @@ tests:
   - name: one disk is nearly full, and another one fills
     interval: 1m
     input_series:
-      - {series: 'raftkv_disk_free_bytes{job="raftkv-servers", instance="a"}', values: 1e9x15}
+      - {series: 'raftkv_disk_free_bytes{job="raftkv-servers", instance="a"}', values: 9e8x15}
+      - {series: 'raftkv_disk_free_bytes{job="raftkv-coordinators", instance="a volume of the chart"}', values: 1.6e9x15}
       - {series: 'raftkv_disk_free_bytes{job="raftkv-servers", instance="b"}', values: 1e11x15}
       - {series: 'raftkv_disk_free_bytes{job="raftkv-servers", instance="c"}', values: 1e11-1e9x15}
     promql_expr_test:

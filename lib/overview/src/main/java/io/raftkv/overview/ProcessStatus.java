@@ -26,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
 public record ProcessStatus(
         String address, boolean isCoordinator, String state, Severity severity, MetricValues metrics) {
     private static final double MEMORY_WARNING = 0.85;
-    private static final double DISK_WARNING_BYTES = 2e9;
+    private static final double DISK_WARNING_BYTES = 1e9;
 
     /** Asks all coordinator nodes, then all servers: those of the view, and those without a shard. */
     public static List<ProcessStatus> readAll(CoordinatorClient coordinator, ReplicaReader reader, ClusterView view) {
