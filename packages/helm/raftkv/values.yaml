@@ -52,9 +52,9 @@ backup:
   deadlineSeconds: 72000 # a backup that hangs must not block the next one
   secret: "" # its keys become variables: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_ENDPOINT_URL
   serviceAccount: "" # in place of keys: an account that has a role at AWS
-  resources: # 400Mi, and eight times the longest element of the data
+  resources: # 400Mi, and twelve times the longest element of the data
     requests: {cpu: 500m, memory: 1Gi}
-    limits: {memory: 1Gi}
+    limits: {memory: 1280Mi}
 
 # The end of the names of all services.
 clusterDomain: cluster.local

@@ -11,8 +11,8 @@ final class Arguments {
     private Arguments() {}
 
     /** Returns why the arguments of this process are not those that were given, or null. */
-    static @Nullable String problemOf(String[] args) {
-        if (Stream.of(args).noneMatch(argument -> argument.contains("\uFFFD"))) {
+    static @Nullable String problemOf(Stream<String> args) {
+        if (args.noneMatch(argument -> argument.contains("\uFFFD"))) {
             return null;
         } else if (!"UTF-8".equals(System.getProperty("sun.jnu.encoding"))) {
             return "an argument has characters beyond ASCII, and Java finds no locale with UTF-8; install C.UTF-8";

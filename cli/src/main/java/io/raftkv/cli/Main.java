@@ -28,6 +28,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
@@ -77,7 +78,9 @@ public final class Main {
                 Integer.getInteger("raftkv.out.columns", 0),
                 System::getenv);
         // The program of a runner gets its arguments from the start script.
-        String problem = args.length == 0 || RUNNERS.contains(args[0]) ? null : Arguments.problemOf(args);
+        boolean isRunner = args.length > 0 && RUNNERS.contains(args[0].toLowerCase(Locale.ROOT));
+        String problem =
+                Arguments.problemOf(Stream.of(args).takeWhile(argument -> !isRunner || !argument.equals("--")));
         if (problem != null) {
             err.println("raftkv: " + problem);
         }

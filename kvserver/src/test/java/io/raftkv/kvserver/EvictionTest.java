@@ -3,7 +3,6 @@ package io.raftkv.kvserver;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftkv.config.EvictionPolicy;
 import io.raftkv.config.HostPort;
@@ -26,6 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -113,8 +113,8 @@ class EvictionTest {
     }
 
     @Test
+    @DisabledIfSystemProperty(named = "raftkv.engine", matches = "rocksdb")
     void aWriteRightAfterFlushallFindsRoom() {
-        assumeTrue(TestEngine.of(0) == StorageEngine.MEMORY);
         cache.configSet("maxmemory", Integer.toString(4 * MAX_BYTES));
         write(cache, "k", 0, 3 * FITTING, 0);
         cache.configSet("maxmemory", Integer.toString(MAX_BYTES));

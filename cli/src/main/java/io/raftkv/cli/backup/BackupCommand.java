@@ -128,7 +128,11 @@ public final class BackupCommand implements Callable<Integer> {
         Instant now = Clock.systemUTC().instant().truncatedTo(ChronoUnit.MILLIS);
         try (BackupStore folder = store.open(location, spool, console);
                 ClusterServers cluster = new ClusterServers(options.resolve(console))) {
-            folder.tryRights(keep != null);
+            for (String right : folder.missingRights(keep != null)) {
+                console.err()
+                        .println("WARNING: without the right " + right
+                                + ", large files or the deletion of old backups fail");
+            }
             BackupSeries series = new BackupSeries(folder, console);
             String id = cluster.id();
             BackupStore target = keep == null ? folder : series.next(id, leftOut, now);

@@ -4,6 +4,7 @@ import io.raftkv.cli.transfer.WholeFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.function.Predicate;
@@ -37,8 +38,10 @@ interface BackupStore extends AutoCloseable {
     /** Deletes the files with such names, their drafts and their parts. Then the folder is gone if it has no others. */
     void delete(Predicate<String> names) throws IOException;
 
-    /** Throws if a right is missing that a backup needs only after its first file. Changes nothing. */
-    default void tryRights(boolean deletes) throws IOException {}
+    /** Returns the missing rights among those that only large files or the deletion of old backups need. Changes no file. */
+    default List<String> missingRights(boolean deletes) throws IOException {
+        return List.of();
+    }
 
     /** Returns whether a request that was given up and repeated can still be executed, after later ones. */
     default boolean mayWriteLate() {

@@ -128,37 +128,37 @@ final class S3Store implements BackupStore {
     }
 
     @Override
-    public void tryRights(boolean deletes) throws IOException {
+    public List<String> missingRights(boolean deletes) throws IOException {
         String key = prefix + "raftkv-has-no-such-file";
-        files();
-        tryRight("s3:ListBucketMultipartUploads", () -> unfinished(key));
-        tryRight(
+        files(); // Fails with wrong credentials.
+        Map<String, Runnable> requests = new TreeMap<>();
+        requests.put("s3:ListBucketMultipartUploads", () -> unfinished(key));
+        requests.put(
                 "s3:ListMultipartUploadParts",
                 () -> client.listParts(list -> list.bucket(bucket).key(key).uploadId("none")));
         if (deletes) {
-            tryRight(
+            requests.put(
                     "s3:AbortMultipartUpload",
                     () -> client.abortMultipartUpload(
                             abort -> abort.bucket(bucket).key(key).uploadId("none")));
-            tryRight(
+            requests.put(
                     "s3:DeleteObject",
                     () -> client.deleteObject(delete -> delete.bucket(bucket).key(key)));
         }
+        return call("", () -> requests.entrySet().stream()
+                .filter(right -> isRefused(right.getValue()))
+                .map(Map.Entry::getKey)
+                .toList());
     }
 
-    /** Only a refusal counts, because the request is about a file that does not exist. */
-    private void tryRight(String right, Runnable request) throws IOException {
-        call("", () -> {
-            try {
-                request.run();
-            } catch (S3Exception e) {
-                if (e.statusCode() == HttpStatusCode.FORBIDDEN) {
-                    throw new IOException(
-                            location("") + ": the backup needs the right " + right + ": " + e.getMessage(), e);
-                }
-            }
-            return right;
-        });
+    /** Other errors do not count, because the request is about a file that does not exist. */
+    private static boolean isRefused(Runnable request) {
+        try {
+            request.run();
+            return false;
+        } catch (S3Exception e) {
+            return e.statusCode() == HttpStatusCode.FORBIDDEN;
+        }
     }
 
     @Override

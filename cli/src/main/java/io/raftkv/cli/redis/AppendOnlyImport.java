@@ -36,7 +36,8 @@ final class AppendOnlyImport {
         this.name = saved.name();
         this.files = new ArrayList<>(saved.commands());
         this.snapshot = snapshot;
-        StringBuilder versions = new StringBuilder();
+        // With the shift of the deadlines, so that --replace begins an import of 0.3 again.
+        StringBuilder versions = new StringBuilder(ShiftedDeadlines.KEYS.toString());
         for (SavedFiles.Commands commands : files) {
             versions.append(commands).append(Files.getLastModifiedTime(commands.file()));
         }

@@ -38,10 +38,10 @@ record ImportMarker(Keyspace target, Uploader uploader, String id) {
         if (stored instanceof RespValue.Error error && !error.code().equals("WRONGTYPE")) {
             throw new IOException("the cluster has refused GET: " + error.message());
         }
-        if (Stream.of(Phase.values()).anyMatch(phase -> stored.equals(RespValue.bulk(id + " " + phase)))) {
+        if (stored.equals(RespValue.bulk(id + " " + Phase.REPLAYING))) {
             throw new IOException(
-                    "raftkv 0.3 has begun this import, and shifts deadlines in another way; complete it with that release, or begin"
-                            + " again: run FLUSHALL, and delete the folder of the import");
+                    "raftkv 0.3 has begun this import, and shifts deadlines in another way; complete it with that release, or"
+                            + " delete the folder of the import and begin again with --replace");
         }
         return Stream.of(Phase.values())
                 .filter(phase -> stored.equals(RespValue.bulk(text(phase))))
@@ -49,8 +49,9 @@ record ImportMarker(Keyspace target, Uploader uploader, String id) {
                 .orElse(Phase.NEW);
     }
 
+    /** The number names the shift of the deadlines that the cluster has meanwhile. */
     private String text(Phase phase) {
-        return id + " " + phase + " 2";
+        return id + " " + phase + (phase == Phase.REPLAYING ? " 2" : "");
     }
 
     /** Returns the command that stores a phase. */

@@ -44,7 +44,7 @@ final class ShiftedDeadlines {
             if (real(deadlineMs) != deadlineMs) {
                 throw new IllegalArgumentException(
                         "the deadline " + deadlineMs + ", which lies in a range that this import needs for itself;"
-                                + " change it, or import with --scan or from an RDB file");
+                                + " change it and begin again with an empty folder, or import with --scan or from an RDB file");
             }
             return deadlineMs < NEAR_MS ? Math.max(0, deadlineMs) + ms : deadlineMs;
         }

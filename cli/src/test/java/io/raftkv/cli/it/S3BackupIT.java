@@ -74,7 +74,9 @@ class S3BackupIT {
     void start() throws Exception {
         Path users = Files.writeString(folder.resolve("users.json"), """
                 {"identities": [{"name": "test", "actions": ["Admin", "Read", "Write", "List"],
-                  "credentials": [{"accessKey": "test", "secretKey": "secret"}]}]}""");
+                  "credentials": [{"accessKey": "test", "secretKey": "secret"}]},
+                                {"name": "reader", "actions": ["Read", "List"],
+                                 "credentials": [{"accessKey": "reader", "secretKey": "reader"}]}]}""");
         List<String> command = new ArrayList<>(List.of(
                 Peer.SEAWEEDFS.program(),
                 "server",
@@ -196,7 +198,7 @@ class S3BackupIT {
         builder.environment()
                 .putAll(Map.of(
                         "AWS_ACCESS_KEY_ID",
-                        "test",
+                        secret.equals("reader") ? secret : "test",
                         "AWS_SECRET_ACCESS_KEY",
                         secret,
                         "AWS_ENDPOINT_URL",
@@ -266,6 +268,7 @@ class S3BackupIT {
                             put -> put.bucket("backups").key(file.key()), RequestBody.fromString("earlier")));
             run("secret", "backup", "verify", LOCATION).succeeded();
 
+            assertThat(run("reader", backup).failed(1)).contains("without the right s3:DeleteObject");
             assertThat(run("wrong", "backup", "verify", LOCATION).failed(1)).contains(LOCATION, "signature");
         }
     }

@@ -73,7 +73,7 @@ public final class SentinelCommand implements CommandHandler {
             reply.error(CommandTable.unknownSubcommand(args));
         } else if (args.length != (WITHOUT_NAME.contains(subcommand) ? 2 : 3)) {
             reply.error(CommandTable.wrongArity("sentinel|" + subcommand));
-        } else if (!ONE_WORD.matcher(name).matches()) {
+        } else if (!ONE_WORD.matcher(name).matches() && !name.equals(sentinel.name())) {
             reply.error("ERR No such master with that name");
         } else {
             if (subcommand.contains("master")) {

@@ -78,7 +78,7 @@ public final class ServiceAdmin implements AutoCloseable {
 
     /**
      * Founds a service whose voters are all addresses of this client. The members must reach each other there. All of them must reply,
-     * so the call is safe at each start of a program.
+     * so a repeated call cannot begin a second history.
      *
      * @return false if they are members of one service already
      * @throws ServiceException if only some of them are
@@ -169,11 +169,12 @@ public final class ServiceAdmin implements AutoCloseable {
         if (roster == null) {
             return List.copyOf(all.values());
         }
-        ask(
-                get(onLoop(() -> CompletableFuture.completedFuture(core.search().candidates()))).stream()
-                        .filter(address -> !all.containsKey(address))
-                        .toList(),
-                all);
+        // The candidates include a leader that is being removed. They may be newer than the roster.
+        Set<HostPort> candidates =
+                get(onLoop(() -> CompletableFuture.completedFuture(core.search().candidates())));
+        candidates.addAll(roster.addresses());
+        candidates.removeAll(all.keySet());
+        ask(List.copyOf(candidates), all);
         List<MemberStatus> rows = new ArrayList<>();
         for (Roster.Member member : roster.active()) {
             MemberStatus found = Objects.requireNonNull(all.get(member.address()));

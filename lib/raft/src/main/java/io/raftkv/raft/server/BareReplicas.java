@@ -37,7 +37,8 @@ final class BareReplicas {
             if (!isNew) {
                 throw new UnsupportedFormat(
                         "the replica of group " + groupId + " was created without sessions, as the file " + name
-                                + " says; open it with its former state machine, or wrap that with SessionMachine.addedTo");
+                                + " says; open it with its former state machine, or wrap that with SessionMachine.addedTo."
+                                + " Delete the file only if the group has always had sessions");
             }
             disk.delete(name);
             disk.forceDirectory("");

@@ -67,8 +67,8 @@ public final class SessionMachine implements StateMachine {
      * it for good. Then pass {@link #FEATURE} to {@link io.raftkv.raft.RaftGroup#enable}. Until then, the replica applies its log as one
      * without the wrapper.
      *
-     * <p>Bare commands keep working, unless they begin with the byte 1, as those of {@link SessionCommand} do. Send these as {@link
-     * SessionCommand#plain} from the first restart on, and repeat them until the sessions are enabled.
+     * <p>Bare commands keep working, unless they begin with the byte 1, as those of {@link SessionCommand} do. Hold these back from the
+     * first restart until the sessions are enabled, and send them as {@link SessionCommand#plain} from then on.
      */
     public static SessionMachine addedTo(StateMachine inner, ResultCodec results) {
         return new SessionMachine(inner, results, true);
@@ -214,6 +214,11 @@ public final class SessionMachine implements StateMachine {
         lastTimeMs = timeMs;
         int kind = SessionCommand.kindOf(command);
         if (!hasSessions) {
+            // Bare commands often look like plain ones, and hardly ever like the other kinds.
+            if (kind != SessionCommand.MALFORMED && kind != SessionCommand.PLAIN) {
+                throw new IllegalStateException("the command has the form of a SessionCommand, but the sessions of"
+                        + " SessionMachine.addedTo are not enabled; open the group with its former state machine");
+            }
             return inner.apply(entry, command);
         }
         return switch (kind) {

@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.junit.jupiter.api.Assumptions;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -26,13 +26,13 @@ class CarelessHostSimulationTest {
         Map<String, Integer> in(SimWorld world) throws IOException;
     }
 
-    /** Returns how often each event occurred in all runs. Skips the rest of the test after a chosen seed. */
-    private static Map<String, Integer> simulate(Run run) throws IOException {
+    /** @param check gets how often each event occurred in all runs, unless one seed is chosen */
+    private static void simulate(Run run, Consumer<Map<String, Integer>> check) throws IOException {
         Logging.silence();
         Long chosen = Long.getLong("sim.seed");
         if (chosen != null) {
             run.in(new SimWorld(chosen, System.out));
-            Assumptions.abort("one seed does not reach all events");
+            return;
         }
         Map<String, Integer> counts = new TreeMap<>();
         for (long seed = 1; seed <= Integer.getInteger("sim.seeds", SEEDS); seed++) {
@@ -43,19 +43,22 @@ class CarelessHostSimulationTest {
             }
         }
         System.out.println("careless hosts: " + counts);
-        return counts;
+        check.accept(counts);
     }
 
     @Test
     void changedWrappersCodecsAndPeersStopReplicasBeforeTheyDiffer() throws IOException {
-        assertThat(simulate(world -> new ChangingRun(world).run()).keySet())
+        simulate(world -> new ChangingRun(world).run(), counts -> assertThat(counts.keySet())
                 .containsAll(ChangingRun.CAUSES)
-                .contains("recovered", "enabled sessions", "enabled codec 2");
+                .contains("recovered", "enabled sessions", "enabled codec 2"));
     }
 
     @Test
     void replicasStayEqualOrStopAndEveryCallEnds() throws IOException {
-        Map<String, Integer> counts = simulate(world -> new CarelessRun(world).run());
+        simulate(world -> new CarelessRun(world).run(), CarelessHostSimulationTest::assertEachMischief);
+    }
+
+    private static void assertEachMischief(Map<String, Integer> counts) {
 
         assertThat(counts).containsKeys("replica stopped", "close inside a callback");
         assertThat(List.of(

@@ -26,6 +26,7 @@ final class ChangingRun {
     static final List<String> CAUSES = List.of(
             "written without sessions",
             "does not contain sessions",
+            "are not enabled",
             "from its beginning",
             "\"" + SessionMachine.FEATURE + "\"",
             "\"" + ChangingHost.SECOND_CODEC + "\"",
