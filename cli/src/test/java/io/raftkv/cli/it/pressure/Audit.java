@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionTimeoutException;
 
 /** Compares the ledger of a quiet server with its live heap. */
 final class Audit {
@@ -93,10 +94,15 @@ final class Audit {
     }
 
     /** Waits until the commands of the clients that have gone have returned their memory. */
-    static void awaitRelease(int server) {
-        await("the memory of the clients of port " + server)
-                .atMost(RELEASE_PATIENCE)
-                .until(() -> accounts(server), accounts -> bytesOfClients(accounts) <= IDLE_CLIENTS_BYTES);
+    static void awaitRelease(Cluster cluster, int server) throws IOException, InterruptedException {
+        try {
+            await("the memory of the clients of port " + server)
+                    .atMost(RELEASE_PATIENCE)
+                    .until(() -> accounts(server), accounts -> bytesOfClients(accounts) <= IDLE_CLIENTS_BYTES);
+        } catch (ConditionTimeoutException e) {
+            cluster.jcmd(server, "GC.heap_dump " + Cluster.heapDump(server));
+            throw e;
+        }
     }
 
     private static long bytesOfClients(Map<String, Long> accounts) {

@@ -73,7 +73,9 @@ final class Trial implements AutoCloseable {
             fill.makeRoom();
             jobs.verify();
             load.runEpilogue();
-            cluster.servers().forEach(Audit::awaitRelease);
+            for (int server : cluster.servers()) {
+                Audit.awaitRelease(cluster, server);
+            }
             cluster.assertNeverOutOfMemory();
             phases.end("checks");
             return new Outcome(differences, phases.toString());
