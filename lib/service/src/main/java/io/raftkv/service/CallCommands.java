@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** Serves the calls of clients: their sessions, commands and queries. Threads: the loop. */
 final class CallCommands {
     /** A session may keep a whole window of small replies, or one of the largest size. */
-    private static final SessionLimits LIMITS = new SessionLimits(100_000, 1024, Wire.MAX_BYTES, 64 << 20);
+    private static final SessionLimits LIMITS = new SessionLimits(100_000, Wire.WINDOW, Wire.MAX_BYTES, 64 << 20);
     /** The limit of open requests bounds the memory of smaller replies. */
     private static final int COUNTED_REPLY_BYTES = 4 << 10;
 
@@ -59,8 +59,8 @@ final class CallCommands {
     }
 
     /**
-     * Converts between the id of a session in the log and that for clients. A service that is founded anew repeats the ids in the log, and a
-     * client of the former service must not get the replies of another client.
+     * Converts a session id of the log to that for clients, and back. A restored service uses the same ids in its log again. Without the
+     * mask, a client of the former service could get the replies of another client.
      */
     private long masked(long session) {
         return session ^ (Objects.requireNonNull(self.roster()).serviceId() & Long.MAX_VALUE);

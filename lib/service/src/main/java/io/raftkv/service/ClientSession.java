@@ -17,9 +17,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loop.
  */
 final class ClientSession {
-    /** As many replies as the service keeps for a session. */
-    private static final int WINDOW = 1024;
-
     private record Open(long id, WriteNumbers numbers) {}
 
     private final ClientCore core;
@@ -58,7 +55,7 @@ final class ClientSession {
             List<Command> all = List.copyOf(waiting);
             waiting.clear();
             if (reply instanceof RespValue.Int id) {
-                current = new Open(id.value(), new WriteNumbers(WINDOW));
+                current = new Open(id.value(), new WriteNumbers(Wire.WINDOW));
                 all.forEach(Command::run);
                 return;
             }

@@ -81,7 +81,7 @@ final class MemberCommands {
                         && received >= status.configurationIndex();
         step(
                 reply,
-                isDone && isSettled(status),
+                isDone && Steward.isSettled(status),
                 report == null
                         ? "the leader has no reply from " + wanted.address()
                         : wanted.address() + " has received " + received + " of " + status.commitIndex() + " entries");
@@ -116,7 +116,7 @@ final class MemberCommands {
         GroupStatus status = group.status();
         step(
                 reply,
-                !status.configuration().members().contains(member.replica()) && isSettled(status),
+                !status.configuration().members().contains(member.replica()) && Steward.isSettled(status),
                 member.address() + " leaves when the other voters are up to date");
     }
 
@@ -157,10 +157,6 @@ final class MemberCommands {
             throw new IllegalArgumentException("no member has the id " + Wire.text(id));
         }
         return member;
-    }
-
-    private static boolean isSettled(GroupStatus status) {
-        return !status.configuration().isJoint() && status.configurationIndex() <= status.commitIndex();
     }
 
     /** Another change may enter the log first. The next step then proposes this one again. */

@@ -163,15 +163,12 @@ public final class ServiceAdmin implements AutoCloseable {
     public List<MemberStatus> status() {
         Map<HostPort, MemberStatus> all = new LinkedHashMap<>();
         ask(core.seeds(), all);
-        Roster roster = get(onLoop(() -> CompletableFuture.completedFuture(
-                        Optional.ofNullable(core.search().roster()))))
-                .orElse(null);
+        Roster roster = known(LeaderSearch::roster).orElse(null);
         if (roster == null) {
             return List.copyOf(all.values());
         }
         // The candidates include a leader that is being removed. They may be newer than the roster.
-        Set<HostPort> candidates =
-                get(onLoop(() -> CompletableFuture.completedFuture(core.search().candidates())));
+        Set<HostPort> candidates = known(LeaderSearch::candidates).orElseThrow();
         candidates.addAll(roster.addresses());
         candidates.removeAll(all.keySet());
         ask(List.copyOf(candidates), all);
@@ -261,9 +258,8 @@ public final class ServiceAdmin implements AutoCloseable {
         Path partial = file.resolveSibling(file.getFileName() + ".partial");
         try {
             call("STATUS");
-            HostPort source = get(onLoop(() -> CompletableFuture.completedFuture(
-                            Optional.ofNullable(core.search().leader()))))
-                    .orElseThrow(() -> refusal("the leader has changed; repeat the export"));
+            HostPort source =
+                    known(LeaderSearch::leader).orElseThrow(() -> refusal("the leader has changed; repeat the export"));
             try (FileOutputStream out = new FileOutputStream(partial.toFile());
                     ServiceAdmin apart = new ServiceAdmin(core.apart(source), true)) {
                 apart.patience(patience).onProgress(progress).download(source, out);
@@ -338,6 +334,11 @@ public final class ServiceAdmin implements AutoCloseable {
                 }
             }
         }));
+    }
+
+    /** Reads the search on its loop. */
+    private <T> Optional<T> known(Function<LeaderSearch, @Nullable T> fact) {
+        return get(onLoop(() -> CompletableFuture.completedFuture(Optional.ofNullable(fact.apply(core.search())))));
     }
 
     private <T> CompletableFuture<T> onLoop(Supplier<CompletableFuture<T>> step) {

@@ -150,7 +150,7 @@ final class ServiceState<C, Q, R> implements StateMachine {
      */
     Bytes command(long version, byte[] command) {
         Codecs<C, Q, R> chosen = codecsOf(version);
-        decode(chosen.commands(), command, "command");
+        decode(chosen.commands(), command.clone(), "command"); // The codec may change the array.
         return Bytes.wrap(ByteBuffer.allocate(COMMAND_AT + command.length)
                 .put(COMMAND)
                 .putInt(chosen.version())
@@ -184,8 +184,7 @@ final class ServiceState<C, Q, R> implements StateMachine {
                     "a " + what + " of " + bytes.length + " bytes is above the limit of " + Wire.MAX_BYTES);
         }
         try {
-            // The codec may keep or change the array.
-            return Objects.requireNonNull(codec.decode(bytes.clone()), "the result is null");
+            return Objects.requireNonNull(codec.decode(bytes), "the result is null");
         } catch (Throwable e) {
             throw new IllegalArgumentException(
                     "the codec could not decode a " + what + " of " + bytes.length + " bytes: " + e, e);

@@ -58,11 +58,15 @@ final class Steward {
         }
     }
 
+    /** Returns whether the configuration is committed, and not joint. */
+    static boolean isSettled(GroupStatus status) {
+        return !status.configuration().isJoint() && status.configurationIndex() <= status.commitIndex();
+    }
+
     private static boolean isReached(RaftGroup group, Roster roster) {
         GroupStatus status = group.status();
         Configuration configuration = status.configuration();
-        return !configuration.isJoint()
-                && status.configurationIndex() <= status.commitIndex()
+        return isSettled(status)
                 && configuration.voters().equals(roster.replicas(Roster.Part.VOTER))
                 && configuration.learners().equals(roster.replicas(Roster.Part.READONLY));
     }

@@ -14,6 +14,8 @@ final class Wire {
     static final int MAX_BYTES = 8 << 20;
     /** The size of the parts of a snapshot. */
     static final int PART_BYTES = 1 << 20;
+    /** The most replies that a session keeps, and so the most open numbers of a client. */
+    static final int WINDOW = 1024;
 
     /** Nothing was executed. Repeat the request at the leader. */
     static final String NOT_LEADER = "NOTLEADER";
