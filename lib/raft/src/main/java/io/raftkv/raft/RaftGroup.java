@@ -79,6 +79,7 @@ public interface RaftGroup {
      * @return fails as {@link #propose(Bytes)} does
      */
     default CompletionStage<@Nullable Object> enable(String feature) {
+        // A default, so that implementations in programs for earlier releases still compile.
         throw new UnsupportedOperationException(getClass().getName() + " cannot enable features");
     }
 
@@ -242,6 +243,7 @@ public interface RaftGroup {
      */
     default CompletionStage<@Nullable Object> changeMembers(
             SortedSet<ReplicaId> voters, SortedSet<ReplicaId> readOnly, long mapVersion) {
+        // A default, so that implementations in programs for earlier releases still compile.
         throw new UnsupportedOperationException(getClass().getName() + " has no read-only members");
     }
 

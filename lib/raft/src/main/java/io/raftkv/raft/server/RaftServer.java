@@ -72,7 +72,6 @@ public final class RaftServer implements AutoCloseable {
     private final @Nullable Configuration initial;
 
     private final RaftNode node;
-    private final BareReplicas bareReplicas;
     private final ServerCloser closer;
     private volatile boolean isDrained;
 
@@ -82,7 +81,6 @@ public final class RaftServer implements AutoCloseable {
         this.peers = peers;
         this.initial = initial;
         this.node = node;
-        this.bareReplicas = new BareReplicas(node.options().disk());
         this.closer = new ServerCloser(() -> drainAndClose(resources));
         OPEN.add(this);
     }
@@ -127,7 +125,7 @@ public final class RaftServer implements AutoCloseable {
     private void checkWrapper(long groupId, StateMachine machine) throws IOException {
         // Another process may use the folder of a closed server. The node refuses the call then.
         if (OPEN.contains(this)) {
-            bareReplicas.check(groupId, !node.holds(groupId), machine);
+            BareReplicas.check(node, groupId, machine);
         }
     }
 
