@@ -113,7 +113,10 @@ class EvictionTest {
     }
 
     @Test
-    @DisabledIfSystemProperty(named = "raftkv.engine", matches = "rocksdb")
+    @DisabledIfSystemProperty(
+            named = "raftkv.engine",
+            matches = "rocksdb",
+            disabledReason = "data on disk do not fill maxmemory")
     void aWriteRightAfterFlushallFindsRoom() {
         cache.configSet("maxmemory", Integer.toString(4 * MAX_BYTES));
         write(cache, "k", 0, 3 * FITTING, 0);
