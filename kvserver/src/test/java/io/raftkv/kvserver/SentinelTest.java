@@ -122,22 +122,20 @@ class SentinelTest {
         try (Jedis client = connect(cluster, master)) {
             assertThat(client.set("key", "early")).isEqualTo("OK");
             cluster.stop(other);
-            await().untilAsserted(() -> assertThat(clients.ask(cluster.plain(master), "SENTINEL", "CKQUORUM", "any")
+            await().untilAsserted(() -> assertThat(clients.tryAsk(cluster.plain(master), "SENTINEL", "CKQUORUM", "any")
                             .toString())
                     .contains("NOQUORUM"));
             assertThatThrownBy(() -> client.set("key", "late"))
                     .isInstanceOf(JedisConnectionException.class)
                     .hasMessageContaining("end of stream");
         }
-        assertThat(master(cluster, master)).isNotEqualTo(master);
-        assertThat(clients.ask(cluster.plain(master), "SENTINEL", "MASTER", "any")
-                        .asMap()
-                        .get("flags")
-                        .asText())
-                .contains("s_down");
+        // The server closes its connections one after another, and those of the test too.
+        await().untilAsserted(() -> assertThat(clients.tryAsk(cluster.plain(master), "SENTINEL", "MASTER", "any").toString())
+                .contains("s_down"));
+        await().ignoreException(JedisConnectionException.class).until(() -> master(cluster, master) != master);
 
         cluster.start(other);
-        await().until(() -> !clients.ask(cluster.plain(master), "SENTINEL", "CKQUORUM", "any")
+        await().until(() -> !clients.tryAsk(cluster.plain(master), "SENTINEL", "CKQUORUM", "any")
                 .isError());
         assertThat(clients.ask(cluster.plain(master), "GET", "key").asText()).isEqualTo("early");
     }
