@@ -4,9 +4,9 @@ import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.local.LocalIoHandler;
 import io.netty.channel.socket.ServerSocketChannel;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioChannelOption;
@@ -49,7 +49,12 @@ public final class SocketIo {
 
     /** Creates event loops, which the caller closes. */
     public static EventLoopGroup newLoops(int threads, ThreadFactory factory) {
-        return new MultiThreadIoEventLoopGroup(threads, factory, Selected.TYPE.newFactory());
+        return new ReportingLoops(threads, factory, Selected.TYPE.newFactory());
+    }
+
+    /** Like {@link #newLoops}, for work without sockets. */
+    public static EventLoopGroup newLoopsWithoutSockets(int threads, ThreadFactory factory) {
+        return new ReportingLoops(threads, factory, LocalIoHandler.newFactory());
     }
 
     /**

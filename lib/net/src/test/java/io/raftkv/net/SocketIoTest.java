@@ -23,6 +23,7 @@ import java.net.Socket;
 import java.net.SocketAddress;
 import java.nio.channels.NotYetConnectedException;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -126,5 +127,33 @@ class SocketIoTest {
         assertThat(SocketIo.isConnectionFailure(early)).isTrue();
         assertThat(SocketIo.reason(early)).isEqualTo("not connected");
         assertThat(SocketIo.isConnectionFailure(new IllegalStateException())).isFalse();
+    }
+
+    @Test
+    void aTimerThatFailsIsLoggedAndRepeated() throws InterruptedException {
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        Logger logger = (Logger) LoggerFactory.getLogger(ReportingLoops.class);
+        logger.addAppender(log);
+        EventLoopGroup loops = SocketIo.newLoopsWithoutSockets(1, new DefaultThreadFactory("test"));
+        CountDownLatch runs = new CountDownLatch(3);
+        try {
+            loops.schedule((Runnable) List.of().iterator()::next, 0, TimeUnit.MILLISECONDS);
+            loops.scheduleWithFixedDelay(
+                    () -> {
+                        runs.countDown();
+                        if (runs.getCount() == 2) {
+                            throw new IllegalStateException("on purpose");
+                        }
+                    },
+                    1,
+                    1,
+                    TimeUnit.MILLISECONDS);
+            assertThat(runs.await(30, TimeUnit.SECONDS)).isTrue();
+        } finally {
+            loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).sync();
+            logger.detachAppender(log);
+        }
+        assertThat(log.list).hasSize(2).allMatch(event -> event.getThrowableProxy() != null);
     }
 }

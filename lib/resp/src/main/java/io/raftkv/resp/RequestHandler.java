@@ -256,10 +256,19 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
             // connections are served in between. The loop serves its sockets before a scheduled task.
             resumeScheduled = true;
             if (backlog.isEmpty()) {
-                channel.eventLoop().execute(this::resume);
+                channel.eventLoop().execute(this::resumeOrClose);
             } else {
-                channel.eventLoop().schedule(this::resume, 0, TimeUnit.NANOSECONDS);
+                channel.eventLoop().schedule(this::resumeOrClose, 0, TimeUnit.NANOSECONDS);
             }
+        }
+    }
+
+    /** After a failure, nothing would continue the connection, and it would keep its memory. */
+    private void resumeOrClose() {
+        try {
+            resume();
+        } catch (RuntimeException | Error e) {
+            channel.pipeline().fireExceptionCaught(e);
         }
     }
 

@@ -1,9 +1,8 @@
 package io.raftkv.kvserver.shard.loop;
 
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.local.LocalIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.raftkv.net.SocketIo;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.transport.netty.NettyLoop;
 import java.util.List;
@@ -20,10 +19,9 @@ public final class DataLoops implements AutoCloseable {
     /** A waiting thread needs no core. */
     private static final int PER_CORE = 2;
 
-    private final EventLoopGroup threads = new MultiThreadIoEventLoopGroup(
+    private final EventLoopGroup threads = SocketIo.newLoopsWithoutSockets(
             Math.max(LEAST, PER_CORE * Runtime.getRuntime().availableProcessors()),
-            new DefaultThreadFactory("raftkv-kvserver-data"),
-            LocalIoHandler.newFactory());
+            new DefaultThreadFactory("raftkv-kvserver-data"));
     private final List<EventLoop> loops = NettyLoop.all(threads);
 
     /** Returns the loop for the data of a shard. */
