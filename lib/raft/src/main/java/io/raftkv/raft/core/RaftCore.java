@@ -134,6 +134,11 @@ public final class RaftCore {
         state.evict(bytes);
     }
 
+    /** Frees the memory of all entries, because the replica has stopped. No input may follow. */
+    public void dropEntries() {
+        state.log.evictTo(state.log.lastIndex());
+    }
+
     public ReplicaId self() {
         return state.self;
     }

@@ -416,6 +416,13 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
         }
         parts.status.publish();
         parts.leader.failed(failure);
+        loop.execute(this::dropEntries); // Not now: a step of the core may have caused the failure.
+    }
+
+    /** A replica that has stopped stays on its server, and nothing counts its memory any more. */
+    private void dropEntries() {
+        core.dropEntries();
+        replica.dropInputs();
     }
 
     private static boolean isDiskFailure(Throwable thrown) {

@@ -116,6 +116,11 @@ public final class Replica {
         return inputs.poll();
     }
 
+    /** Drops the inputs of a closed replica. */
+    public void dropInputs() {
+        inputs.clear();
+    }
+
     /** Includes the replica in the next loop iteration. */
     public void wake() {
         if (!closed) {

@@ -142,6 +142,17 @@ class ReopenGroupTest {
     }
 
     @Test
+    void aReplicaThatHasStoppedKeepsNoEntriesInMemory() throws IOException {
+        Node small = startThree();
+        nodes.append(servers, GROUP, "large");
+        awaitClosed(small);
+        nodes.run();
+
+        assertThat(small.node.replicas().get(GROUP).replica().core().cachedBytes())
+                .isZero();
+    }
+
+    @Test
     void aReopenedReplicaHasTheConfigurationsInItsLog() throws IOException {
         Node small = startThree();
         Outcome changed = new Outcome();
