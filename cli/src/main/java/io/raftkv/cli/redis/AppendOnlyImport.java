@@ -37,7 +37,7 @@ final class AppendOnlyImport {
         this.files = new ArrayList<>(saved.commands());
         this.snapshot = snapshot;
         // With the shift of the deadlines, so that --replace begins an import of 0.3 again.
-        StringBuilder versions = new StringBuilder(ShiftedDeadlines.KEYS.toString());
+        StringBuilder versions = new StringBuilder("shift " + ShiftedDeadlines.KEYS.ms());
         for (SavedFiles.Commands commands : files) {
             versions.append(commands).append(Files.getLastModifiedTime(commands.file()));
         }
@@ -73,14 +73,22 @@ final class AppendOnlyImport {
     }
 
     private void check(Set<Integer> databases) throws IOException {
+        boolean[] comparesFields = {false};
         read("checking", command -> {
             replay.check(command);
+            comparesFields[0] |= ShiftedDeadlines.comparesFields(command);
             if (!command.isAboutScripts()) {
                 ShiftedDeadlines.shifted(command, 0);
                 databases.add(command.database());
             }
         });
         snapshot.requireRoomFor(databases);
+        if (comparesFields[0]) { // No comparison at the end would notice a wrong result.
+            snapshot.require(value -> ShiftedDeadlines.shifted(value, ShiftedDeadlines.FIELDS_IN_ORDER));
+            read(
+                    "checking the deadlines in",
+                    command -> ShiftedDeadlines.shifted(command, 0, ShiftedDeadlines.FIELDS_IN_ORDER));
+        }
     }
 
     private void read(String doing, Feed.Writes writes) throws IOException {
