@@ -1,4 +1,5 @@
-// Writes through Sentinel with ioredis and node-redis, and their default settings. The arguments are the addresses. ../run-sentinel reads the output.
+// Writes through Sentinel with ioredis and node-redis, and their default settings. A second ioredis listens to the Sentinels.
+// The arguments are the addresses. ../run-sentinel reads the output.
 import { setTimeout as sleep } from "node:timers/promises"
 import { Redis } from "ioredis"
 import { createSentinel } from "redis"
@@ -25,8 +26,15 @@ async function write(name, client) {
 
 const ioredis = new Redis({ sentinels, name: "mymaster" })
 ioredis.on("error", (error) => console.log("failed ioredis", error.message))
+const listening = new Redis({ sentinels, name: "mymaster", failoverDetector: true, sentinelCommandTimeout: 1000 })
+listening.on("error", (error) => console.log("failed ioredis-listening", error.message))
 const nodeRedis = createSentinel({ sentinelRootNodes: sentinels, name: "mymaster" })
 nodeRedis.on("error", (error) => console.log("failed node-redis", String(error)))
 await nodeRedis.connect()
 
-await Promise.all([write("ioredis", ioredis), write("node-redis", nodeRedis)])
+const replica = new Redis({ sentinels, name: "mymaster", role: "slave" })
+await ioredis.set("for-replica", "new")
+console.log("replica", (await replica.role())[0], await replica.get("for-replica"))
+replica.disconnect()
+
+await Promise.all([write("ioredis", ioredis), write("ioredis-listening", listening), write("node-redis", nodeRedis)])

@@ -1,5 +1,8 @@
 package failover;
 
+import io.lettuce.core.masterreplica.MasterReplica;
+import io.lettuce.core.codec.StringCodec;
+import io.lettuce.core.RedisURI;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.api.sync.RedisCommands;
 import java.time.Duration;
@@ -19,7 +22,7 @@ import redis.clients.jedis.JedisSentinelPool;
 import redis.clients.jedis.RedisSentinelClient;
 
 /**
- * Writes through Sentinel with Jedis, Lettuce and Redisson, all with their default settings. The arguments are the addresses of the
+ * Writes through Sentinel with Jedis, Lettuce and Redisson, with their default settings, and with the connection of Lettuce that listens to Sentinels. The arguments are the addresses of the
  * Sentinels. After each write it prints the client, and when the write began and ended. {@code run-sentinel} reads that.
  */
 public final class Writers {
@@ -45,11 +48,13 @@ public final class Writers {
             }
         });
 
-        RedisCommands<String, String> lettuce = RedisClient.create(
-                        "redis-sentinel://" + String.join(",", addresses) + "#" + MASTER)
-                .connect()
-                .sync();
+        String address = "redis-sentinel://" + String.join(",", addresses) + "#" + MASTER;
+        RedisCommands<String, String> lettuce = RedisClient.create(address).connect().sync();
         repeat("lettuce", () -> lettuce.incr("lettuce"));
+
+        RedisURI impatient = RedisURI.create(address.replace("#", "?timeout=3s#"));
+RedisCommands<String, String> listening = MasterReplica.connect(RedisClient.create(), StringCodec.UTF8, impatient).sync();
+        repeat("lettuce-listening", () -> listening.incr("lettuce-listening"));
 
         Config config = new Config();
         config.useSentinelServers()

@@ -240,6 +240,9 @@ public final class KvServer implements AutoCloseable {
             long firstId = Math.floorMod(table.serverId(), 900_000) * 10_000_000_000L + 1;
             builder.secondPort(config.plain()).closeGraceMs(PLAIN_GRACE_MS).firstConnectionId(firstId);
         }
+        if (config.operation().sentinelPort() != 0) {
+            builder.furtherPort(config.operation().sentinelPort());
+        }
         return builder.start();
     }
 

@@ -5,14 +5,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftkv.config.DatabaseLayout;
+import io.raftkv.config.HostPort;
 import io.raftkv.config.ReadPolicy;
 import io.raftkv.resp.RespValue;
 import io.raftkv.testkit.Patience;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -116,6 +119,91 @@ class SentinelTest {
         }
     }
 
+    /** The last server has no replica. */
+    @Test
+    void withSentinelPortsTheFollowersAreReplicas() throws Exception {
+        List<HostPort> sentinels =
+                Stream.generate(FreePorts::nextAddress).limit(4).toList();
+        try (TestCluster cluster = new TestCluster(folder, 3, 1, 1, ReadPolicy.STRICT);
+                RoutingClient clients = new RoutingClient()) {
+            for (int i = 0; i < 4; i++) {
+                cluster.start(
+                        i,
+                        cluster.config(i).toBuilder()
+                                .set("sentinel-port", sentinels.get(i).port())
+                                .build());
+            }
+            HostPort asked = sentinels.get(0);
+            await().untilAsserted(() -> {
+                int master = master(cluster, 0);
+                List<Integer> followers = IntStream.range(0, 3)
+                        .filter(server -> server != master)
+                        .boxed()
+                        .toList();
+                assertThat(ports(clients.tryAsk(asked, "SENTINEL", "REPLICAS", "any")))
+                        .containsExactlyInAnyOrderElementsOf(followers.stream()
+                                .map(server -> cluster.plain(server).port())
+                                .toList());
+                assertThat(ports(clients.tryAsk(asked, "SENTINEL", "SENTINELS", "any")))
+                        .containsExactlyInAnyOrderElementsOf(
+                                sentinels.stream().skip(1).map(HostPort::port).toList());
+                for (int server = 0; server < 4; server++) {
+                    assertThat(clients.call(cluster.plain(server), "INFO", "replication")
+                                    .asText())
+                            .contains(followers.contains(server) ? "role:slave" : "role:master");
+                }
+            });
+            for (int server = 0; server < 4; server++) {
+                assertThat(clients.call(cluster.plain(server), "SET", "key", "" + server))
+                        .isEqualTo(RespValue.ok());
+                assertThat(clients.call(cluster.plain((server + 1) % 4), "GET", "key")
+                                .asText())
+                        .isEqualTo("" + server);
+            }
+            assertThat(clients.ask(asked, "INFO").asText()).contains("redis_mode:sentinel", "master0:name=mymaster,");
+            assertThat(clients.ask(asked, "ROLE").asList().get(0).asText()).isEqualTo("sentinel");
+            assertThat(clients.ask(asked, "PUBLISH", "+switch-master", "x").errorMessage())
+                    .contains("Sentinel port");
+
+            int master = await().until(() -> master(cluster, 0), server -> server >= 0);
+            int lost = master == 1 ? 2 : 1;
+            assertThat(messagesAfter(sentinels.get(3), () -> {
+                        clients.call(cluster.plain(3), "PUBLISH", "news", "of an application");
+                        cluster.stop(lost);
+                        return "+sdown slave " + cluster.plain(lost) + " 127.0.0.1 "
+                                + cluster.plain(lost).port() + " @ mymaster";
+                    }))
+                    .noneMatch(message -> message.contains("application"));
+        }
+    }
+
+    private static List<Integer> ports(RespValue servers) {
+        assertThat(servers.isError()).as("%s", servers).isFalse();
+        return servers.asList(
+                server -> Integer.parseInt(server.asMap().get("port").asText()));
+    }
+
+    /** @param event returns the beginning of the message to wait for */
+    private static List<String> messagesAfter(HostPort sentinel, Callable<String> event) throws Exception {
+        List<String> messages = new CopyOnWriteArrayList<>();
+        JedisPubSub listener = new JedisPubSub() {
+            @Override
+            public void onPMessage(String pattern, String channel, String message) {
+                messages.add(channel + " " + message);
+            }
+        };
+        try (Jedis connection = new Jedis("127.0.0.1", sentinel.port(), 30_000)) {
+            CompletableFuture<Void> listening = CompletableFuture.runAsync(
+                    () -> connection.psubscribe(listener, "*"), task -> new Thread(task).start());
+            await().until(listener::isSubscribed);
+            String expected = event.call();
+            await().untilAsserted(() -> assertThat(messages).anyMatch(message -> message.startsWith(expected)));
+            listener.punsubscribe();
+            Patience.get(listening);
+        }
+        return messages;
+    }
+
     /** The master sends its clients away, and does not execute their writes when the majority is back. */
     private static void withoutMajority(TestCluster cluster, RoutingClient clients, int master, int other)
             throws Exception {
@@ -130,7 +218,8 @@ class SentinelTest {
                     .hasMessageContaining("end of stream");
         }
         // The server closes its connections one after another, and those of the test too.
-        await().untilAsserted(() -> assertThat(clients.tryAsk(cluster.plain(master), "SENTINEL", "MASTER", "any").toString())
+        await().untilAsserted(() -> assertThat(clients.tryAsk(cluster.plain(master), "SENTINEL", "MASTER", "any")
+                        .toString())
                 .contains("s_down"));
         await().ignoreException(JedisConnectionException.class).until(() -> master(cluster, master) != master);
 

@@ -34,6 +34,7 @@ public final class ServerCommand extends NodeCommand<ServerConfig> {
         List<HostPort> ports = Stream.of(
                         config.listen(),
                         config.listen().withPort(config.plain()),
+                        config.listen().withPort(config.operation().sentinelPort()),
                         config.admin().listen())
                 .filter(Objects::nonNull)
                 .toList();

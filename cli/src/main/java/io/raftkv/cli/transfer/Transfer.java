@@ -5,6 +5,8 @@ import static io.raftkv.cli.transfer.ServerLink.word;
 import io.raftkv.cli.Console;
 import io.raftkv.cli.transfer.KeyUploader.Outcome;
 import io.raftkv.cli.transfer.WriteOrder.Stage;
+import io.raftkv.rdb.DumpOutput;
+import io.raftkv.rdb.RdbCode;
 import io.raftkv.rdb.RdbRecord;
 import io.raftkv.resp.RespValue;
 import java.io.IOException;
@@ -70,6 +72,13 @@ public final class Transfer implements AutoCloseable {
         return inspection.databases();
     }
 
+    /** Reads a source that was checked once more, and throws if a value cannot be changed so. */
+    public void require(Change change) throws IOException {
+        try (TransferProgress progress = new TransferProgress(console, "checking " + source.name())) {
+            source.read(capacity.partBytes(), (database, value) -> change.apply(value), progress);
+        }
+    }
+
     /** Throws if a source that was checked has one of the {@link OwnKeys}. */
     public void requireNoOwnKey() throws IOException {
         byte[] key = inspection.ownKey();
@@ -87,19 +96,30 @@ public final class Transfer implements AutoCloseable {
     /** Stores the functions and scripts. Only the cluster can check them, so this comes before any key is written or deleted. */
     public void writeScripts() throws IOException {
         for (byte[] library : inspection.libraries()) {
-            writeScript("library", word("FUNCTION"), word("LOAD"), word("REPLACE"), library);
+            RespValue reply = uploader.ask(0, word("FUNCTION"), word("LOAD"), word("REPLACE"), library);
+            if (reply.isError() && !restore(library)) {
+                throw refused("library", library, reply);
+            }
         }
         for (byte[] script : inspection.scripts()) {
-            writeScript("script", word("SCRIPT"), word("LOAD"), script);
+            RespValue reply = uploader.ask(0, word("SCRIPT"), word("LOAD"), script);
+            if (reply.isError()) {
+                throw refused("script", script, reply);
+            }
         }
     }
 
-    private void writeScript(String what, byte[]... command) throws IOException {
-        RespValue reply = uploader.ask(0, command);
-        if (reply.isError()) {
-            throw new IOException("the " + what + " " + ServerLink.shown(command[command.length - 1])
-                    + " was refused, and no key was changed: " + reply.errorMessage());
-        }
+    /** FUNCTION LOAD refuses some libraries that an earlier release has stored. FUNCTION RESTORE accepts them. */
+    private boolean restore(byte[] library) throws IOException {
+        DumpOutput payload = new DumpOutput(RdbCode.LIBRARY);
+        payload.string(library);
+        return !uploader.ask(0, word("FUNCTION"), word("RESTORE"), payload.finish(), word("REPLACE"))
+                .isError();
+    }
+
+    private static IOException refused(String what, byte[] text, RespValue reply) {
+        return new IOException("the " + what + " " + ServerLink.shown(text) + " was refused, and no key was changed: "
+                + reply.errorMessage());
     }
 
     /** Changes a value on its way. */

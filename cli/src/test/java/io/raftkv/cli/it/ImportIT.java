@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftkv.cli.Main;
 import io.raftkv.testkit.FreePorts;
 import io.raftkv.testkit.Peer;
+import io.raftkv.testkit.Tools;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PipedInputStream;
@@ -311,6 +312,15 @@ class ImportIT {
         assertThat(cluster.raftkv("import", file).failed(2)).contains("--replace deletes them first");
     }
 
+    @Test
+    void fieldsWhoseDeadlinesWouldCompareWronglyAreRefused() throws Exception {
+        Path file = appendOnlyFile(
+                "HSET h f v", "HPEXPIREAT h 32503680000000 FIELDS 1 f", "HPEXPIREAT h 4000000000000 GT FIELDS 1 f");
+
+        assertThat(cluster.raftkv("import", file).failed(1)).contains("the deadline 32503680000000");
+        assertThat(keys.call("KEYS", "*")).isEqualTo(List.of());
+    }
+
     private Path appendOnlyFile(String... commands) throws IOException {
         StringBuilder text = new StringBuilder();
         for (String command : commands) {
@@ -434,16 +444,30 @@ class ImportIT {
             Path back = Files.createDirectory(folder.resolve("back"));
             cluster.raftkv("export", "--plain", back.resolve("dump.rdb")).succeeded();
 
-            // Valkey has another format for the deadlines of fields, and another digest.
-            try (RedisServer loaded = new RedisServer(
-                    peer == Peer.VALKEY_9 ? Peer.REDIS_8 : peer, back, "--enable-debug-command", "yes")) {
-                assertThat(deadlines(peer, loaded.keys, names)).isEqualTo(expected);
-                Keys.assertEqual(loaded.keys.contents(0), redis.keys.contents(0));
-                if (peer != Peer.VALKEY_9) {
-                    assertThat(loaded.keys.call("DEBUG", "DIGEST")).isEqualTo(redis.keys.call("DEBUG", "DIGEST"));
+            Path downloaded = Files.createDirectory(folder.resolve("downloaded"));
+            downloadWithRedisCli(downloaded.resolve("dump.rdb"));
+            for (Path saved : List.of(back, downloaded)) {
+                // Valkey has another format for the deadlines of fields, and another digest.
+                try (RedisServer loaded = new RedisServer(
+                        peer == Peer.VALKEY_9 ? Peer.REDIS_8 : peer, saved, "--enable-debug-command", "yes")) {
+                    assertThat(deadlines(peer, loaded.keys, names)).isEqualTo(expected);
+                    Keys.assertEqual(loaded.keys.contents(0), redis.keys.contents(0));
+                    if (peer != Peer.VALKEY_9) {
+                        assertThat(loaded.keys.call("DEBUG", "DIGEST")).isEqualTo(redis.keys.call("DEBUG", "DIGEST"));
+                    }
                 }
             }
         }
+    }
+
+    private static void downloadWithRedisCli(Path file) throws IOException, InterruptedException {
+        Tools.require("redis-cli", "redis-cli", "--version");
+        String port = "" + Processes.plainPort(cluster.serverPorts().get(0));
+        Process cli = new ProcessBuilder("redis-cli", "-p", port, "--rdb", file.toString())
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(cli.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(cli.waitFor()).as(output).isZero();
     }
 
     private static List<Object> deadlines(Peer source, Keys server, List<byte[]> names) {

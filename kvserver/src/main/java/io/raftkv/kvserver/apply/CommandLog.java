@@ -128,7 +128,7 @@ public final class CommandLog {
     private Runnable onOwnership = () -> {};
 
     // The state outside the engine.
-    private Scripts scripts = new Scripts();
+    private volatile Scripts scripts = new Scripts();
     private ReplicaChecksum checksum = new ReplicaChecksum();
     private volatile Ownership ownership;
 

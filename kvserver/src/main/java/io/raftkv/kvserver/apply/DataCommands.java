@@ -84,8 +84,11 @@ public final class DataCommands {
             number(command);
             onDatabases.put(command.spec().name(), command);
         }
+        Map<String, Command> forScripts = new TreeMap<>(byName);
+        KeylessCommands.rowsOfScripts()
+                .forEach(command -> forScripts.put(command.spec().name(), command)); // 240, 241
         for (CommandSpec spec : KvCommands.all()) {
-            Command inCluster = byName.get(spec.name());
+            Command inCluster = forScripts.get(spec.name());
             Command onDatabase = onDatabases.getOrDefault(spec.name(), inCluster);
             callees.put(spec.name(), new Callee(spec, !spec.flags().contains("noscript"), inCluster, onDatabase));
         }

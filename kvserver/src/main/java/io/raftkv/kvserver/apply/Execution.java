@@ -72,6 +72,9 @@ sealed class Execution permits EarlyExecution {
     /** The memory of the servers, for the present command, transaction or script. */
     private MemoryState memory = MemoryState.FREE;
 
+    /** Whether the present command was called by a script. */
+    private boolean isInScript;
+
     Execution(
             CommandLog log,
             EntryInfo entry,
@@ -234,7 +237,8 @@ sealed class Execution permits EarlyExecution {
     private Args argsOf(Queued call) {
         long seed = entry.index() * 0x9E3779B97F4A7C15L + log.place;
         boolean hasCalls = call.command().isScript() || call.command().number() == KeylessCommands.TIME;
-        return new Args(call.args(), level, seed, hasCalls ? new ScriptCalls(call.database()) : null, maxBytes());
+        return new Args(
+                call.args(), level, seed, hasCalls ? new ScriptCalls(call.database()) : null, maxBytes(), isInScript);
     }
 
     private void publish(Queued call) {
@@ -368,7 +372,13 @@ sealed class Execution permits EarlyExecution {
             if (listener != null && listener.isMonitored()) {
                 log.whenKept(RequestSize.of(args).heapBytes(), () -> listener.called(call.database(), args));
             }
-            RespValue reply = execute(call);
+            RespValue reply;
+            isInScript = true;
+            try {
+                reply = execute(call);
+            } finally {
+                isInScript = false;
+            }
             if (listener != null) {
                 log.counts.called(ScriptRights.nameOf(command, args), reply);
             }

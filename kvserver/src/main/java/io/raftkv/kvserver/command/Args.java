@@ -24,6 +24,8 @@ public final class Args {
     /** The memory that the command may take; 0 if it has no allowance. */
     private final long maxBytes;
 
+    private final boolean isInScript;
+
     /**
      * @param args owned by this object from now on
      * @param level the feature level of the log entry; a change in the effect of a command needs a new level
@@ -34,6 +36,11 @@ public final class Args {
     }
 
     public Args(byte[][] args, int level, long seed, @Nullable Calls calls, long maxBytes) {
+        this(args, level, seed, calls, maxBytes, false);
+    }
+
+    public Args(byte[][] args, int level, long seed, @Nullable Calls calls, long maxBytes, boolean isInScript) {
+        this.isInScript = isInScript;
         this.maxBytes = maxBytes;
         this.args = args;
         this.level = level;
@@ -73,6 +80,11 @@ public final class Args {
     /** Returns whether a limit ends the whole transaction or script of this command. */
     public boolean isWhole() {
         return maxBytes > 0;
+    }
+
+    /** Returns whether a script has called this command. */
+    public boolean isInScript() {
+        return isInScript;
     }
 
     public boolean hasCalls() {

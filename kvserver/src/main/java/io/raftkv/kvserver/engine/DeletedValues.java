@@ -49,6 +49,11 @@ final class DeletedValues {
         }
     }
 
+    /** Returns the number of trees. A large one falls into several while it is freed. */
+    long size() {
+        return places.size();
+    }
+
     boolean isEmpty() {
         return places.isEmpty();
     }

@@ -74,6 +74,11 @@ public interface Engine {
         return false;
     }
 
+    /** Returns the number of those values, and of their parts. */
+    default long deletedValues() {
+        return 0;
+    }
+
     /** Returns whether the heap has only present data now: no deleted values, and no old pages for a frozen state. */
     default boolean hasOnlyLiveData() {
         return true;

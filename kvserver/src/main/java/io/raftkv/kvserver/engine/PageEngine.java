@@ -190,6 +190,11 @@ public final class PageEngine implements Engine {
     }
 
     @Override
+    public long deletedValues() {
+        return deleted.size();
+    }
+
+    @Override
     public boolean hasOnlyLiveData() {
         return deleted.isEmpty() && pages.isTidy() && !pages.holdsAny();
     }

@@ -47,6 +47,8 @@ public final class CommandStatistics {
     private static final int MAX_CODE_LENGTH = 32;
 
     /** By the name of the command. Both ports use the same ones. */
+    private volatile Runnable onReset = () -> {};
+
     private final Map<String, CommandMeter> meters = new HashMap<>();
 
     private final Map<EventLoop, LoopStatistics> loops = new ConcurrentHashMap<>();
@@ -251,11 +253,17 @@ public final class CommandStatistics {
 
     /** Sets all counters to 0, as CONFIG RESETSTAT does. A command that ends at this moment may be lost. */
     public void reset() {
+        onReset.run();
         loops.values().forEach(LoopStatistics::reset);
         meters.values().forEach(CommandMeter::reset);
         errors.clear();
         allErrors.reset();
         hits.reset();
         misses.reset();
+    }
+
+    /** Sets what {@link #reset} does besides. */
+    public void onReset(Runnable listener) {
+        onReset = listener;
     }
 }

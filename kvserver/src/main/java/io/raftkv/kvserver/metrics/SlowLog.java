@@ -115,6 +115,7 @@ public final class SlowLog {
     }
 
     public synchronized void clear() {
+        inWindow = 0;
         entries.clear();
     }
 }

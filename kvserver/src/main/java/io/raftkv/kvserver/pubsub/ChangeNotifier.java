@@ -7,8 +7,10 @@ import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.request.ShardRead;
 import io.raftkv.ledger.Account;
+import io.raftkv.raft.Bytes;
 import io.raftkv.resp.RespValue;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -104,6 +106,27 @@ public final class ChangeNotifier {
     /** Returns the number of keys that clients have read and that have not changed since, summed over the clients. */
     public long rememberedKeys() {
         return caches.items();
+    }
+
+    /** Sets {@code tracking-table-max-keys}. */
+    public void setMaxTrackedKeys(int keys) {
+        caches.setMaxKeys(keys);
+    }
+
+    /** Like {@link #rememberedKeys}, with each key once. */
+    public long trackedKeys() {
+        return caches.keys();
+    }
+
+    /** Returns the number of different prefixes of all clients with BCAST. */
+    public long trackedPrefixes() {
+        return caches.broadcasts().stream()
+                .map(TrackedClient::options)
+                .filter(Objects::nonNull)
+                .flatMap(options -> options.prefixes().stream())
+                .map(Bytes::wrap)
+                .distinct()
+                .count();
     }
 
     /** Turns tracking on for a client, or off if {@code options} is null. */

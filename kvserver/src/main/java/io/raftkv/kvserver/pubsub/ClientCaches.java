@@ -20,7 +20,11 @@ final class ClientCaches {
     private final Account account;
 
     private final AtomicLong items = new AtomicLong();
+    private final AtomicLong keys = new AtomicLong();
     private final List<TrackedClient> broadcasts = new CopyOnWriteArrayList<>();
+
+    /** 0 for no limit. */
+    private volatile int maxKeys;
 
     ClientCaches(Account account) {
         this.account = account;
@@ -29,11 +33,20 @@ final class ClientCaches {
     /** Counts the change of the number of readers of a key. */
     void count(Key key, int before, int after) {
         items.addAndGet(after - before);
+        keys.addAndGet(Integer.signum(after) - Integer.signum(before));
         account.add(bytesOf(key, after) - bytesOf(key, before));
     }
 
     private static long bytesOf(Key key, int readers) {
         return readers == 0 ? 0 : KEY_BYTES + key.bytes().length + (readers - 1L) * READER_BYTES;
+    }
+
+    void setMaxKeys(int most) {
+        maxKeys = most;
+    }
+
+    long keys() {
+        return keys.get();
     }
 
     long items() {
@@ -42,7 +55,7 @@ final class ClientCaches {
 
     /** Returns whether clients must get invalidations for the keys that they have read first. */
     boolean isFull() {
-        return items.get() > 0 && account.mustShrink();
+        return items.get() > 0 && account.mustShrink() || maxKeys > 0 && keys.get() > maxKeys;
     }
 
     /** Returns the clients that get invalidations by the prefix of a key. */

@@ -48,6 +48,8 @@ public final class PubSub {
 
     /** The number of subscriptions to channels and patterns. */
     private final AtomicLong subscriptions = new AtomicLong();
+    /** The number of clients with subscriptions. */
+    private final AtomicLong subscribers = new AtomicLong();
 
     private final Broadcaster broadcaster = new Broadcaster();
 
@@ -98,7 +100,9 @@ public final class PubSub {
      */
     public int subscribe(Subscriptions client, Kind kind, Bytes name) {
         synchronized (client) { // Both places must agree, also if the shard moves or the connection ends now.
+            boolean wasEmpty = client.isEmpty();
             if (client.add(kind, name)) {
+                subscribers.addAndGet(wasEmpty ? 1 : 0);
                 account.add(bytesOf(name));
                 registry(client.isPlain(), kind).add(name, client);
                 subscriptions.addAndGet(kind == Kind.SHARD_CHANNEL ? 0 : 1);
@@ -112,6 +116,7 @@ public final class PubSub {
         synchronized (client) {
             boolean isRemoved = client.remove(kind, name);
             if (isRemoved) {
+                subscribers.addAndGet(client.isEmpty() ? -1 : 0);
                 account.release(bytesOf(name));
                 registry(client.isPlain(), kind).remove(name, client);
                 subscriptions.addAndGet(kind == Kind.SHARD_CHANNEL ? 0 : -1);
@@ -210,6 +215,11 @@ public final class PubSub {
     /** Returns whether a message could have a receiver. */
     public boolean hasSubscribers() {
         return subscriptions.get() > 0;
+    }
+
+    /** Returns the number of clients with subscriptions. */
+    public long subscribers() {
+        return subscribers.get();
     }
 
     /** Returns the channels with subscribers. */

@@ -5,9 +5,11 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The channels on which a server announces the loss of the master. */
+/** The channels on which a server announces the loss of the master, and changes of the replicas. */
 public enum SentinelChannel {
     SEEMS_DOWN("+sdown"),
+    IS_BACK("-sdown"),
+    NEW_REPLICA("+slave"),
     IS_DOWN("+odown"),
     SWITCH_MASTER("+switch-master");
 
@@ -26,6 +28,6 @@ public enum SentinelChannel {
     }
 
     static boolean has(byte[] name) {
-        return name.length > 0 && name[0] == '+' && NAMES.contains(Bytes.wrap(name));
+        return name.length > 0 && (name[0] == '+' || name[0] == '-') && NAMES.contains(Bytes.wrap(name));
     }
 }

@@ -12,8 +12,10 @@ import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.resp.RespConnection;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -296,11 +298,23 @@ final class ShardChanges implements CommandLog.Observer {
     }
 
     private void send(@Nullable RespConnection writer) {
+        if (due.isEmpty()) {
+            return;
+        }
+        Map<TrackedClient, Set<Key>> broadcast = new LinkedHashMap<>();
         for (Invalidation invalidation : due) {
-            if (!invalidation.client.ignoresWritesOf(writer)) {
-                invalidation.client.invalidate(invalidation.keys);
+            TrackedClient client = invalidation.client;
+            if (client.ignoresWritesOf(writer)) {
+                continue;
+            } else if (client.isBroadcast()) {
+                broadcast
+                        .computeIfAbsent(client, first -> new LinkedHashSet<>())
+                        .addAll(invalidation.keys);
+            } else {
+                client.invalidate(invalidation.keys);
             }
         }
+        broadcast.forEach(TrackedClient::invalidateByPrefix);
         due.clear();
     }
 }

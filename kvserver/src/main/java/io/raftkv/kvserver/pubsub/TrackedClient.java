@@ -6,8 +6,10 @@ import io.raftkv.resp.RespValue;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.function.IntPredicate;
 import java.util.function.LongFunction;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -108,6 +110,11 @@ public final class TrackedClient {
         return now != null && (!now.optIn || isCaching) && (!now.optOut || !isCaching);
     }
 
+    /** Returns whether the client must drop what the present command reads, if no shard notes these reads. */
+    public boolean needsNotedReads() {
+        return mayKeep() && !isBroadcast();
+    }
+
     /** Returns whether the client gets an invalidation for each change of a key with its prefixes, whatever it has read. */
     boolean isBroadcast() {
         Options now = options;
@@ -116,17 +123,28 @@ public final class TrackedClient {
 
     /** Returns whether the client gets invalidations for this key without reading it. */
     boolean hasPrefixOf(Key key) {
+        return prefixOf(key) >= 0;
+    }
+
+    /** Returns the place of the prefix of a key among those of the client, or -1. */
+    private int prefixOf(Key key) {
         Options now = options;
-        if (now == null) {
-            return false;
-        }
         byte[] bytes = key.bytes();
-        for (byte[] prefix : now.prefixes) {
+        for (int i = 0; now != null && i < now.prefixes.size(); i++) {
+            byte[] prefix = now.prefixes.get(i);
             if (bytes.length >= prefix.length && Arrays.equals(bytes, 0, prefix.length, prefix, 0, prefix.length)) {
-                return true;
+                return i;
             }
         }
-        return false;
+        return -1;
+    }
+
+    /** Sends one invalidation for each prefix, as Redis does. */
+    void invalidateByPrefix(Collection<Key> keys) {
+        keys.stream()
+                .collect(Collectors.groupingBy(this::prefixOf, TreeMap::new, Collectors.toList()))
+                .values()
+                .forEach(this::invalidate);
     }
 
     void close() {
@@ -144,7 +162,7 @@ public final class TrackedClient {
     public void invalidate(@Nullable Collection<Key> keys) {
         Options now = options;
         Subscriptions receiver = client;
-        if (now == null || receiver == null) {
+        if (now == null || receiver == null || keys != null && keys.isEmpty()) {
             return;
         }
         if (now.redirect != 0) {

@@ -9,14 +9,19 @@ import io.raftkv.kvserver.pubsub.ChangeNotifier;
 import io.raftkv.kvserver.pubsub.PeerMessages;
 import io.raftkv.kvserver.pubsub.PubSub;
 import io.raftkv.kvserver.pubsub.ScriptEffects;
+import io.raftkv.kvserver.pubsub.SentinelChannel;
 import io.raftkv.kvserver.pubsub.Subscriptions;
 import io.raftkv.kvserver.pubsub.Subscriptions.Kind;
 import io.raftkv.kvserver.pubsub.TrackedClient;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.ClientFields;
+import io.raftkv.resp.CommandSpec;
+import io.raftkv.resp.CommandTable;
 import io.raftkv.resp.ConnectionCommands;
 import io.raftkv.resp.RespConnection;
 import java.nio.charset.StandardCharsets;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Connects the clients of a server with publish/subscribe, keyspace events and invalidations.
@@ -25,16 +30,25 @@ import java.nio.charset.StandardCharsets;
  */
 public final class ClientMessages {
 
+    /** Besides scripts. */
+    private static final Set<String> PUBLISHING = Set.of("exec", "publish", "spublish");
+
     private final PubSub pubsub;
+    /** The subscriptions at the Sentinel port. No message of a client reaches them. */
+    private final PubSub ofSentinel;
+
     private final PeerMessages peers;
     private final ChangeNotifier notifier;
     private final PubSubCommands commands;
+    private final PubSubCommands sentinelCommands;
     private final PlainPubSub plain;
+    private final ClientCounts counts = new ClientCounts();
 
     public ClientMessages(LocalShards shards, AccessLog accessLog, CommandStatistics statistics, Monitors monitors) {
         ShardTable table = shards.table;
         Limits limits = shards.limits;
         pubsub = new PubSub(shards.memory.subscriptions);
+        ofSentinel = new PubSub(shards.memory.subscriptions);
         peers = new PeerMessages(table, shards.memory.messages);
         notifier = new ChangeNotifier(
                 table,
@@ -43,11 +57,16 @@ public final class ClientMessages {
                 peers,
                 new ScriptEffects(pubsub, peers, accessLog, statistics, monitors));
         commands = new PubSubCommands(table, limits, pubsub, peers);
+        sentinelCommands = new PubSubCommands(table, limits, ofSentinel, peers);
         plain = new PlainPubSub(pubsub, peers);
     }
 
     public PubSub pubsub() {
         return pubsub;
+    }
+
+    public ClientCounts counts() {
+        return counts;
     }
 
     public PeerMessages peers() {
@@ -61,6 +80,26 @@ public final class ClientMessages {
     /** Returns the commands of publish/subscribe that are different for clients without cluster support. */
     public PlainPubSub plain() {
         return plain;
+    }
+
+    /** Adds the commands by which the clients of the Sentinel port listen. */
+    public void registerForSentinel(CommandTable rows) {
+        sentinelCommands.registerListening(rows);
+    }
+
+    /** Sends a message of this server as a Sentinel. */
+    public void announce(SentinelChannel channel, String message) {
+        pubsub.announce(channel, message);
+        ofSentinel.announce(channel, message);
+    }
+
+    /** Returns the number of clients with subscriptions. */
+    public long subscribers() {
+        return pubsub.subscribers() + ofSentinel.subscribers();
+    }
+
+    private PubSub pubsubOf(Port port) {
+        return port == Port.SENTINEL ? ofSentinel : pubsub;
     }
 
     public ChangeNotifier notifier() {
@@ -78,24 +117,26 @@ public final class ClientMessages {
                 .register(KvCommands.subcommand("client|trackinginfo"), tracking::info);
     }
 
-    public Subscriptions connected(RespConnection connection) {
+    public Subscriptions connected(RespConnection connection, Port port) {
         peers.use(connection.eventLoop());
-        return pubsub.open(connection, connection.isAtSecondPort());
+        return pubsubOf(port).open(connection, port != Port.CLUSTER);
     }
 
     /** Ends the subscriptions and the cache of a client. */
     public void reset(RespConnection connection) {
         ClientState client = ClientState.of(connection);
-        pubsub.unsubscribeAll(client.subscriptions);
+        pubsubOf(client.port).unsubscribeAll(client.subscriptions);
         if (client.tracked != null) {
             notifier.track(client.tracked, null);
+            client.countTracking(false);
         }
     }
 
     public void disconnected(ClientState client) {
-        pubsub.close(client.subscriptions);
+        pubsubOf(client.port).close(client.subscriptions);
         if (client.tracked != null) {
             notifier.close(client.tracked);
+            client.countTracking(false);
         }
     }
 
@@ -118,6 +159,11 @@ public final class ClientMessages {
                 fields.flag('R');
             }
         }
+    }
+
+    /** Returns whether a command may send messages to its own client. As in Redis, they follow its reply. */
+    public static boolean mayCause(@Nullable CommandSpec command) {
+        return command != null && (command.flags().contains("may_replicate") || PUBLISHING.contains(command.name()));
     }
 
     /** A command was executed. CLIENT CACHING is valid for the next command that is not CLIENT, or for a whole transaction. */

@@ -16,6 +16,7 @@ import io.raftkv.kvserver.pubsub.Subscriptions.Kind;
 import io.raftkv.kvserver.pubsub.TrackedClient;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.delivery.PipelineOrder;
+import io.raftkv.kvserver.shard.request.DatabaseKey;
 import io.raftkv.ledger.Account;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.raft.Bytes;
@@ -27,9 +28,11 @@ import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,12 +50,18 @@ public final class ClientState implements MeasuredClient {
     private static final CommandSpec TRACKING = KvCommands.subcommand("client|tracking");
 
     public final PipelineOrder order = new PipelineOrder();
+    public final Port port;
     private final LoopStatistics statistics;
     /** Whether the client has sent MONITOR. */
     public boolean isMonitor;
 
     /** Whether the client has sent READONLY. Then followers serve its reads. */
     public boolean readsAtFollowers;
+
+    /** Whether the client has sent what only a replica of Redis sends. */
+    public boolean wantsToReplicate;
+    /** Whether the file of SYNC has only the functions. */
+    public boolean syncsOnlyFunctions;
 
     public boolean isClosed;
 
@@ -98,7 +107,16 @@ public final class ClientState implements MeasuredClient {
     /** Memory of the transactions and watched keys of all connections. */
     private final Account allBytes;
 
-    public ClientState(Subscriptions subscriptions, LoopStatistics statistics, Account allBytes) {
+    private final ClientCounts counts;
+    /** The keys of {@link #watched} in {@link #counts}; null for none. */
+    private @Nullable Set<DatabaseKey> countedKeys;
+
+    private boolean isCountedAsTracking;
+
+    public ClientState(
+            Port port, Subscriptions subscriptions, LoopStatistics statistics, Account allBytes, ClientCounts counts) {
+        this.counts = counts;
+        this.port = port;
         this.subscriptions = subscriptions;
         this.statistics = statistics;
         this.allBytes = allBytes;
@@ -162,7 +180,7 @@ public final class ClientState implements MeasuredClient {
     /** Returns the reply for a command whose reads no shard notes, such as a script. A client with a cache then drops the keys at once. */
     public Reply uncached(Command command, byte[][] args, Reply reply) {
         TrackedClient cache = tracked;
-        if (cache == null || !cache.mayKeep()) {
+        if (cache == null || !cache.needsNotedReads()) {
             return reply;
         }
         List<Key> keys = Arrays.stream(command.spec().keys(args))
@@ -209,15 +227,46 @@ public final class ClientState implements MeasuredClient {
     }
 
     public void unwatch() {
+        releaseWatched();
+        watched.clear();
+    }
+
+    private void releaseWatched() {
         allBytes.add(-watchedBytes);
         watchedBytes = 0;
-        watched.clear();
+        if (countedKeys != null) {
+            counts.unwatch(countedKeys);
+            countedKeys = null;
+        }
+    }
+
+    /** Notes for INFO that WATCH has succeeded. */
+    public void watches(List<Key> keys) {
+        if (!isClosed) {
+            Set<DatabaseKey> counted = countedKeys == null ? new HashSet<>() : countedKeys;
+            countedKeys = counted;
+            keys.forEach(key -> counts.watch(counted, new DatabaseKey(database, key)));
+        }
+    }
+
+    /** Returns the number of different keys that the client watches. */
+    public int watchedKeys() {
+        return countedKeys == null ? 0 : countedKeys.size();
+    }
+
+    void countTracking(boolean isOn) {
+        counts.addTracking(isOn == isCountedAsTracking ? 0 : isOn ? 1 : -1);
+        isCountedAsTracking = isOn;
+    }
+
+    /** Returns whether the client may get published messages or invalidations. */
+    public boolean receivesMessages() {
+        return isCountedAsTracking || !subscriptions.isEmpty();
     }
 
     /** Drops the transaction, and no longer counts the watched keys. The loop of a shard may still add to their list, see WATCH. */
     public void release() {
-        allBytes.add(-watchedBytes);
-        watchedBytes = 0;
+        releaseWatched();
         if (transaction != null) {
             allBytes.add(-transaction.heapBytes);
             transaction = null;

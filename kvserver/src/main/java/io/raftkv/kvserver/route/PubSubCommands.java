@@ -60,11 +60,8 @@ public final class PubSubCommands {
 
     /** Adds the commands to a table. */
     public void register(CommandTable rows) {
-        Handlers.add(rows, "subscribe", subscribe(Kind.CHANNEL));
-        Handlers.add(rows, "psubscribe", subscribe(Kind.PATTERN));
+        registerListening(rows);
         Handlers.add(rows, "ssubscribe", this::subscribeInShard);
-        Handlers.add(rows, "unsubscribe", unsubscribe(Kind.CHANNEL));
-        Handlers.add(rows, "punsubscribe", unsubscribe(Kind.PATTERN));
         Handlers.add(rows, "sunsubscribe", unsubscribe(Kind.SHARD_CHANNEL));
         Handlers.add(
                 rows,
@@ -72,6 +69,14 @@ public final class PubSubCommands {
                 (connection, args, reply) -> reply.inOrder(() -> reply.integer(publish(connection, args[1], args[2]))));
         Handlers.add(rows, "spublish", this::publishInShard);
         rows.register(new PubSubInfo(pubsub, false).table());
+    }
+
+    /** Adds the commands of a client that only listens to channels and patterns. */
+    void registerListening(CommandTable rows) {
+        Handlers.add(rows, "subscribe", subscribe(Kind.CHANNEL));
+        Handlers.add(rows, "psubscribe", subscribe(Kind.PATTERN));
+        Handlers.add(rows, "unsubscribe", unsubscribe(Kind.CHANNEL));
+        Handlers.add(rows, "punsubscribe", unsubscribe(Kind.PATTERN));
         Handlers.add(rows, "ping", (connection, args, reply) -> {
             RespValue pong = pong(connection, args);
             if (pong == null) {

@@ -56,6 +56,7 @@ final class TrackingCommands {
             } else if (state.tracked != null) {
                 notifier.track(state.tracked, null);
             }
+            state.countTracking(isOn);
             reply.ok();
         } catch (CommandException e) {
             reply.send(e.reply());

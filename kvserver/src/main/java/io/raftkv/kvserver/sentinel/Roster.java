@@ -22,20 +22,46 @@ record Roster(long epoch, long master, boolean isUsed, List<Server> servers) {
     /**
      * @param address of the plain port
      * @param isUp whether the server reaches the leader
+     * @param sentinelPort 0 for none
+     * @param servesAsReplica whether it is a replica unless it is the master. That needs a Sentinel port, and a copy of the databases
      */
-    record Server(long id, HostPort address, boolean isUp) {
+    record Server(long id, HostPort address, boolean isUp, int sentinelPort, boolean servesAsReplica) {
+        Server withUp(boolean reachesLeader) {
+            return new Server(id, address, reachesLeader, sentinelPort, servesAsReplica);
+        }
+
+        Server atSentinelPort() {
+            return new Server(id, address.withPort(sentinelPort), isUp, sentinelPort, servesAsReplica);
+        }
+
         private static Server of(RespValue reply) {
             List<RespValue> row = reply.asRow(3);
+            boolean hasPort = row.size() > 3;
             return new Server(
                     row.get(0).asLong(),
                     HostPort.parse(row.get(1).asText()),
-                    row.get(2).asLong() != 0);
+                    row.get(2).asLong() != 0,
+                    hasPort ? (int) row.get(3).asLong() : 0,
+                    hasPort && row.get(4).asLong() != 0);
         }
 
+        /** Without a Sentinel port, the row is that of release 0.3. */
         private RespValue toReply() {
-            return RespValue.array(
-                    RespValue.integer(id), RespValue.bulk(address.toString()), RespValue.integer(isUp ? 1 : 0));
+            List<RespValue> row = List.of(
+                    RespValue.integer(id),
+                    RespValue.bulk(address.toString()),
+                    RespValue.integer(isUp ? 1 : 0),
+                    RespValue.integer(sentinelPort),
+                    RespValue.integer(servesAsReplica ? 1 : 0));
+            return RespValue.array(sentinelPort == 0 ? row.subList(0, 3) : row);
         }
+    }
+
+    /** Returns the servers that clients see as the replicas of a master, also those that are down. */
+    List<Server> replicasOf(long masterId) {
+        return servers.stream()
+                .filter(server -> server.servesAsReplica && server.id != masterId)
+                .toList();
     }
 
     @Nullable

@@ -1,6 +1,5 @@
 package io.raftkv.kvserver.sentinel;
 
-import io.raftkv.config.HostPort;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
@@ -18,7 +17,7 @@ final class RosterKeeper {
     /** A server without a report for so many ticks is down. */
     static final int DOWN_TICKS = 5;
 
-    private record Report(HostPort address, long tick) {}
+    private record Report(Roster.Server server, long tick) {}
 
     private final long self;
     private final SortedMap<Long, Report> reports = new TreeMap<>();
@@ -30,9 +29,7 @@ final class RosterKeeper {
     /** Continues the roster of the former leader. Its servers get the full time to report. */
     RosterKeeper(long self, Roster last) {
         this.self = self;
-        last.servers()
-                .forEach(server ->
-                        reports.put(server.id(), new Report(server.address(), server.isUp() ? 0 : -DOWN_TICKS)));
+        last.servers().forEach(server -> reports.put(server.id(), new Report(server, server.isUp() ? 0 : -DOWN_TICKS)));
         epoch = last.epoch();
         master = last.master();
         isUsed = last.isUsed();
@@ -43,9 +40,9 @@ final class RosterKeeper {
      *
      * @param known the master that the server knows, which counts if this leader has just started; or 0
      */
-    void report(long server, HostPort address, long known, boolean wasAsked) {
-        reports.values().removeIf(other -> other.address().equals(address));
-        reports.put(server, new Report(address, tick));
+    void report(Roster.Server server, long known, boolean wasAsked) {
+        reports.values().removeIf(other -> other.server().address().equals(server.address()));
+        reports.put(server.id(), new Report(server, tick));
         master = master == 0 ? known : master;
         isUsed |= wasAsked;
     }
@@ -64,7 +61,7 @@ final class RosterKeeper {
             master = next;
         }
         List<Roster.Server> servers = new ArrayList<>();
-        reports.forEach((server, report) -> servers.add(new Roster.Server(server, report.address(), isUp(server))));
+        reports.forEach((server, report) -> servers.add(report.server().withUp(isUp(server))));
         return new Roster(epoch, master, isUsed, servers);
     }
 

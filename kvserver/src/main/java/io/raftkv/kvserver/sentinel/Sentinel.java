@@ -2,11 +2,11 @@ package io.raftkv.kvserver.sentinel;
 
 import io.netty.channel.EventLoop;
 import io.raftkv.config.HostPort;
+import io.raftkv.config.ServerConfig;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.cluster.Topology;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
-import io.raftkv.kvserver.pubsub.PubSub;
 import io.raftkv.kvserver.pubsub.SentinelChannel;
 import io.raftkv.kvserver.pubsub.Subscriptions;
 import io.raftkv.kvserver.shard.ShardGroup;
@@ -15,15 +15,15 @@ import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalInt;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -44,7 +44,8 @@ public final class Sentinel {
     /** Longer than an election, which clients see only as a pause. */
     private static final int CUT_OFF_TICKS = 13;
 
-    private static final int MAX_NAMES = 16;
+    /** A server without a Sentinel port reports as release 0.3 does. */
+    private static final int SHORT_REPORT_WORDS = 6;
 
     private static final Logger LOG = LoggerFactory.getLogger(Sentinel.class);
 
@@ -63,16 +64,18 @@ public final class Sentinel {
             long silentMs,
             int quorum) {
         static final int NONE = -1;
+
+        List<Roster.Server> replicas() {
+            return master == null ? List.of() : roster.replicasOf(master.id());
+        }
     }
 
     private final ShardTable table;
     private final int port;
     private final String name;
-    private final PubSub pubsub;
+    private final int sentinelPort;
+    private final Announcements announcements;
     private final Runnable dismissClients;
-
-    /** Clients may use any name for the master, and listen only to messages with that name. */
-    private final Set<String> names = new TreeSet<>();
 
     /** By shard. Only the loop uses them. */
     private final SortedMap<Integer, RosterLink> links = new TreeMap<>();
@@ -95,17 +98,20 @@ public final class Sentinel {
     private boolean isUsed;
 
     /**
-     * @param port for clients without cluster support; 0 for none
-     * @param name of the master
-     * @param dismissClients closes the connections at this port
+     * @param publisher sends a message to the clients that listen to this Sentinel
+     * @param dismissClients closes the connections of the plain port
      */
-    public Sentinel(ShardTable table, int port, String name, PubSub pubsub, Runnable dismissClients) {
+    public Sentinel(
+            ShardTable table,
+            ServerConfig config,
+            BiConsumer<SentinelChannel, String> publisher,
+            Runnable dismissClients) {
         this.table = table;
-        this.port = port;
-        this.name = name;
-        this.pubsub = pubsub;
+        this.port = config.plain();
+        this.sentinelPort = config.operation().sentinelPort();
+        this.name = config.masterName();
+        this.announcements = new Announcements(name, publisher);
         this.dismissClients = dismissClients;
-        names.add(name);
     }
 
     /** Starts the reports. They end with the loop. */
@@ -121,6 +127,13 @@ public final class Sentinel {
 
     private HostPort address() {
         return table.self().withPort(port);
+    }
+
+    /** Returns what this server reports about itself. */
+    private Roster.Server self() {
+        int offered = Feature.SENTINEL_PORTS.isIn(table.state().level()) ? sentinelPort : 0;
+        return new Roster.Server(
+                table.serverId(), address(), true, offered, offered != 0 && table.group(shard) != null);
     }
 
     /** Returns the shards with databases. */
@@ -160,7 +173,7 @@ public final class Sentinel {
     private void lead() {
         keeper = keeper == null ? new RosterKeeper(table.serverId(), roster) : keeper;
         if (port != 0) {
-            keeper.report(table.serverId(), address(), 0, isUsed);
+            keeper.report(self(), 0, isUsed);
         }
         received(keeper.tick(server ->
                 table.topology().nodes().stream().anyMatch(node -> node.id().equals(Topology.nodeIdOf(server)))));
@@ -168,24 +181,27 @@ public final class Sentinel {
 
     /** Returns whether the leader has replied lately. */
     private boolean report(RosterLink link) {
-        long self = table.serverId();
+        Roster.Server self = self();
         if (!Feature.SENTINEL.isIn(table.state().level())) {
-            Roster alone = new Roster(0, self, false, List.of(new Roster.Server(self, address(), true)));
+            Roster alone = new Roster(0, self.id(), false, List.of(self));
             return link.send(new String[] {"RKV.VERSION"}, reply -> received(alone));
         }
         Roster known = roster;
         String[] command = {
             "RKV.SENTINEL",
-            Long.toString(self),
-            address().toString(),
+            Long.toString(self.id()),
+            self.address().toString(),
             Long.toString(known.master()),
             isUsed ? "1" : "0",
-            Long.toString(known.digest())
+            Long.toString(known.digest()),
+            Integer.toString(self.sentinelPort()),
+            self.servesAsReplica() ? "1" : "0"
         };
-        return link.send(command, reply -> received(reply.isNull() ? known : Roster.of(reply)));
+        String[] sent = self.sentinelPort() == 0 ? Arrays.copyOf(command, SHORT_REPORT_WORDS) : command;
+        return link.send(sent, reply -> received(reply.isNull() ? known : Roster.of(reply)));
     }
 
-    /** Executes {@code RKV.SENTINEL id address master isUsed digest}. The reply is the roster, or null if it has this digest. */
+    /** Executes {@code RKV.SENTINEL id address master isUsed digest [sentinelPort servesAsReplica]}. The reply is the roster, or null if it has this digest. */
     public synchronized void forPeer(RespConnection connection, byte[][] args, Reply reply) {
         HostPort address = HostPort.parseOrNull(new String(args[2], StandardCharsets.UTF_8));
         try {
@@ -195,7 +211,14 @@ public final class Sentinel {
                 reply.send(table.redirect(shard, 0));
             } else {
                 long digest = Decimal.parse(args[5]);
-                keeper.report(Decimal.parse(args[1]), address, Decimal.parse(args[3]), Decimal.parse(args[4]) != 0);
+                boolean hasPort = args.length == SHORT_REPORT_WORDS + 2;
+                Roster.Server server = new Roster.Server(
+                        Decimal.parse(args[1]),
+                        address,
+                        true,
+                        hasPort ? (int) Decimal.parse(args[6]) : 0,
+                        hasPort && Decimal.parse(args[7]) != 0);
+                keeper.report(server, Decimal.parse(args[3]), Decimal.parse(args[4]) != 0);
                 reply.send(digest == roster.digest() ? RespValue.nil() : roster.toReply());
             }
         } catch (CommandException e) {
@@ -212,24 +235,17 @@ public final class Sentinel {
         if (master == null) {
             return; // The leader has just started.
         }
-        roster = next;
         isUsed |= next.isUsed();
         if (isUsed && announced != null && !announced.equals(master.address())) {
-            announce(announced, master.address());
+            LOG.info("Sentinel: the master is now {}", master.address());
+            announcements.masterChanged(announced, master.address(), quorum());
         }
+        if (isUsed) {
+            announcements.replicasChanged(roster, next, master.address());
+        }
+        roster = next;
         announced = master.address();
         settled.complete(null);
-    }
-
-    private void announce(HostPort from, HostPort to) {
-        LOG.info("Sentinel: the master is now {}", to);
-        for (String used : names) {
-            String lost = used + " " + from.host() + " " + from.port();
-            // node-redis listens only to the first two.
-            pubsub.announce(SentinelChannel.SEEMS_DOWN, "master " + lost);
-            pubsub.announce(SentinelChannel.IS_DOWN, "master " + lost + " #quorum " + quorum() + "/" + quorum());
-            pubsub.announce(SentinelChannel.SWITCH_MASTER, lost + " " + to.host() + " " + to.port());
-        }
     }
 
     /** Announces nothing, because the other Sentinels know better. Clients that ask meanwhile are corrected afterwards. */
@@ -266,16 +282,51 @@ public final class Sentinel {
                 && (group == null || group.view().leader() != null);
     }
 
-    String name() {
+    /** Returns the server for which clients of the plain port see this one as a replica, or null. */
+    public synchronized Topology.@Nullable Node followed() {
+        Roster.Server master = master();
+        boolean follows = master != null && master.id() != table.serverId() && self().servesAsReplica();
+        return master != null && follows ? nodeOf(master.withUp(reachesLeader())) : null;
+    }
+
+    /** Returns the replicas that are up, if this server is the master. */
+    public synchronized List<Topology.Node> followers() {
+        List<Roster.Server> replicas =
+                roster.master() == table.serverId() ? roster.replicasOf(roster.master()) : List.of();
+        return replicas.stream()
+                .filter(Roster.Server::isUp)
+                .map(Sentinel::nodeOf)
+                .toList();
+    }
+
+    private static Topology.Node nodeOf(Roster.Server other) {
+        return new Topology.Node(Topology.nodeIdOf(other.id()), other.address(), false, other.isUp());
+    }
+
+    /** Returns the line of INFO about the master. */
+    public String describeMaster() {
+        View view = viewNow();
+        Roster.Server master = view.master();
+        return "name=" + name + ",status=" + (master == null || !master.isUp() || view.isCutOff() ? "sdown" : "ok")
+                + ",address=" + (master == null ? "?:0" : master.address()) + ",slaves="
+                + view.replicas().size()
+                + ",sentinels="
+                + Math.max(
+                        1,
+                        view.roster().servers().stream()
+                                .filter(one -> one.sentinelPort() != 0)
+                                .count());
+    }
+
+    /** Returns the configured name of the master. */
+    public String name() {
         return name;
     }
 
     /** Notes that a client has asked for the master with this name. */
     synchronized void asked(String used) {
         isUsed = true;
-        if (names.size() < MAX_NAMES && used.length() <= 256) {
-            names.add(used);
-        }
+        announcements.alsoFor(used);
     }
 
     /** Returns the present view. A server that has just started first waits for the leader. */

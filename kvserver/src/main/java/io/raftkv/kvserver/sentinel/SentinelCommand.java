@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.sentinel;
 
+import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.cluster.Topology;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandSpec;
@@ -9,6 +10,7 @@ import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -31,9 +33,9 @@ public final class SentinelCommand implements CommandHandler {
         MASTER <name>, MASTERS
             Describes that server.
         SENTINELS <name>
-            Describes the other servers with a plain port.
+            Describes the other servers with this kind of port.
         REPLICAS <name>
-            Returns an empty list.
+            Describes the followers that have the setting sentinel-port.
         CKQUORUM <name>
             Returns OK if this server reaches the leaders of all databases.
         MYID
@@ -41,8 +43,11 @@ public final class SentinelCommand implements CommandHandler {
 
     private final Sentinel sentinel;
 
-    public SentinelCommand(Sentinel sentinel) {
+    private final boolean isAtSentinelPort;
+
+    public SentinelCommand(Sentinel sentinel, boolean isAtSentinelPort) {
         this.sentinel = sentinel;
+        this.isAtSentinelPort = isAtSentinelPort;
     }
 
     @Override
@@ -58,7 +63,10 @@ public final class SentinelCommand implements CommandHandler {
                                 : RespValue.array(master(view, sentinel.name()));
                     case "master" -> view -> master(view, name);
                     case "get-master-addr-by-name" -> SentinelCommand::address;
-                    case "replicas", "slaves" -> view -> RespValue.array();
+                    case "replicas", "slaves" ->
+                        view -> RespValue.array(view.replicas().stream()
+                                .map(server -> replica(view, server))
+                                .toList());
                     case "sentinels" ->
                         view -> RespValue.array(
                                 others(view).map(server -> other(view, server)).toList());
@@ -99,11 +107,15 @@ public final class SentinelCommand implements CommandHandler {
                         + "; for more: raftkv ctl explain " + view.missingShard());
     }
 
-    private static Stream<Roster.Server> others(Sentinel.View view) {
-        return view.roster().servers().stream().filter(server -> server.id() != view.self());
+    /** Returns the other Sentinels, each with the address of the same kind of port as this one. */
+    private Stream<Roster.Server> others(Sentinel.View view) {
+        Stream<Roster.Server> others = view.roster().servers().stream().filter(server -> server.id() != view.self());
+        return isAtSentinelPort
+                ? others.filter(server -> server.sentinelPort() != 0).map(Roster.Server::atSentinelPort)
+                : others;
     }
 
-    private static RespValue master(Sentinel.View view, String name) {
+    private RespValue master(Sentinel.View view, String name) {
         Roster.Server master = view.master();
         if (master == null) {
             return RespValue.error(
@@ -114,11 +126,28 @@ public final class SentinelCommand implements CommandHandler {
                 .add("role-reported", "master")
                 .add("role-reported-time", "0")
                 .add("config-epoch", Long.toString(view.roster().epoch()))
-                .add("num-slaves", "0")
+                .add("num-slaves", Integer.toString(view.replicas().size()))
                 .add("num-other-sentinels", Long.toString(others(view).count()))
                 .add("quorum", Integer.toString(view.quorum()))
                 .add("failover-timeout", "180000")
                 .add("parallel-syncs", "1")
+                .toReply();
+    }
+
+    /** Its reads are linearizable, so it has no lag that an offset could show. */
+    private static RespValue replica(Sentinel.View view, Roster.Server server) {
+        HostPort master = Objects.requireNonNull(view.master()).address();
+        return fields(view, server, server.address().toString(), "slave")
+                .add("info-refresh", Long.toString(view.silentMs()))
+                .add("role-reported", "slave")
+                .add("role-reported-time", "0")
+                .add("master-link-down-time", "0")
+                .add("master-link-status", server.isUp() ? "ok" : "err")
+                .add("master-host", master.host())
+                .add("master-port", Integer.toString(master.port()))
+                .add("slave-priority", "100")
+                .add("slave-repl-offset", "0")
+                .add("replica-announced", "1")
                 .toReply();
     }
 

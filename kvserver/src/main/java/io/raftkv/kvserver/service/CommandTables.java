@@ -18,6 +18,7 @@ import io.raftkv.kvserver.route.PlainRoute;
 import io.raftkv.kvserver.route.Route;
 import io.raftkv.kvserver.tools.ToolCommands;
 import io.raftkv.protocol.KvCommands;
+import io.raftkv.protocol.RedisNames;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.CommandTable;
@@ -26,7 +27,7 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Builds the commands of both ports. They share all state, and differ in the {@link Route} to the data.
+ * Builds the commands of all ports. They share all state, and differ in the {@link Route} to the data.
  *
  * <p>Threads: built by one thread before the server starts, then used by any.
  */
@@ -34,10 +35,11 @@ final class CommandTables {
     private static final String NO_CLUSTER = "ERR This instance has cluster support disabled";
 
     /** The commands of one port. */
-    record Port(CommandTable commands, TransactionCommands transactions) {}
+    record OfPort(CommandTable commands, TransactionCommands transactions) {}
 
-    final Port cluster;
-    final Port plain;
+    final OfPort cluster;
+    final OfPort plain;
+    final OfPort sentinel;
     final PlainRoute plainRoute;
 
     private final LocalShards shards;
@@ -59,13 +61,20 @@ final class CommandTables {
         this.statistics = statistics;
         leader = new LocalLeader(shards, statistics);
         plainRoute = new PlainRoute(shards, leader, messages.plain());
+        CommandTable ofSentinel = new CommandTable();
+        tools.registerForSentinel(ofSentinel);
         plain = common(plainRoute, false);
         cluster = common(new ClusterRoute(shards, statistics, messages, plainRoute), true);
         DatabaseSelection databases = new DatabaseSelection(plainRoute, plain.commands, monitors);
         addPlain(plain.commands, databases);
         addCluster(cluster.commands, databases);
-        for (Port port : List.of(cluster, plain)) {
-            ServerCommands.explainMissing(port.commands);
+        ServerCommands.explainMissing(cluster.commands);
+        ServerCommands.explainMissing(plain.commands);
+        ofSentinel.explain(
+                RedisNames.all(),
+                "this is the Sentinel port; SENTINEL GET-MASTER-ADDR-BY-NAME names the port for data");
+        sentinel = new OfPort(ofSentinel, plain.transactions); // Without MULTI, it queues nothing.
+        for (OfPort port : List.of(cluster, plain, sentinel)) {
             port.commands.describe(KvCommands::withHints);
             statistics.observe(port.commands);
             port.commands.guard(gate::of);
@@ -77,7 +86,7 @@ final class CommandTables {
                 (connection, args, reply) -> route.execute(ClientState.of(connection), command, args, reply));
     }
 
-    private Port common(Route route, boolean isCluster) {
+    private OfPort common(Route route, boolean isCluster) {
         CommandTable rows = new CommandTable();
         DataCommands.all().stream()
                 .filter(command -> !command.isKeyless())
@@ -93,7 +102,7 @@ final class CommandTables {
         messages.commands().register(rows);
         TransactionCommands transactions = new TransactionCommands(rows, route, shards, statistics);
         transactions.register();
-        return new Port(rows, transactions);
+        return new OfPort(rows, transactions);
     }
 
     /** Adds the commands that execute scripts, with the rights of their users. */

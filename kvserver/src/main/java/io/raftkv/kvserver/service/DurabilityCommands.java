@@ -3,8 +3,8 @@ package io.raftkv.kvserver.service;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.CommandException;
-import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Errors;
+import io.raftkv.kvserver.command.key.KeylessCommands;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.Handlers;
 import io.raftkv.kvserver.shard.ShardGroup;
@@ -62,25 +62,13 @@ final class DurabilityCommands {
     }
 
     private void waitForReplicas(RespConnection connection, byte[][] args, Reply reply) throws CommandException {
-        Decimal.parse(args[1]);
-        checkTimeout(args[2]);
+        KeylessCommands.checkWait(args);
         afterWrites(reply, this::otherCopies);
     }
 
     private void waitForDisks(RespConnection connection, byte[][] args, Reply reply) throws CommandException {
-        new Args(args, FeatureLevel.NEWEST).integer(1, 0, 1);
-        String negative = "ERR value is out of range, must be positive";
-        if (Decimal.parse(args[2], negative) < 0) {
-            throw new CommandException(negative);
-        }
-        checkTimeout(args[3]);
+        KeylessCommands.checkWaitForDisks(new Args(args, FeatureLevel.NEWEST));
         afterWrites(reply, () -> RespValue.array(RespValue.integer(1), otherCopies()));
-    }
-
-    private static void checkTimeout(byte[] ms) throws CommandException {
-        if (Decimal.parse(ms, "ERR timeout is not an integer or out of range") < 0) {
-            throw new CommandException("ERR timeout is negative");
-        }
     }
 
     /** Returns how many disks besides the first one have each acknowledged write, at least. */

@@ -50,14 +50,18 @@ final class FunctionCommand implements CommandHandler {
             }
             case "restore" -> {
                 String policy = args.length == 4 ? CommandSpec.lowerCase(args[3]) : "append";
-                if (args.length > 4 || !List.of("append", "replace", "flush").contains(policy)) {
+                if (args.length > 4) {
+                    reply.error(tooMany(args));
+                } else if (!List.of("append", "replace", "flush").contains(policy)) {
                     reply.error("ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
                 } else {
                     shards.execute(connection, args, reply);
                 }
             }
             case "flush" -> {
-                if (args.length > 3 || args.length == 3 && !option.equals("async") && !option.equals("sync")) {
+                if (args.length > 3) {
+                    reply.error(tooMany(args));
+                } else if (args.length == 3 && !option.equals("async") && !option.equals("sync")) {
                     reply.error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
                 } else {
                     shards.execute(connection, new byte[][] {args[0], args[1]}, reply);
@@ -69,6 +73,11 @@ final class FunctionCommand implements CommandHandler {
             case "stats" -> read(connection, reply, FunctionCommand::stats);
             default -> reply.send(ScriptCommand.NOT_BUSY); // KILL: a function ends at its limit of steps.
         }
+    }
+
+    private static String tooMany(byte[][] args) {
+        return "ERR unknown subcommand or wrong number of arguments for '" + new String(args[1], StandardCharsets.UTF_8)
+                + "'. Try FUNCTION HELP.";
     }
 
     /** Reads a shard after the earlier commands of the connection. */

@@ -16,6 +16,7 @@ import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.route.ClientMessages;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.LocalShards;
+import io.raftkv.kvserver.route.Port;
 import io.raftkv.kvserver.route.Transaction;
 import io.raftkv.kvserver.sentinel.Sentinel;
 import io.raftkv.kvserver.shard.delivery.PipelineOrder;
@@ -33,7 +34,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the commands of all connections, at both ports. The second port of the server is that for clients without cluster support. Each
+ * Receives the commands of all connections, at all ports. Each
  * connection has a {@link ClientState}.
  *
  * <p>Threads: the loops of the connections.
@@ -54,6 +55,7 @@ public final class KvHandler implements RespHandler {
     private final ClientMessages messages;
     private final ToolCommands tools;
     private final CommandTables tables;
+    private final int sentinelPort;
 
     /**
      * @param config the settings at the start, which CONFIG returns and changes
@@ -61,6 +63,7 @@ public final class KvHandler implements RespHandler {
      */
     public KvHandler(LocalShards shards, ServerConfig config, AccessControl access, SharedSettings shared) {
         sizes = new SizeGate(shards.levels);
+        sentinelPort = config.operation().sentinelPort();
         gate = new UserGate(access);
         gate.transactions(connection -> ClientState.of(connection).transaction != null);
         gate.databases(connection ->
@@ -136,18 +139,29 @@ public final class KvHandler implements RespHandler {
     @Override
     public void connected(RespConnection connection) {
         activity.connected();
+        Port port = !connection.isAtSecondPort()
+                ? Port.CLUSTER
+                : connection.localPort() == sentinelPort ? Port.SENTINEL : Port.PLAIN;
         ClientState client = new ClientState(
-                messages.connected(connection), statistics.of(connection.eventLoop()), memory.transactions);
+                port,
+                messages.connected(connection, port),
+                statistics.of(connection.eventLoop()),
+                memory.transactions,
+                messages.counts());
         connection.attach(client);
         gate.connected(connection);
-        if (connection.isAtSecondPort()) {
+        if (port == Port.PLAIN) {
             client.database = PlainDatabases.inEngine(0);
             tables.plainRoute.open(connection);
         }
     }
 
-    private CommandTables.Port portOf(RespConnection connection) {
-        return connection.isAtSecondPort() ? tables.plain : tables.cluster;
+    private CommandTables.OfPort portOf(RespConnection connection) {
+        return switch (ClientState.of(connection).port) {
+            case CLUSTER -> tables.cluster;
+            case PLAIN -> tables.plain;
+            case SENTINEL -> tables.sentinel;
+        };
     }
 
     @Override
@@ -198,13 +212,16 @@ public final class KvHandler implements RespHandler {
     }
 
     private void executeNow(RespConnection connection, byte[][] args, Reply reply) {
-        CommandTables.Port port = portOf(connection);
+        CommandTables.OfPort port = portOf(connection);
         ClientState client = ClientState.of(connection);
         if (monitors.isWatched()) {
             monitor(connection, client.transaction, port.commands().find(args), args);
         }
         if (client.plain != null) {
             client.plain.received();
+        }
+        if (client.receivesMessages() && ClientMessages.mayCause(port.commands().find(args[0]))) {
+            reply.holdMessages();
         }
         String refusal = messages.commands().refusal(connection, port.commands(), args);
         String excess = sizes.refusal(args);

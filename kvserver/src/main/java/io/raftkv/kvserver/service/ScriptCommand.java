@@ -5,6 +5,7 @@ import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.script.Script;
 import io.raftkv.kvserver.route.AllShards;
 import io.raftkv.kvserver.route.ClientState;
+import io.raftkv.kvserver.route.Port;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandSpec;
@@ -68,7 +69,7 @@ final class ScriptCommand implements CommandHandler {
             digests.add(CommandSpec.lowerCase(args[i]));
         }
         ClientState.orderOf(connection).barrier(reply::nil, done -> {
-            List<ShardGroup> replicas = new ArrayList<>(table.withScripts());
+            List<ShardGroup> replicas = new ArrayList<>(replicasOf(ClientState.of(connection).port));
             List<RespValue> found =
                     new ArrayList<>(Collections.nCopies(digests.size(), RespValue.integer(replicas.isEmpty() ? 0 : 1)));
             search(replicas, digests, found, loop, () -> {
@@ -76,6 +77,15 @@ final class ScriptCommand implements CommandHandler {
                 done.run();
             });
         });
+    }
+
+    /** Returns the replicas of the shards that execute the scripts of a port, or else all. */
+    private List<ShardGroup> replicasOf(Port port) {
+        List<ShardGroup> all = table.withScripts();
+        List<ShardGroup> withDatabases = all.stream()
+                .filter(group -> group.shard() < table.shardsWithDatabases())
+                .toList();
+        return port == Port.PLAIN && !withDatabases.isEmpty() ? withDatabases : all;
     }
 
     /** Searches one shard after the other. */

@@ -65,8 +65,9 @@ final class ServerCommands {
                 "it is not needed, because a write is on the disks of a majority before its reply; 'raftkv backup' copies the data"
                         + page);
         rows.explain(
-                List.of("psync", "sync", "replconf"),
-                "other programs cannot replicate the data; 'raftkv export' writes an RDB file" + page);
+                List.of("psync"),
+                "other programs cannot replicate the data; 'raftkv export' and 'redis-cli --rdb' write an RDB file"
+                        + page);
         rows.explain(List.of("shutdown"), "stop the process of the server instead" + page);
     }
 

@@ -40,7 +40,9 @@ import java.util.function.Consumer;
  */
 final class TransactionCommands {
     /** Memory of a watched key, besides its bytes. */
-    static final int WATCHED_BYTES = 64;
+    static final int WATCHED_BYTES = 192;
+    /** The part of them that counts for {@link #MAX_WATCHED_BYTES}. */
+    private static final int LIMITED_BYTES = 64;
 
     /** The memory of the watched keys of one client. */
     private static final int MAX_WATCHED_BYTES = 8 << 20;
@@ -267,21 +269,22 @@ final class TransactionCommands {
         if (client.transaction != null) {
             throw new CommandException("ERR WATCH inside MULTI is not allowed");
         }
-        long bytes = client.watchedBytes;
-        for (Key key : keys) {
-            bytes += WATCHED_BYTES + key.bytes().length;
-        }
+        long added = keys.stream()
+                .mapToLong(key -> WATCHED_BYTES + key.bytes().length)
+                .sum();
+        long unlimited = (long) (WATCHED_BYTES - LIMITED_BYTES) * (client.watched.size() + keys.size());
         long most = Math.min(shards.limits.maxValueBytes(), MAX_WATCHED_BYTES);
-        if (bytes > most) {
+        if (client.watchedBytes + added - unlimited > most) {
             throw new CommandException("ERR the watched keys would take more than " + most + " bytes");
         }
-        long added = bytes - client.watchedBytes;
         client.countWatched(added);
         route.watch(client, args, keys, new ForwardedReply(reply) {
             @Override
             public void send(RespValue value) {
                 if (value.isError()) {
                     client.countWatched(-Math.min(added, client.watchedBytes));
+                } else {
+                    client.watches(keys);
                 }
                 reply.send(value);
             }

@@ -415,6 +415,16 @@ public final class ShardGroup {
         return service.blockedRequests();
     }
 
+    /** Returns the number of keys for which those requests wait. Threads: any. */
+    public int awaitedKeys() {
+        return service.awaitedKeys();
+    }
+
+    /** Threads: any. */
+    public Scripts.Counts scriptCounts() {
+        return state.scripts().counts();
+    }
+
     /** Replies to all waiting requests. The Raft group must be closed next. Threads: any. */
     public void close() {
         state.willClose(); // At once, because the loop itself may wait for the disk.

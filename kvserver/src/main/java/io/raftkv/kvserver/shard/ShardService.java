@@ -227,6 +227,10 @@ public final class ShardService {
         return blocked.size();
     }
 
+    int awaitedKeys() {
+        return blocked.keys();
+    }
+
     /** Submits the request to the Raft group. */
     private void execute(Request request) {
         Completion completion = new Completion() {

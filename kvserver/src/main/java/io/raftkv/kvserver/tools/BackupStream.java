@@ -220,10 +220,16 @@ final class BackupStream {
     }
 
     private static RespValue reply(Part part) {
-        CRC32C sum = new CRC32C();
-        sum.update(part.records());
         return RespValue.array(
-                RespValue.bulk(part.records()), RespValue.integer(sum.getValue()), RespValue.integer(part.keys()));
+                RespValue.bulk(part.records()),
+                RespValue.integer(checksumOf(part.records())),
+                RespValue.integer(part.keys()));
+    }
+
+    static long checksumOf(byte[] records) {
+        CRC32C sum = new CRC32C();
+        sum.update(records);
+        return sum.getValue();
     }
 
     private synchronized boolean isTaken() {

@@ -6,6 +6,7 @@ import io.raftkv.config.ReadPolicy;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.cluster.Topology;
 import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.engine.DiskStatus;
 import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.metrics.ProcessFacts;
@@ -13,6 +14,7 @@ import io.raftkv.kvserver.metrics.ServerActivity;
 import io.raftkv.kvserver.plain.PlainClient;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.LocalShards;
+import io.raftkv.kvserver.route.Port;
 import io.raftkv.kvserver.route.VisibleShards;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.ledger.Ledger;
@@ -31,7 +33,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
 /**
@@ -52,31 +54,28 @@ final class InfoCommand implements CommandHandler {
     private final CommandStatistics statistics;
     private final ServerActivity activity;
     private final boolean isCluster;
-    private final IntSupplier port;
+    private final Port port;
+    private final Supplier<ReplicationRole> roles;
     private final long startNanos = System.nanoTime();
     private final Map<String, List<Consumer<Text>>> sections = new LinkedHashMap<>();
 
-    /**
-     * @param isCluster whether the clients see a cluster instead of a single server
-     * @param port returns the port of these clients
-     */
     InfoCommand(
             LocalShards shards,
             CommandStatistics statistics,
             ServerActivity activity,
-            boolean isCluster,
-            IntSupplier port) {
+            Port port,
+            Supplier<ReplicationRole> roles) {
         this.shards = shards;
         this.table = shards.table;
         this.statistics = statistics;
         this.activity = activity;
-        this.isCluster = isCluster;
+        this.isCluster = port == Port.CLUSTER;
+        this.roles = roles;
         this.port = port;
         add("Server", this::server);
         add("Clients", text -> text.line(
                         "connected_clients", activity.connections().all().size())
-                .line("maxclients", activity.connections().max())
-                .line("blocked_clients", sum(ShardGroup::blockedRequests)));
+                .line("maxclients", activity.connections().max()));
         add("Memory", this::memory);
         add("Persistence", text -> text.line("loading", 0)
                 .line("async_loading", 0)
@@ -109,6 +108,11 @@ final class InfoCommand implements CommandHandler {
         sections.computeIfAbsent(section, added -> new ArrayList<>()).add(lines);
     }
 
+    /** Removes all other sections. */
+    void keepOnly(String... names) {
+        sections.keySet().retainAll(List.of(names));
+    }
+
     @Override
     public void command(RespConnection connection, byte[][] args, Reply reply) {
         Set<String> wanted = new HashSet<>();
@@ -119,16 +123,16 @@ final class InfoCommand implements CommandHandler {
         boolean usual = wanted.isEmpty() || wanted.contains("default");
         PlainClient client = ClientState.of(connection).plain;
         int database = ClientState.of(connection).database;
+        int number = isCluster ? table.self().port() : connection.localPort();
         if (!isCluster && client != null && (all || usual || wanted.contains("keyspace"))) {
-            client.countElsewhere(reply, counts -> reply.send(reply(wanted, all, usual, database, counts)));
+            client.countElsewhere(
+                    reply, counts -> reply.send(reply(wanted, all, usual, new Text(database, number, counts))));
         } else {
-            reply.send(reply(wanted, all, usual, database, NOTHING_ELSEWHERE));
+            reply.send(reply(wanted, all, usual, new Text(database, number, NOTHING_ELSEWHERE)));
         }
     }
 
-    /** @param keysElsewhere see {@link io.raftkv.kvserver.plain.DatabaseShards#countElsewhere} */
-    private RespValue reply(Set<String> wanted, boolean all, boolean usual, int database, long[] keysElsewhere) {
-        Text text = new Text(database, keysElsewhere);
+    private RespValue reply(Set<String> wanted, boolean all, boolean usual, Text text) {
         sections.forEach((name, lines) -> {
             String section = name.toLowerCase(Locale.ROOT);
             if (all || wanted.contains(section) || usual && !DETAILS.contains(section)) {
@@ -144,7 +148,7 @@ final class InfoCommand implements CommandHandler {
         text.line("redis_version", RedisVersion.TEXT)
                 .line("raftkv_version", BuildInfo.OWN.version())
                 .line("raftkv_commit", BuildInfo.OWN.commit())
-                .line("redis_mode", isCluster ? "cluster" : "standalone")
+                .line("redis_mode", port.mode())
                 .line(
                         "os",
                         System.getProperty("os.name", "unknown") + " " + System.getProperty("os.version", "") + " "
@@ -153,7 +157,7 @@ final class InfoCommand implements CommandHandler {
                 .line("java_version", System.getProperty("java.version", "unknown"))
                 .line("process_id", ProcessHandle.current().pid())
                 .line("run_id", Topology.nodeIdOf(table.serverId()))
-                .line("tcp_port", port.getAsInt())
+                .line("tcp_port", text.port)
                 .line("server_time_usec", System.currentTimeMillis() * 1_000)
                 .line("uptime_in_seconds", seconds)
                 .line("uptime_in_days", seconds / 86_400);
@@ -182,6 +186,13 @@ final class InfoCommand implements CommandHandler {
                         shards.memory.cache().policyOf(text.database).toString())
                 .line("heap_used", runtime.totalMemory() - runtime.freeMemory())
                 .line("heap_max", runtime.maxMemory());
+        Scripts.Counts scripts = table.withScripts().stream()
+                .map(ShardGroup::scriptCounts)
+                .reduce(new Scripts.Counts(0, 0, 0), Scripts.Counts::max);
+        text.line("number_of_cached_scripts", scripts.scripts())
+                .line("number_of_functions", scripts.functions())
+                .line("number_of_libraries", scripts.libraries())
+                .line("lazyfree_pending_objects", sum(group -> group.engine().deletedValues()));
         Ledger ledger = shards.memory.ledger();
         text.line("ledger_used", ledger.usedBytes())
                 .line("ledger_free", ledger.freeBytes())
@@ -223,7 +234,7 @@ final class InfoCommand implements CommandHandler {
     }
 
     private void replication(Text text) {
-        ReplicationRole role = ReplicationRole.of(shards, isCluster);
+        ReplicationRole role = roles.get();
         Topology.Node master = role.master();
         text.line("role", master == null ? "master" : "slave");
         if (master != null) {
@@ -294,7 +305,7 @@ final class InfoCommand implements CommandHandler {
         }
     }
 
-    private long sum(ToLongFunction<ShardGroup> number) {
+    long sum(ToLongFunction<ShardGroup> number) {
         return table.groups().stream().mapToLong(number).sum();
     }
 
@@ -339,10 +350,14 @@ final class InfoCommand implements CommandHandler {
         /** The one that the client has selected, in the engine. */
         private final int database;
 
+        private final int port;
+        /** See {@link io.raftkv.kvserver.plain.DatabaseShards#countElsewhere}. */
         private final long[] keysElsewhere;
+
         private final StringBuilder out = new StringBuilder();
 
-        private Text(int database, long[] keysElsewhere) {
+        private Text(int database, int port, long[] keysElsewhere) {
+            this.port = port;
             this.database = database;
             this.keysElsewhere = keysElsewhere;
         }

@@ -3,22 +3,23 @@ package io.raftkv.kvserver.tools;
 import io.raftkv.kvserver.cluster.Topology;
 import io.raftkv.kvserver.cluster.Topology.Node;
 import io.raftkv.kvserver.route.LocalShards;
+import io.raftkv.kvserver.sentinel.Sentinel;
 import io.raftkv.resp.RespValue;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The role of this server in ROLE and INFO. At the cluster port, it agrees with CLUSTER NODES. Offsets have no meaning, because each shard has its
+ * The role of this server in ROLE and INFO. At the cluster port, it agrees with CLUSTER NODES, and at the plain port with SENTINEL. Offsets have no meaning, because each shard has its
  * own log.
  *
  * @param master null if this server is a master
  */
 record ReplicationRole(@Nullable Node master, List<Node> replicas) {
-    /** At the plain port, each server is a master without replicas. */
-    static ReplicationRole of(LocalShards shards, boolean isCluster) {
-        if (!isCluster) {
-            return new ReplicationRole(null, List.of());
-        }
+    static ReplicationRole atPlainPort(Sentinel sentinel) {
+        return new ReplicationRole(sentinel.followed(), sentinel.followers());
+    }
+
+    static ReplicationRole atClusterPort(LocalShards shards) {
         Topology topology = shards.topology();
         return new ReplicationRole(
                 topology.master(),

@@ -28,10 +28,13 @@ final class ServerSettings {
         settings.useChanges(
                 ServerConfig::maxConnections, max -> activity.connections().setMax(max));
         settings.use(ServerConfig::keyspaceEvents, notifier::setEventClasses);
-        settings.use(ServerConfig::followerReads, shards.routing::setReadsAtFollowers);
+        boolean isReplicaOfSentinel = config.operation().sentinelPort() != 0;
+        settings.use(
+                ServerConfig::followerReads, isOn -> shards.routing.setReadsAtFollowers(isOn || isReplicaOfSentinel));
         settings.use(ServerConfig::operation, now -> {
             shards.routing.setLeadersTogether(now.leaders() == OperationSettings.Leaders.TOGETHER);
             activity.setTimeoutSeconds(now.timeout());
+            notifier.setMaxTrackedKeys(now.trackingTableMaxKeys());
             activity.connections().setKeepAliveSeconds(now.tcpKeepalive());
             gate.control().log().setMaxLength(now.acllogMaxLen());
             statistics.slowLog().setMaxLength(now.slowlogMaxLen());

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.tools;
 
+import io.raftkv.access.AccessLog;
 import io.raftkv.access.AclCommands;
 import io.raftkv.access.UserGate;
 import io.raftkv.config.ServerConfig;
@@ -12,12 +13,15 @@ import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.metrics.Monitors;
 import io.raftkv.kvserver.metrics.ServerActivity;
 import io.raftkv.kvserver.pubsub.PubSub;
+import io.raftkv.kvserver.route.ClientCounts;
 import io.raftkv.kvserver.route.ClientMessages;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.Handlers;
 import io.raftkv.kvserver.route.LocalShards;
+import io.raftkv.kvserver.route.Port;
 import io.raftkv.kvserver.sentinel.Sentinel;
 import io.raftkv.kvserver.sentinel.SentinelCommand;
+import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandTable;
@@ -73,13 +77,13 @@ public final class ToolCommands {
         this.pause = pause;
         this.messages = messages;
         this.gate = gate;
+        statistics.onReset(gate.control().log()::resetTotals);
         Settings all = ServerSettings.of(shards, config, statistics, activity, messages.notifier(), gate);
         this.changes = new SettingChanges(all, shared, messages.peers());
         this.settings = new ConfigCommands(all, changes, new PasswordSetting(gate), statistics);
         this.plainClients = new PlainClientList(shards.levels, messages.peers());
         this.zone = config.placement().zone();
-        this.sentinel =
-                new Sentinel(table, config.plain(), config.masterName(), messages.pubsub(), this::dismissPlainClients);
+        this.sentinel = new Sentinel(table, config, messages::announce, this::dismissPlainClients);
     }
 
     public Sentinel sentinel() {
@@ -91,7 +95,7 @@ public final class ToolCommands {
         for (RespConnection connection : activity.connections().all()) {
             connection.eventLoop().execute(() -> {
                 ClientState client = ClientState.of(connection);
-                if (connection.isAtSecondPort() && !Sentinel.isListener(client.subscriptions)) {
+                if (client.port == Port.PLAIN && !Sentinel.isListener(client.subscriptions)) {
                     client.isDismissed = true;
                     connection.close();
                 }
@@ -123,7 +127,8 @@ public final class ToolCommands {
     public void register(CommandTable rows, boolean isCluster, CommandHandler memoryUsage) {
 
         registerClient(rows, isCluster);
-        Handlers.add(rows, "info", info(isCluster, config.plain()));
+        Handlers.add(rows, "info", info(isCluster ? Port.CLUSTER : Port.PLAIN));
+        new SyncCommands(shards, isCluster).register(rows);
         rows.register(settings.table(isCluster));
         rows.register(new AclCommands(gate, rows).table());
         rows.register(new SlowLogCommands(statistics.slowLog()).table());
@@ -143,8 +148,7 @@ public final class ToolCommands {
         Handlers.add(
                 rows,
                 "role",
-                (connection, args, reply) ->
-                        reply.send(ReplicationRole.of(shards, isCluster).toReply()));
+                (connection, args, reply) -> reply.send(role(isCluster).toReply()));
         if (isCluster) {
             rows.register(new ClusterCommands(shards, statistics).table());
             Handlers.add(rows, "rkv.status", new StatusCommand(shards, zone));
@@ -155,32 +159,68 @@ public final class ToolCommands {
             Handlers.add(rows, "rkv.settings", settings::forPeer);
             Handlers.add(rows, "rkv.sentinel", sentinel::forPeer);
         } else {
-            Handlers.add(rows, "sentinel", new SentinelCommand(sentinel));
+            Handlers.add(rows, "sentinel", new SentinelCommand(sentinel, false));
         }
     }
 
-    private InfoCommand info(boolean isCluster, int plainPort) {
-        InfoCommand info = new InfoCommand(
-                shards,
-                statistics,
-                activity,
-                isCluster,
-                () -> isCluster ? table.self().port() : plainPort);
+    /** Adds all commands of the Sentinel port. */
+    public void registerForSentinel(CommandTable rows) {
+        ConnectionCommands connections = new ConnectionCommands(Map.of("mode", Port.SENTINEL.mode()));
+        connections.role(Port.SENTINEL::mode);
+        connections.describeClients(
+                (connection, fields) -> ClientMessages.describe(ClientState.of(connection), fields));
+        connections.onReset(messages::reset);
+        gate.authenticate(connections);
+        rows.register(connections);
+        messages.registerForSentinel(rows);
+        Handlers.add(rows, "sentinel", new SentinelCommand(sentinel, true));
+        RespValue role = RespValue.array(RespValue.bulk("sentinel"), RespValue.array(RespValue.bulk(sentinel.name())));
+        Handlers.add(rows, "role", (connection, args, reply) -> reply.send(role));
+        InfoCommand info = info(Port.SENTINEL);
+        info.keepOnly("Server", "Clients", "Stats", "CPU");
+        info.add("Sentinel", text -> text.line("sentinel_masters", 1).line("master0", sentinel.describeMaster()));
+        Handlers.add(rows, "info", info);
+    }
+
+    private ReplicationRole role(boolean isCluster) {
+        return isCluster ? ReplicationRole.atClusterPort(shards) : ReplicationRole.atPlainPort(sentinel);
+    }
+
+    private InfoCommand info(Port port) {
+        boolean isCluster = port == Port.CLUSTER;
+        InfoCommand info = new InfoCommand(shards, statistics, activity, port, () -> role(isCluster));
         info.add("Server", text -> text.line("availability_zone", zone));
+        ClientCounts counts = messages.counts();
+        info.add("Clients", text -> text.line(
+                        "blocked_clients", info.sum(ShardGroup::blockedRequests) + pause.heldClients())
+                .line("tracking_clients", counts.trackingClients())
+                .line("pubsub_clients", messages.subscribers())
+                .line("watching_clients", counts.watchingClients())
+                .line("total_watched_keys", counts.watchedKeys())
+                .line("total_blocking_keys", info.sum(ShardGroup::awaitedKeys)));
         PubSub pubsub = messages.pubsub();
+        AccessLog refusals = gate.control().log();
         info.add("Stats", text -> text.line("pubsub_channels", pubsub.channels().size())
                 .line("pubsub_patterns", pubsub.patternCount())
                 .line("pubsubshard_channels", pubsub.shardChannels(!isCluster).size())
-                .line("tracking_total_items", messages.notifier().rememberedKeys()));
+                .line("tracking_total_keys", messages.notifier().trackedKeys())
+                .line("tracking_total_items", messages.notifier().rememberedKeys())
+                .line("tracking_total_prefixes", messages.notifier().trackedPrefixes())
+                .line("acl_access_denied_auth", refusals.total("auth"))
+                .line("acl_access_denied_cmd", refusals.total("command"))
+                .line("acl_access_denied_key", refusals.total("key"))
+                .line("acl_access_denied_channel", refusals.total("channel"))
+                .line("acl_access_denied_db", refusals.total("database")));
         return info;
     }
 
     private void registerClient(CommandTable rows, boolean isCluster) {
-        Map<String, String> hello = new TreeMap<>(Map.of("mode", isCluster ? "cluster" : "standalone"));
+        Map<String, String> hello = new TreeMap<>(Map.of("mode", (isCluster ? Port.CLUSTER : Port.PLAIN).mode()));
         if (!zone.isEmpty()) {
             hello.put("availability_zone", zone);
         }
         ConnectionCommands connections = new ConnectionCommands(hello);
+        connections.role(() -> role(isCluster).master() == null ? "master" : "replica");
         connections
                 .client()
                 .register(KvCommands.subcommand("client|pause"), pause::pause)
@@ -192,13 +232,13 @@ public final class ToolCommands {
         }
         connections.describeClients((connection, fields) -> {
             ClientState client = ClientState.of(connection);
-            if (connection.isAtSecondPort()) {
+            if (client.port == Port.PLAIN) {
                 fields.set("db", PlainDatabases.forClients(client.database));
             }
             if (client.transaction != null) {
                 fields.flag('x').set("multi", client.transaction.size() + client.transaction.locals.size());
             }
-            fields.set("watch", client.watched.size());
+            fields.set("watch", client.watchedKeys());
             ClientMessages.describe(client, fields);
             if (client.order.isBlocked() || pause.holds(connection)) {
                 fields.flag('b');
@@ -215,7 +255,7 @@ public final class ToolCommands {
             ClientState client = ClientState.of(connection);
             client.isMonitor = false;
             client.readsAtFollowers = false;
-            if (connection.isAtSecondPort()) {
+            if (client.port == Port.PLAIN) {
                 client.database = PlainDatabases.inEngine(0);
             }
             monitors.remove(connection);

@@ -10,7 +10,7 @@ class RosterKeeperTest {
         Roster roster = Roster.NONE;
         for (int i = 0; i < ticks; i++) {
             for (long server : reporting) {
-                keeper.report(server, new HostPort("", (int) server), 0, false);
+                keeper.report(new Roster.Server(server, new HostPort("", (int) server), true, 0, false), 0, false);
             }
             roster = keeper.tick(server -> server != 3);
         }
@@ -41,7 +41,7 @@ class RosterKeeperTest {
     void aLeaderThatHasJustStartedKeepsTheMasterOfTheOthers() {
         RosterKeeper keeper = new RosterKeeper(1, Roster.NONE);
         assertThat(tick(keeper, 1, 1).master()).isZero();
-        keeper.report(2, new HostPort("", 2), 4, true);
+        keeper.report(new Roster.Server(2, new HostPort("", 2), true, 0, false), 4, true);
         tick(keeper, 2, 1, 2);
         Roster roster = tick(keeper, 20, 1, 2, 4);
         assertThat(roster.master()).isEqualTo(4);
@@ -57,7 +57,7 @@ class RosterKeeperTest {
     void anAddressBelongsToItsLastServer() {
         RosterKeeper keeper = new RosterKeeper(1, Roster.NONE);
         tick(keeper, 2, 1, 2);
-        keeper.report(7, new HostPort("", 2), 1, false);
+        keeper.report(new Roster.Server(7, new HostPort("", 2), true, 0, false), 1, false);
         assertThat(tick(keeper, 1, 1).servers()).extracting(Roster.Server::id).containsExactly(1L, 7L);
     }
 }

@@ -115,6 +115,18 @@ class ClientCacheTest {
         }
     }
 
+    @Test
+    void theOldestKeysAreInvalidatedAboveTheLimitOfTheTable() throws Exception {
+        try (FakeServer server = new FakeServer(1);
+                RespClient reader = client(server, server.port())) {
+            assertThat(server.call("CONFIG", "SET", "tracking-table-max-keys", "2")).isEqualTo(RespValue.ok());
+            for (String key : List.of("a", "b", "c", "d")) {
+                get(read(reader, "GET", key));
+            }
+            await().untilAsserted(() -> assertThat(cache).containsOnlyKeys("c", "d"));
+        }
+    }
+
     /** @param disturbance called in some of the rounds */
     private void readAndWrite(RespClient reader, RespClient writer, Supplier<CompletableFuture<?>> disturbance)
             throws Exception {

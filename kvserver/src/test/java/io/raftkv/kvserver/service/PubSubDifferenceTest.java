@@ -147,11 +147,7 @@ class PubSubDifferenceTest {
                     message = message.replaceAll(":" + id.getValue() + "\\b", "<" + id.getKey() + ">");
                 }
                 String line = "\n    " + name + " " + message;
-                // A client that publishes to itself gets the message first here, and the number of receivers first in
-                // Redis.
-                boolean isCount = message.matches(":\\d+")
-                        && received.getOrDefault(name, "").contains("message\"");
-                received.merge(name, line, isCount ? (earlier, count) -> count + earlier : String::concat);
+                received.merge(name, line, String::concat);
             }
         }
 

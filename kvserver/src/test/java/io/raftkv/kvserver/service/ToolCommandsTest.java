@@ -190,6 +190,17 @@ class ToolCommandsTest {
     }
 
     @Test
+    void aPauseOfAllCommandsEndsWhileThatOfWritesGoesOn() throws Exception {
+        call("CLIENT PAUSE 20 ALL");
+        call("CLIENT PAUSE 100000 WRITE");
+        CompletableFuture<RespValue> write = server.client().send("SET", "a", "1");
+        await().until(() -> info("clients", "blocked_clients").equals("1"));
+        assertThat(call("GET a").isNull()).isTrue();
+        call("CLIENT UNPAUSE");
+        assertThat(Patience.get(write)).isEqualTo(RespValue.ok());
+    }
+
+    @Test
     void aPauseEndsByItself() throws Exception {
         call("CLIENT PAUSE 20");
         assertThat(call("SET a 1")).isEqualTo(RespValue.ok());

@@ -6,9 +6,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -33,6 +35,8 @@ public final class AccessLog {
     private final Deque<Entry> entries = new ArrayDeque<>();
     private int maxLength = 128; // As in Redis.
     private long nextId;
+    /** The number of refusals for each reason. */
+    private final Map<String, Long> totals = new HashMap<>();
 
     private static final class Entry {
         final String reason;
@@ -84,6 +88,7 @@ public final class AccessLog {
     }
 
     private synchronized void add(Entry entry, String client) {
+        totals.merge(entry.reason.equals("all_keys") ? "key" : entry.reason, 1L, Long::sum);
         entry.nanos = System.nanoTime();
         Entry latest = removeLike(entry);
         latest.nanos = entry.nanos;
@@ -119,6 +124,19 @@ public final class AccessLog {
     public synchronized void setMaxLength(int length) {
         maxLength = length;
         shorten();
+    }
+
+    /**
+     * Returns the number of refusals since the start or {@link #resetTotals}.
+     *
+     * @param reason {@code auth}, {@code command}, {@code key}, {@code channel} or {@code database}
+     */
+    public synchronized long total(String reason) {
+        return totals.getOrDefault(reason, 0L);
+    }
+
+    public synchronized void resetTotals() {
+        totals.clear();
     }
 
     synchronized void clear() {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 final class DatabaseNeeds {
 
     /** They use or show keys of all databases. */
-    private static final Set<String> OF_ALL = Set.of("flushall", "rkv.backup", "rkv.bigkeys", "rkv.hotkeys");
+    private static final Set<String> OF_ALL = Set.of("flushall", "rkv.backup", "rkv.bigkeys", "rkv.hotkeys", "sync");
 
     private static final Set<String> ON_DATA = Set.of("keyspace", "read", "write");
 

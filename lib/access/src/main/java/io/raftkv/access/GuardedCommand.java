@@ -23,7 +23,7 @@ final class GuardedCommand {
     private static final Set<String> EXACTLY_ONCE = Set.of("rkv.once", "rkv.session");
 
     /** They return keys that the request does not name. */
-    private static final Set<String> OF_ALL_KEYS = Set.of("rkv.backup", "rkv.bigkeys", "rkv.hotkeys");
+    private static final Set<String> OF_ALL_KEYS = Set.of("rkv.backup", "rkv.bigkeys", "rkv.hotkeys", "sync");
 
     /** The place of the command in the rights of a user. */
     final int number;

@@ -1,7 +1,6 @@
 package io.raftkv.access;
 
 import io.raftkv.resp.CommandSpec;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
@@ -37,41 +36,8 @@ final class KeyNeeds {
         if (ofAll != DEPENDS) {
             return ofAll;
         }
-        return switch (command.name()) {
-            case "set" -> returnsOldValue(args) ? KeyPattern.ALL : KeyPattern.WRITE;
-            case "bitfield" -> onlyReads(args) ? KeyPattern.READ : KeyPattern.ALL;
-            default -> {
-                // Descriptions name only one destination, but STORE a STORE b writes to the last.
-                List<String> flags = command.keyFlags(index, args);
-                yield flags.isEmpty() ? KeyPattern.ALL : needs(flags);
-            }
-        };
-    }
-
-    private static boolean returnsOldValue(byte[][] args) {
-        for (int i = 3; i < args.length; i++) {
-            if (is(args[i], "get")) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    private static boolean onlyReads(byte[][] args) {
-        int at = 2;
-        while (at < args.length) {
-            if (is(args[at], "get")) {
-                at += 3;
-            } else if (is(args[at], "overflow")) {
-                at += 2;
-            } else {
-                return false;
-            }
-        }
-        return true;
-    }
-
-    private static boolean is(byte[] arg, String word) {
-        return arg.length == word.length() && new String(arg, StandardCharsets.ISO_8859_1).equalsIgnoreCase(word);
+        // Descriptions name only one destination, but STORE a STORE b writes to the last.
+        List<String> flags = command.keyFlags(index, args);
+        return flags.isEmpty() ? KeyPattern.ALL : needs(flags);
     }
 }

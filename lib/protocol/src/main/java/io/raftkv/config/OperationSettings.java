@@ -67,7 +67,24 @@ public record OperationSettings(
                                 + " `together`, cluster clients see the others as [replicas](../docs/operations.md#reads-at-followers).",
                 defaultValue = "spread")
         @Changeable(SettingScope.CLUSTER)
-        Leaders leaders) {
+        Leaders leaders,
+
+        @Setting(
+                name = "sentinel-port",
+                text =
+                        "A port for Sentinel alone, such as 26379. With it, the port `plain` reports the role that Sentinel announces:"
+                                + " master or replica. It also reads as with `follower-reads`. 0: none.",
+                max = 65_535,
+                defaultValue = "0")
+        int sentinelPort,
+
+        @Setting(
+                name = "tracking-table-max-keys",
+                text =
+                        "The most keys that a server remembers for clients with caches. They get invalidations for older ones. 0: only memory limits them.",
+                defaultValue = "0")
+        @Changeable(SettingScope.SERVERS)
+        int trackingTableMaxKeys) {
     static final OperationSettings DEFAULT = new ConfigTable<>(OperationSettings.class, "", List.of(), Map.of())
             .builder()
             .build();

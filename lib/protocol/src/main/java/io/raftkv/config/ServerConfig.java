@@ -222,11 +222,14 @@ public record ServerConfig(
                             settings -> "data/server-"
                                     + settings.get("ip", HostPort.class).port()));
 
-    /** Checks that there is a coordinator. */
+    /** Checks that there is a coordinator, and a master for the Sentinel. */
     public ServerConfig {
         coordinators = List.copyOf(coordinators);
         if (coordinators.isEmpty()) {
             throw new ConfigException("coordinator", "is missing; allowed: at least one address");
+        } else if (operation.sentinelPort() != 0 && plain == 0) {
+            throw new ConfigException(
+                    "sentinel-port", "needs the setting plain, which is the port that Sentinel names");
         }
     }
 

@@ -39,7 +39,11 @@ public enum Feature {
     PARTIAL_BACKUPS(5, "Backups that leave out databases."),
     ROOM_FOR_REPLICAS(5, "A shard moves only to servers that have room for it."),
     EVICTION_SCORES(5, "Eviction compares the keys of different shards."),
-    RECIPES(5, "Semaphores and read locks, periods of jobs, and data of members.");
+    RECIPES(5, "Semaphores and read locks, periods of jobs, and data of members."),
+    SENTINEL_PORTS(5, "Sentinels name replicas, and the Sentinel ports of other servers."),
+    RESULTS_OF_REDIS_8_8(
+            5,
+            "`WAIT` and the order of `SORT` in scripts, names of functions in any case, and further errors of Redis.");
 
     /** The level of the last row. */
     static final int NEWEST_LEVEL = 5;

@@ -129,7 +129,7 @@ final class ServerRows {
                         "Names a server that works, for clients that are configured for Sentinel.",
                         ADMIN)
                 .differs(
-                        "Works only at the plain port. It lists no replicas, and cannot change anything. See [applications.md](applications.md#sentinel).")
+                        "Works at the plain port and the Sentinel port. It cannot change anything. See [applications.md](applications.md#sentinel).")
                 .keyless(
                         "bgsave",
                         -1,
@@ -139,6 +139,28 @@ final class ServerRows {
                         "noscript",
                         "no_async_loading")
                 .differs("Writes no RDB file; `raftkv export` does. Acknowledged writes are durable without it.")
+                .keyless(
+                        "sync",
+                        1,
+                        OWN_CONNECTION,
+                        "Sends an RDB file, and closes the connection.",
+                        "admin",
+                        "noscript",
+                        "no_async_loading",
+                        "no_multi")
+                .differs(
+                        "Serves `redis-cli --rdb`. No writes follow the file, so a replica is refused. See [backup.md](backup.md#redis-cli).")
+                .keyless(
+                        "replconf",
+                        -1,
+                        OWN_CONNECTION,
+                        "Sets what `SYNC` sends.",
+                        "admin",
+                        "noscript",
+                        "loading",
+                        "stale",
+                        "allow_busy")
+                .differs("Has only the options `capa`, `rdb-only` and `rdb-filter-only`.")
                 .keyless(
                         "lastsave",
                         1,
@@ -315,7 +337,7 @@ final class ServerRows {
                         "internal")
                 .keyless(
                         "rkv.sentinel",
-                        6,
+                        -6,
                         SHARED,
                         "Reports a server with a plain port, and returns the master of the Sentinels.",
                         "admin",

@@ -195,7 +195,7 @@ final class CommandDocs {
     private void keys(RespConnection connection, byte[][] args, Reply reply) {
         byte[][] command = Arrays.copyOfRange(args, 2, args.length);
         int[] keys = keysOf(command, reply);
-        if (keys.length > 0) {
+        if (keys != null) {
             reply.send(RespValue.array(Arrays.stream(keys)
                     .mapToObj(key -> RespValue.bulk(command[key]))
                     .toList()));
@@ -205,9 +205,9 @@ final class CommandDocs {
     private void keysAndFlags(RespConnection connection, byte[][] args, Reply reply) {
         byte[][] command = Arrays.copyOfRange(args, 2, args.length);
         int[] keys = keysOf(command, reply);
-        if (keys.length > MAX_KEYS) {
+        if (keys != null && keys.length > MAX_KEYS) {
             reply.error("ERR the command has " + keys.length + " keys, allowed are " + MAX_KEYS);
-        } else if (keys.length > 0) {
+        } else if (keys != null) {
             CommandSpec spec = Objects.requireNonNull(table.find(command));
             reply.send(RespValue.array(Arrays.stream(keys)
                     .mapToObj(key ->
@@ -216,16 +216,16 @@ final class CommandDocs {
         }
     }
 
-    /** Returns the keys of a command. If there are none, sends an error and returns an empty array. */
-    private int[] keysOf(byte[][] command, Reply reply) {
+    /** Returns the keys of a command. If it lacks them, sends an error and returns null. */
+    private int @Nullable [] keysOf(byte[][] command, Reply reply) {
         CommandSpec container = table.find(command[0]);
         CommandSpec spec = container == null || command.length == 1 ? container : container.find(command);
         if (spec == null) {
             reply.error("ERR Invalid command specified");
-            return new int[0];
+            return null;
         }
         int[] keys = spec.accepts(command.length) ? spec.keys(command) : new int[0];
-        if (keys.length > 0) {
+        if (keys.length > 0 || spec.accepts(command.length) && spec.flags().contains("no_mandatory_keys")) {
             return keys;
         }
         if (spec.firstKey() == 0 && spec.finder() == null) {
@@ -235,7 +235,7 @@ final class CommandDocs {
         } else {
             reply.error("ERR Invalid arguments specified for command");
         }
-        return keys;
+        return null;
     }
 
     private static <T> RespValue list(Collection<T> items, Function<T, RespValue> form) {

@@ -199,7 +199,7 @@ public record CommandSpec(
                 isCertain = spec.hasPlace();
             }
         }
-        return flags;
+        return VariableFlags.resolve(name, flags, args);
     }
 
     /**

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * Implements the commands about the connection itself: HELLO, AUTH, PING, ECHO, SELECT, QUIT, RESET and CLIENT. Only
@@ -36,6 +37,7 @@ public final class ConnectionCommands {
     private final ClientCommands client = new ClientCommands();
     private Consumer<RespConnection> onReset = connection -> {};
     private Authenticator authenticator = Authenticator.NONE;
+    private Supplier<String> role = () -> "master";
 
     /**
      * @param helloExtra fields that HELLO returns in addition to the usual ones, or instead of them, such as
@@ -79,6 +81,11 @@ public final class ConnectionCommands {
     /** Lets CLIENT LIST and CLIENT KILL see only some connections. The test is called on any thread. */
     public void limitTo(Predicate<RespConnection> isVisible) {
         client.limitTo(isVisible);
+    }
+
+    /** Sets the source of the role that HELLO reports. */
+    public void role(Supplier<String> present) {
+        role = present;
     }
 
     /** Sets what RESET does besides. */
@@ -178,7 +185,7 @@ public final class ConnectionCommands {
         fields.put("proto", RespValue.integer(connection.protocol()));
         fields.put("id", RespValue.integer(connection.id()));
         fields.put("mode", RespValue.bulk("standalone"));
-        fields.put("role", RespValue.bulk("master"));
+        fields.put("role", RespValue.bulk(role.get()));
         fields.put("modules", RespValue.array());
         helloExtra.forEach((key, value) -> fields.put(key, RespValue.bulk(value)));
         List<RespValue> flat = new ArrayList<>();

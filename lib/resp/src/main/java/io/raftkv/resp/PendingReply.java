@@ -36,6 +36,8 @@ final class PendingReply implements Reply {
     /** Bytes in the account of that budget, for as long. */
     long heap;
 
+    /** Whether this is the place of a message. */
+    boolean isMessage;
     /** The number of the request. A message has that of the reply before it. */
     final long order;
 
@@ -258,6 +260,11 @@ final class PendingReply implements Reply {
                     earlier.run();
                     task.run();
                 };
+    }
+
+    @Override
+    public void holdMessages() {
+        connection.replies().holdMessagesBehind(this);
     }
 
     @Override

@@ -80,6 +80,9 @@ public interface Reply {
      */
     default void atEnd(Runnable task) {}
 
+    /** Lets messages for the client wait behind this reply, because the command may cause some of them. Threads: as {@link #expect}. */
+    default void holdMessages() {}
+
     /**
      * Counts the request in another account until it ends, because it may wait for hours. Other requests then do not wait for its memory.
      * Threads: as {@link #expect}.

@@ -23,6 +23,10 @@ final class ReplyQueue {
 
     /** The last of them, or null. */
     private @Nullable PendingReply lastKept;
+    /** The place behind which all messages wait, or null. */
+    private @Nullable PendingReply holder;
+    /** The bytes of the messages that wait. */
+    private long messageBytes;
 
     /** The number of requests until now. */
     private long added;
@@ -66,18 +70,37 @@ final class ReplyQueue {
     }
 
     /**
-     * Adds a message directly behind the last reply that is ready. Such a reply must exist. The message does not wait for later commands,
-     * which may take any time.
+     * Lets all further messages wait until this reply is written. */
+    void holdMessagesBehind(PendingReply reply) {
+        holder = reply;
+    }
+
+    boolean holdsMessages() {
+        return holder != null;
+    }
+
+    long messageBytes() {
+        return messageBytes;
+    }
+
+    /**
+     * Adds a message directly behind the last reply that is ready or holds messages. Such a reply must exist. The message does not wait for
+     * later commands, which may take any time.
      */
     void addMessage(ServerConnection connection, RespValue.Push message) {
-        PendingReply before = Objects.requireNonNull(lastKept);
+        PendingReply before = holder == null || lastKept != null && lastKept.order > holder.order
+                ? Objects.requireNonNull(lastKept)
+                : holder;
         PendingReply place = new PendingReply(connection, RespConstants.OBJECT_BYTES, before.order, false);
         place.next = before.next;
         before.next = place;
         tail = tail == before ? place : tail;
         count++;
         bytes += place.bytes;
+        holder = holder == null ? null : place;
+        place.isMessage = true;
         keep(place, message);
+        messageBytes += place.bytes;
     }
 
     /** Returns the place of the next reply, or null. */
@@ -166,6 +189,8 @@ final class ReplyQueue {
         count = 0;
         keptReplies = 0;
         lastKept = null;
+        holder = null;
+        messageBytes = 0;
         bytes = 0;
     }
 
@@ -176,6 +201,8 @@ final class ReplyQueue {
         }
         head = gone.next;
         lastKept = gone == lastKept ? null : lastKept;
+        holder = gone == holder ? null : holder;
+        messageBytes -= gone.isMessage ? gone.bytes : 0;
         if (head == null) {
             tail = null;
         }

@@ -4,6 +4,7 @@ import io.netty.channel.EventLoop;
 import java.net.SocketAddress;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -135,6 +136,20 @@ public interface RespConnection {
     /** Returns whether the client has connected to {@link RespServer.Builder#secondPort}. Threads: any. */
     default boolean isAtSecondPort() {
         return false;
+    }
+
+    /** Returns the port to which the client has connected, or 0. */
+    default int localPort() {
+        return 0;
+    }
+
+    /**
+     * Sends bytes outside of the protocol, within {@link Reply#inOrder}. The caller must not change them.
+     *
+     * @return completes on the loop when the socket has accepted them, or the connection is closed
+     */
+    default CompletableFuture<Void> sendRaw(byte[] bytes) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException("this connection has no socket"));
     }
 
     /** Returns the number of commands without a written reply. */

@@ -14,13 +14,15 @@ import io.raftkv.net.SocketIo;
 import io.raftkv.net.tls.ServerTls;
 import java.net.BindException;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A RESP server. It can share its port with one other protocol, and listen on a second port.
+ * A RESP server. It can share its port with one other protocol, and listen on further ports.
  *
  * <pre>{@code
  * RespServer server = RespServer.builder().port(6379).handler(commandTable).start();
@@ -32,19 +34,21 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RespServer implements AutoCloseable {
     private final Channel listener;
-    private final @Nullable Channel second;
+    /** The second port, and the further ones. */
+    private final List<Channel> others;
+
     private final ConnectionRegistry connections;
     private final @Nullable EventLoopGroup ownGroup;
     private final int closeGraceMs;
 
     private RespServer(
             Channel listener,
-            @Nullable Channel second,
+            List<Channel> others,
             ConnectionRegistry connections,
             @Nullable EventLoopGroup ownGroup,
             int closeGraceMs) {
         this.listener = listener;
-        this.second = second;
+        this.others = List.copyOf(others);
         this.connections = connections;
         this.ownGroup = ownGroup;
         this.closeGraceMs = closeGraceMs;
@@ -61,7 +65,7 @@ public final class RespServer implements AutoCloseable {
 
     /** Returns the port of {@link Builder#secondPort}, or 0 if there is none. */
     public int secondPort() {
-        return second == null ? 0 : ((InetSocketAddress) second.localAddress()).getPort();
+        return others.isEmpty() ? 0 : ((InetSocketAddress) others.get(0).localAddress()).getPort();
     }
 
     /** Returns the number of connected clients. */
@@ -87,9 +91,7 @@ public final class RespServer implements AutoCloseable {
         if (listener.isOpen()) {
             listener.close().syncUninterruptibly();
         }
-        if (second != null && second.isOpen()) {
-            second.close().syncUninterruptibly();
-        }
+        others.stream().filter(Channel::isOpen).forEach(other -> other.close().syncUninterruptibly());
         connections.close(closeGraceMs);
         if (ownGroup != null) {
             ownGroup.shutdownGracefully(0, closeGraceMs, TimeUnit.MILLISECONDS).syncUninterruptibly();
@@ -101,6 +103,7 @@ public final class RespServer implements AutoCloseable {
         private String host = "127.0.0.1";
         private int port;
         private int secondPort = -1;
+        private final List<Integer> furtherPorts = new ArrayList<>();
         private long firstId = 1;
         private @Nullable EventLoopGroup group;
         private @Nullable RespHandler handler;
@@ -133,6 +136,12 @@ public final class RespServer implements AutoCloseable {
          */
         public Builder secondPort(int number) {
             secondPort = number;
+            return this;
+        }
+
+        /** A port beside the second one. Its clients differ from those only in {@link RespConnection#localPort}. */
+        public Builder furtherPort(int number) {
+            furtherPorts.add(number);
             return this;
         }
 
@@ -235,16 +244,22 @@ public final class RespServer implements AutoCloseable {
             EventLoopGroup own = group == null ? newGroup() : null;
             EventLoopGroup loops = own != null ? own : Objects.requireNonNull(group);
             Channel first = null;
+            List<Channel> others = new ArrayList<>();
             try {
-                first = listen(loops, connections, false);
-                Channel second = secondPort < 0 ? null : listen(loops, connections, true);
+                first = listen(loops, connections, port, false);
+                if (secondPort >= 0) {
+                    others.add(listen(loops, connections, secondPort, true));
+                    for (int further : furtherPorts) {
+                        others.add(listen(loops, connections, further, true));
+                    }
+                }
                 ScheduledFuture<?> relief =
                         first.eventLoop().scheduleWithFixedDelay(connections::everySecond, 1, 1, TimeUnit.SECONDS);
                 first.closeFuture().addListener(closed -> relief.cancel(false));
-                return new RespServer(first, second, connections, own, closeGraceMs);
+                return new RespServer(first, others, connections, own, closeGraceMs);
             } catch (BindException e) {
                 if (first != null) {
-                    new RespServer(first, null, connections, own, closeGraceMs).close();
+                    new RespServer(first, others, connections, own, closeGraceMs).close();
                 } else if (own != null) {
                     own.shutdownGracefully(0, closeGraceMs, TimeUnit.MILLISECONDS);
                 }
@@ -252,7 +267,7 @@ public final class RespServer implements AutoCloseable {
             }
         }
 
-        private Channel listen(EventLoopGroup loops, ConnectionRegistry connections, boolean isSecond)
+        private Channel listen(EventLoopGroup loops, ConnectionRegistry connections, int number, boolean isSecond)
                 throws BindException {
             ServerBootstrap bootstrap = new ServerBootstrap()
                     .group(loops)
@@ -267,7 +282,7 @@ public final class RespServer implements AutoCloseable {
                             connections.accept(channel, isSecond);
                         }
                     });
-            int number = isSecond ? secondPort : port;
+
             ChannelFuture bound = bootstrap.bind(host, number).awaitUninterruptibly();
             if (!bound.isSuccess()) {
                 throw SocketIo.bindFailure(host, number, bound.cause());

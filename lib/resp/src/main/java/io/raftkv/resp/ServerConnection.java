@@ -2,6 +2,7 @@ package io.raftkv.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelOption;
@@ -11,7 +12,9 @@ import io.netty.channel.socket.DuplexChannel;
 import io.raftkv.net.tls.ServerTls;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.nio.channels.ClosedChannelException;
 import java.util.Collection;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -408,7 +411,7 @@ final class ServerConnection implements RespConnection {
     public void messageBehindReplies(RespValue.Push message) {
         if (!eventLoop().inEventLoop()) {
             runOnLoop(() -> messageBehindReplies(message));
-        } else if (replies.keepsReplies() && mayReceive()) {
+        } else if ((replies.keepsReplies() || replies.holdsMessages()) && mayReceive()) {
             replies.addMessage(this, message);
         } else {
             message(message);
@@ -418,6 +421,10 @@ final class ServerConnection implements RespConnection {
     /** Sends a message that other connections also receive. Threads: the connection's loop. */
     void deliver(SharedMessage message) {
         if (!mayReceive()) {
+            return;
+        } else if (replies.holdsMessages()) {
+            replies.addMessage(this, message.toValue());
+            memory.countDue(replies, false);
             return;
         }
         encoder.messageBegins();
@@ -443,7 +450,7 @@ final class ServerConnection implements RespConnection {
         if (closing) {
             return false;
         }
-        long unread = memory.unsent() + encoder.bufferedBytes();
+        long unread = memory.unsent() + encoder.bufferedBytes() + replies.messageBytes();
         if (pushLimit.isExceeded(unread, System.nanoTime()) || memory.mustRelieve(unread)) {
             LOG.warn("{}: closing, because the client does not read its messages; {} bytes are unread", this, unread);
             close();
@@ -641,6 +648,31 @@ final class ServerConnection implements RespConnection {
     @Override
     public SocketAddress remoteAddress() {
         return channel.remoteAddress();
+    }
+
+    @Override
+    public int localPort() {
+        return channel.localAddress() instanceof InetSocketAddress local ? local.getPort() : 0;
+    }
+
+    @Override
+    public CompletableFuture<Void> sendRaw(byte[] bytes) {
+        if (closing) {
+            return CompletableFuture.failedFuture(new ClosedChannelException());
+        }
+        CompletableFuture<Void> sent = new CompletableFuture<>();
+        encoder.drain();
+        unflushed = true;
+        flushes.traffic().sent(bytes.length);
+        channel.write(Unpooled.wrappedBuffer(bytes)).addListener(result -> {
+            if (result.isSuccess()) {
+                sent.complete(null);
+            } else {
+                sent.completeExceptionally(result.cause());
+            }
+        });
+        flushSoon();
+        return sent;
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.util.AbstractReferenceCounted;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,9 +21,11 @@ final class SharedMessage extends AbstractReferenceCounted {
 
     private final @Nullable OutputBudget budget;
     private final ByteBuf body;
+    private final byte[][] items;
 
     /** Encodes a message. A large one counts once in the memory of the server, for all connections together. */
     SharedMessage(ServerConnection first, byte[]... items) {
+        this.items = items;
         int length = header('*', items.length).length;
         for (byte[] item : items) {
             length += header('$', item.length).length + item.length + CRLF.length;
@@ -46,6 +49,11 @@ final class SharedMessage extends AbstractReferenceCounted {
 
     boolean isLarge() {
         return budget != null;
+    }
+
+    /** Returns the message for a connection that cannot send it now. */
+    RespValue.Push toValue() {
+        return new RespValue.Push(Arrays.stream(items).map(RespValue::bulk).toList());
     }
 
     /** Returns the encoded message without its first byte. */

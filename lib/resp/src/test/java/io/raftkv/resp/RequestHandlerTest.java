@@ -10,6 +10,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -60,6 +61,7 @@ class RequestHandlerTest {
                                 reply.ok();
                             }
                             case "fail" -> throw new IllegalStateException("on purpose");
+                            case "error" -> throw new OutOfMemoryError("on purpose");
                             case "kill" -> c.close();
                             default -> replies.add(reply);
                         }
@@ -391,6 +393,41 @@ class RequestHandlerTest {
         replies.get(0).ok();
         assertThat(sent()).isEqualTo("+OK\r\n+OK\r\n+OK\r\n");
         assertThat(channel.isOpen()).isFalse();
+    }
+
+    @Test
+    void messagesWaitBehindTheLastReplyThatHoldsThem() {
+        start(BackPressure.DEFAULT);
+        channel.writeInbound(buffer("a\r\nb\r\nc\r\n"));
+        replies.get(0).holdMessages();
+        deliver("1");
+        deliver("2");
+        replies.get(1).holdMessages();
+        deliver("3");
+        replies.get(1).simple("b");
+        assertThat(sent()).isEmpty();
+
+        replies.get(0).simple("a");
+        deliver("4");
+        assertThat(sent().replace("*1\r\n$1\r\n", "")).isEqualTo("+a\r\n1\r\n2\r\n+b\r\n3\r\n4\r\n");
+        assertThat(connection.replies().messageBytes()).isZero();
+    }
+
+    private void deliver(String text) {
+        SharedMessage message = new SharedMessage(connection, text.getBytes(StandardCharsets.US_ASCII));
+        connection.deliver(message);
+        message.release();
+    }
+
+    @Test
+    void aFailureAfterAPauseClosesTheConnection() {
+        start(new BackPressure(1, 1_000_000, 1_000_000));
+        channel.writeInbound(buffer("a\r\n"));
+        channel.writeInbound(buffer("error\r\n"));
+        replies.get(0).ok();
+        channel.runPendingTasks();
+        assertThat(channel.isOpen()).isFalse();
+        assertThat(events).endsWith("disconnected", "closed");
     }
 
     @Test

@@ -117,6 +117,12 @@ final class Connection implements AutoCloseable {
         }
     }
 
+    /** Sends the pipeline, and reads until the server closes the connection. */
+    void skipAll() throws IOException {
+        flush();
+        in.transferTo(OutputStream.nullOutputStream());
+    }
+
     /** Sends the pipeline, and returns the next reply. */
     RespValue read() throws IOException {
         flush();

@@ -126,6 +126,18 @@ final class Holders {
         });
     }
 
+    /** Some clients read the whole file, and the others stop after its first line. */
+    static void rdbDownloads(Load load) {
+        Place place = load.place();
+        largeValues(load, place);
+        load.times(20, random -> load.hold(place).send("SYNC").flush());
+        load.repeat(2, random -> {
+            try (Connection connection = load.open(place)) {
+                connection.send("SYNC").send("QUIT").skipAll();
+            }
+        });
+    }
+
     static void largeReads(Load load) {
         Place place = load.place();
         List<List<String>> reads = largeValues(load, place);

@@ -32,6 +32,7 @@ enum User {
     CONNECTIONS(Holders::connections, "connections"),
     HALF_SENT_REQUESTS(Holders::halfSentRequests, "connections clients plain-clients"),
     BLOCKED_CLIENTS(Holders::blockedClients, "blocked-clients"),
+    RDB_DOWNLOADS(Holders::rdbDownloads, "old-pages backups clients plain-clients"),
     BACKUP(Operators::backup, "old-pages dropped-states backups"),
     SLOW_BACKUP(Operators::slowBackup, "old-pages dropped-states backups"),
     SPLIT(Operators::split, "data proposals free-slots"),

@@ -42,6 +42,7 @@ public final class SortCommand {
     /** Name what is returned in place of the elements. */
     private final List<SortPattern> gets = new ArrayList<>();
 
+    private boolean ordersSets;
     private long start;
     /** Negative for all elements. */
     private long count = -1;
@@ -115,6 +116,7 @@ public final class SortCommand {
     private static SortCommand parse(View view, Args args, boolean canStore) throws CommandException {
         boolean isInCluster = view.database() == 0;
         SortCommand command = new SortCommand();
+        command.ordersSets = args.isInScript() && args.has(Feature.RESULTS_OF_REDIS_8_8);
         for (int i = 2; i < args.count(); i++) {
             int left = args.count() - i - 1;
             String option = args.option(i);
@@ -156,8 +158,11 @@ public final class SortCommand {
             elements = byScore(view, elements);
         } else if (sorts && by != null) {
             elements = byText(view, by, elements);
-        } else if (sorts || type == Type.SET && destination != null) {
-            elements.sort(descends ? BY_BYTES.reversed() : BY_BYTES); // A set has no order that a list could keep.
+        } else if (sorts || type == Type.SET && (destination != null || ordersSets)) {
+            elements.sort(
+                    descends
+                            ? BY_BYTES.reversed()
+                            : BY_BYTES); // A set has no order that a list or a script could keep.
         } else if (descends && type != Type.SET) {
             Collections.reverse(elements);
         }

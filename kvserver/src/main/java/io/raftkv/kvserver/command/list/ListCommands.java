@@ -175,7 +175,9 @@ public final class ListCommands {
         for (int i = 3; i < args.count(); i += 2) {
             boolean hasValue = i + 1 < args.count();
             if (hasValue && args.is(i, "RANK")) {
-                rank = args.integer(i + 1);
+                rank = args.has(Feature.RESULTS_OF_REDIS_8_8)
+                        ? args.integer(i + 1, -Long.MAX_VALUE, Long.MAX_VALUE)
+                        : args.integer(i + 1);
                 if (rank == 0) {
                     throw new CommandException("ERR RANK can't be zero: use 1 to start from the first match, 2 from the"
                             + " second ... or use negative to start from the end of the list");

@@ -14,7 +14,7 @@ import java.util.Map;
  * <p>Threads: any; no state.
  */
 final class KnownCommands {
-    /** Later subcommands, and later commands that no shard executes. The others name their feature by {@link Command#since}. */
+    /** Later subcommands, later commands that no shard executes, and those that were known before a shard executed them. The others name their feature by {@link Command#since}. */
     private static final Map<String, Feature> ADDED = Map.ofEntries(
             Map.entry("asking", Feature.REDIS_8),
             Map.entry("bgsave", Feature.REDIS_8),
@@ -23,8 +23,11 @@ final class KnownCommands {
             Map.entry("clusterscan", Feature.REDIS_8),
             Map.entry("commandlog", Feature.REDIS_8),
             Map.entry("lastsave", Feature.REDIS_8),
+            Map.entry("replconf", Feature.RESULTS_OF_REDIS_8_8),
             Map.entry("rkv.reserve", Feature.ROOM_FOR_REPLICAS),
             Map.entry("script|show", Feature.REDIS_8),
+            Map.entry("sync", Feature.RESULTS_OF_REDIS_8_8),
+            Map.entry("wait", Feature.STRINGS),
             Map.entry("waitaof", Feature.REDIS_8));
 
     private KnownCommands() {}

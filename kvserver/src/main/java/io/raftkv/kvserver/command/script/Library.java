@@ -42,8 +42,11 @@ public final class Library {
         this.weight = weight;
     }
 
-    /** @param level the feature level of the entry */
-    static Library of(byte[] text, int level) throws ScriptException {
+    /**
+     * @param level the feature level of the entry
+     * @param isChecked whether to refuse what Redis refuses. Libraries that an earlier release has accepted lack these checks
+     */
+    static Library of(byte[] text, int level, boolean isChecked) throws ScriptException {
         if (text.length > Script.MAX_BYTES) {
             throw new ScriptException("ERR a library of " + text.length + " bytes is longer than the limit of "
                     + Script.MAX_BYTES + " bytes");
@@ -52,7 +55,7 @@ public final class Library {
             throw new ScriptException("ERR Missing library metadata");
         }
         Script.Shebang shebang = Script.Shebang.of(text, Feature.REDIS_8.isIn(level));
-        String name = shebang.name();
+        String name = shebang.name() == null ? null : LibraryHead.unquoted(shebang.name(), level);
         if (name == null) {
             throw new ScriptException("ERR Library name was not given");
         } else if (!isName(name)) {
@@ -64,13 +67,13 @@ public final class Library {
         Map<String, Function> functions;
         try { // A snapshot has no level for a library. So each library that an early entry accepts must have the same
             // functions at all levels.
-            functions = run.register(script, Feature.REDIS_7.level());
+            functions = run.register(script, Feature.REDIS_7.level(), isChecked);
         } catch (ScriptException e) {
             if (!Feature.REDIS_8.isIn(level)) {
                 throw e;
             }
             run = new ScriptRun(null);
-            functions = run.register(script, Feature.REDIS_8.level());
+            functions = run.register(script, Feature.REDIS_8.level(), isChecked);
         }
         if (functions.isEmpty()) {
             throw new ScriptException("ERR No functions registered");

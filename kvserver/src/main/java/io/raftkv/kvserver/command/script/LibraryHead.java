@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.command.script;
 
+import io.raftkv.protocol.Feature;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -13,7 +14,7 @@ final class LibraryHead {
     private LibraryHead() {}
 
     /** Returns the name of the library. */
-    static String check(byte[] text) throws ScriptException {
+    static String check(byte[] text, int level) throws ScriptException {
         String all = new String(text, 0, Math.min(text.length, Script.MAX_BYTES), StandardCharsets.ISO_8859_1);
         if (!all.startsWith("#!")) {
             throw new ScriptException("ERR Missing library metadata");
@@ -35,6 +36,12 @@ final class LibraryHead {
         } else if (!words[0].equalsIgnoreCase("#!lua")) {
             throw new ScriptException("ERR Engine '" + words[0].substring(2) + "' not found");
         }
-        return name;
+        return unquoted(name, level);
+    }
+
+    /** Returns a name without the quotes that it may have in the first line. */
+    static String unquoted(String name, int level) {
+        boolean isQuoted = Feature.RESULTS_OF_REDIS_8_8.isIn(level) && name.matches("\".*\"|'.*'");
+        return isQuoted ? name.substring(1, name.length() - 1) : name;
     }
 }

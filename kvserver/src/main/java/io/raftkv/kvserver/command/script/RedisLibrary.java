@@ -306,6 +306,26 @@ final class RedisLibrary {
                 throw error(call, "ERR unknown argument given to redis.register_function");
             }
         });
+        if (run(call).isChecked()) {
+            checkType(
+                    call,
+                    options,
+                    "function_name",
+                    LuaString.class,
+                    "function_name argument given to redis.register_function must be a string");
+            checkType(
+                    call,
+                    options,
+                    "callback",
+                    LuaFunction.class,
+                    "callback argument given to redis.register_function must be a function");
+            checkType(
+                    call,
+                    options,
+                    "flags",
+                    LuaTable.class,
+                    "flags argument to redis.register_function must be a table representing function flags");
+        }
         if (!(options.get(LuaString.of("function_name")) instanceof LuaString name)) {
             throw error(call, "ERR redis.register_function must get a function name argument");
         }
@@ -330,6 +350,13 @@ final class RedisLibrary {
                 flags,
                 options.get(LuaString.of("callback")),
                 "redis.register_function must get a callback argument");
+    }
+
+    private static void checkType(LuaCall call, LuaTable options, String option, Class<?> type, String message) {
+        Object value = options.get(LuaString.of(option));
+        if (value != null && !type.isInstance(value)) {
+            throw error(call, "ERR " + message);
+        }
     }
 
     private static void register(

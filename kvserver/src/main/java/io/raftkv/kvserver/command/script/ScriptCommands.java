@@ -173,7 +173,10 @@ public final class ScriptCommands {
             case "SCRIPT FLUSH" -> scripts.flush();
             case "FUNCTION LOAD" -> {
                 if (Feature.REDIS_8.isIn(level)) { // These errors come before those of the code.
-                    scripts.replaced(LibraryHead.check(last), args.length > 4);
+                    scripts.replaced(LibraryHead.check(last, level), args.length > 4);
+                }
+                if (Feature.RESULTS_OF_REDIS_8_8.isIn(level)) {
+                    return RespValue.bulk(scripts.loadCheckedLibrary(last, args.length > 4, level));
                 }
                 return RespValue.bulk(scripts.loadLibrary(last, args.length > 4, level));
             }

@@ -13,10 +13,12 @@ import io.raftkv.lua.LuaString;
 import io.raftkv.lua.LuaTable;
 import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +52,8 @@ public final class ScriptRun {
     private long commandSteps;
     /** Whether a library registers its functions. Then it cannot call commands. */
     private boolean registers;
+    /** The names of {@link #functions} in lower case. Null unless the library is checked, see {@link Library#of}. */
+    private @Nullable Set<String> checkedNames;
 
     private boolean mayWrite = true;
     private boolean mayGrow = true;
@@ -81,8 +85,10 @@ public final class ScriptRun {
     }
 
     /** Executes a function of a library. */
-    public RespValue call(Scripts scripts, String name, List<byte[]> keys, List<byte[]> args, boolean isReadOnly)
+    public RespValue call(Scripts scripts, String called, List<byte[]> keys, List<byte[]> args, boolean isReadOnly)
             throws ScriptException {
+        int level = Objects.requireNonNull(host).level();
+        String name = Feature.RESULTS_OF_REDIS_8_8.isIn(level) ? scripts.spellingOf(called) : called;
         Library library = scripts.libraryOf(name);
         Library.Function known = library == null ? null : library.function(name);
         if (library == null || known == null) {
@@ -91,8 +97,7 @@ public final class ScriptRun {
             throw new ScriptException("ERR Can not execute a script with write flag using *_ro command.");
         }
         mayWrite = !known.isReadOnly();
-        LuaRun run =
-                start(RedisLibrary.forFunctions(Objects.requireNonNull(host).level()), known.flags());
+        LuaRun run = start(RedisLibrary.forFunctions(level), known.flags());
         return reply(run, name, () -> {
             registers = true;
             run.call(library.script());
@@ -142,7 +147,8 @@ public final class ScriptRun {
     }
 
     /** Runs the text of a library, and returns the functions that it has registered. */
-    Map<String, Library.Function> register(LuaScript library, int level) throws ScriptException {
+    Map<String, Library.Function> register(LuaScript library, int level, boolean checks) throws ScriptException {
+        checkedNames = checks ? new HashSet<>() : null;
         registers = true;
         LuaRun run = new LuaRun(RedisLibrary.forFunctions(level), MAX_STEPS, MAX_BYTES, this);
         try {
@@ -150,7 +156,8 @@ public final class ScriptRun {
         } catch (LuaError e) {
             throw new ScriptException("ERR Error registering functions: " + message(e));
         } catch (LuaLimitExceeded e) {
-            throw new ScriptException("ERR Error registering functions: " + e.getMessage());
+            String kind = checks && e.isOfSteps() ? "FUNCTION LOAD timeout: " : "";
+            throw new ScriptException("ERR Error registering functions: " + kind + e.getMessage());
         }
         steps = run.steps();
         return functions;
@@ -212,6 +219,10 @@ public final class ScriptRun {
         return registers;
     }
 
+    boolean isChecked() {
+        return checkedNames != null;
+    }
+
     int protocol() {
         return protocol;
     }
@@ -243,6 +254,9 @@ public final class ScriptRun {
 
     /** Adds a function that the library registers. Returns false if its name is in use. */
     boolean add(Library.Function function, LuaFunction body) {
+        if (checkedNames != null && !checkedNames.add(Scripts.folded(function.name()))) {
+            return false;
+        }
         bodies.putIfAbsent(function.name(), body);
         return functions.putIfAbsent(function.name(), function) == null;
     }

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.command.script;
 
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeatureLevel;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -10,8 +11,10 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p>EVAL stores its script too. Of those, the shard keeps the last {@link #MAX_EXECUTED}, because some programs write a new script for each
  * request.
  *
- * <p>Threads: the loop of the shard.
+ * <p>Threads: the loop of the shard, except {@link #counts}.
  */
 public final class Scripts {
     /** As Redis 7.4. */
@@ -42,6 +45,8 @@ public final class Scripts {
     private final TreeMap<String, Library> libraries = new TreeMap<>();
     /** The library of each function. */
     private final Map<String, Library> libraryOf = new LinkedHashMap<>();
+    /** The names of the functions by their lower case. Libraries without checks may have several for one. */
+    private final Map<String, TreeSet<String>> spellings = new LinkedHashMap<>();
 
     private long storedBytes;
     private long executedBytes;
@@ -143,7 +148,34 @@ public final class Scripts {
      * @return its name
      */
     public String loadLibrary(byte[] text, boolean replaces, int level) throws ScriptException {
-        Library library = Library.of(text, level);
+        return store(Library.of(text, level, false), replaces);
+    }
+
+    /** Like {@link #loadLibrary}, and refuses what Redis refuses. */
+    String loadCheckedLibrary(byte[] text, boolean replaces, int level) throws ScriptException {
+        Library library = Library.of(text, level, true);
+        Library old = replaced(library.name(), replaces);
+        for (Library.Function function : library.functions()) {
+            for (String other : spellings.getOrDefault(folded(function.name()), new TreeSet<>())) {
+                if (libraryOf.get(other) != old) {
+                    throw new ScriptException("ERR Function " + function.name() + " already exists");
+                }
+            }
+        }
+        return store(library, replaces);
+    }
+
+    static String folded(String function) {
+        return function.toLowerCase(Locale.ROOT);
+    }
+
+    /** Returns the name under which a function is registered, or {@code called} if there is none. */
+    String spellingOf(String called) {
+        TreeSet<String> names = libraryOf.containsKey(called) ? null : spellings.get(folded(called));
+        return names == null ? called : names.first();
+    }
+
+    private String store(Library library, boolean replaces) throws ScriptException {
         Library old = replaced(library.name(), replaces);
         for (Library.Function function : library.functions()) {
             Library other = libraryOf.get(function.name());
@@ -169,13 +201,23 @@ public final class Scripts {
 
     private void add(Library library) {
         libraries.put(library.name(), library);
-        library.functions().forEach(function -> libraryOf.put(function.name(), library));
+        for (Library.Function function : library.functions()) {
+            libraryOf.put(function.name(), library);
+            spellings
+                    .computeIfAbsent(folded(function.name()), name -> new TreeSet<>())
+                    .add(function.name());
+        }
     }
 
     private void remove(@Nullable Library library) {
         if (library != null) {
             libraries.remove(library.name());
-            library.functions().forEach(function -> libraryOf.remove(function.name()));
+            for (Library.Function function : library.functions()) {
+                libraryOf.remove(function.name());
+                spellings.computeIfPresent(
+                        folded(function.name()),
+                        (name, all) -> all.remove(function.name()) && all.isEmpty() ? null : all);
+            }
         }
     }
 
@@ -192,7 +234,13 @@ public final class Scripts {
             restored.flushLibraries();
         }
         for (byte[] text : LibraryDump.read(payload, level)) {
-            restored.loadLibrary(text, policy.equals("REPLACE"), level);
+            Library library = Library.of(text, level, false);
+            if (Feature.RESULTS_OF_REDIS_8_8.isIn(level)
+                    && !policy.equals("REPLACE")
+                    && restored.libraries.containsKey(library.name())) {
+                throw new ScriptException("ERR Library " + library.name() + " already exists");
+            }
+            restored.store(library, policy.equals("REPLACE"));
         }
         flushLibraries();
         restored.libraries.values().forEach(this::add);
@@ -213,6 +261,7 @@ public final class Scripts {
         libraries.values().forEach(library -> storedBytes -= library.weight());
         libraries.clear();
         libraryOf.clear();
+        spellings.clear();
     }
 
     /** Returns the texts that SCRIPT LOAD has stored. */
@@ -249,6 +298,22 @@ public final class Scripts {
     /** Returns the number of scripts. */
     public int size() {
         return loaded.size() + executed.size();
+    }
+
+    /** The numbers of stored things, for INFO. */
+    public record Counts(int scripts, int functions, int libraries) {
+        /** All shards have the same functions, but each has its own scripts of EVAL. */
+        public Counts max(Counts other) {
+            return new Counts(
+                    Math.max(scripts, other.scripts),
+                    Math.max(functions, other.functions),
+                    Math.max(libraries, other.libraries));
+        }
+    }
+
+    /** Threads: any. It reads only the sizes of the maps, and may miss a change that is under way. */
+    public Counts counts() {
+        return new Counts(size(), libraryOf.size(), libraries.size());
     }
 
     /** Returns the state as a task that writes it. Threads: the task any. */

@@ -142,6 +142,10 @@ public final class BitmapCommands {
         if (bit != 0 && bit != 1) {
             throw new CommandException("ERR The bit argument must be 1 or 0.");
         } else if (args.has(Feature.REDIS_8)) {
+            if (args.has(Feature.RESULTS_OF_REDIS_8_8) && args.count() == 6) {
+                args.integer(3);
+                isInBits(args, 5); // Before the end, unlike BITCOUNT.
+            }
             checkRange(args, 3);
         }
         Key key = args.key(1);

@@ -10,12 +10,12 @@ import io.raftkv.raft.RaftGroup;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -28,7 +28,7 @@ import java.util.function.Predicate;
  * <p>Another client may take the element first. Then the request is executed in vain, and waits again at its old place. It is not executed
  * again before a key has changed, so that a wrong {@link Command.Ready} cannot fill the log.
  *
- * <p>Threads: the loop of the shard, except {@link #size}.
+ * <p>Threads: the loop of the shard, except {@link #size} and {@link #keys}.
  */
 public final class BlockedRequests implements CommandLog.Observer {
     /** A longer time has no limit. */
@@ -42,7 +42,7 @@ public final class BlockedRequests implements CommandLog.Observer {
     private final ShardStateMachine state;
     private final ServerMemory memory;
     private final Consumer<Request> execute;
-    private final Map<DatabaseKey, KeyLine> lines = new HashMap<>();
+    private final Map<DatabaseKey, KeyLine> lines = new ConcurrentHashMap<>();
     private final List<KeyLine> changed = new ArrayList<>();
     /** The number of changes of keys for which requests wait. */
     private long changes;
@@ -60,6 +60,11 @@ public final class BlockedRequests implements CommandLog.Observer {
     /** Returns the number of waiting requests. Threads: any. */
     public int size() {
         return size.get();
+    }
+
+    /** Returns the number of keys for which requests wait. Threads: any. */
+    public int keys() {
+        return lines.size();
     }
 
     /** Returns the present state of a database. */

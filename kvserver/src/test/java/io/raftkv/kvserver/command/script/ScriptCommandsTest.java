@@ -117,6 +117,61 @@ class ScriptCommandsTest {
         assertThat(run("fcall", "count", "0")).isEqualTo(RespValue.integer(1));
     }
 
+    private RespValue runAt(int level, String... words) throws CommandException {
+        return apply(CommandEncoder.encode(DataCommands.get(words[0]), level, args(words), LIMITS));
+    }
+
+    private RespValue loadAt(int level, String name, String code) throws CommandException {
+        return apply(
+                CommandEncoder.scripts(level, args("FUNCTION", "LOAD", "#!lua name=" + name + "\n" + code), LIMITS));
+    }
+
+    private static String registering(String function) {
+        return "redis.register_function('" + function + "', function() return '" + function + "' end) ";
+    }
+
+    @Test
+    void namesOfFunctionsIgnoreCaseFromLevel5() throws Exception {
+        assertThat(loadAt(4, "old", registering("total") + registering("Total")).asText())
+                .isEqualTo("old");
+        assertThat(runAt(4, "fcall", "TOTAL", "0").errorMessage()).isEqualTo("ERR Function not found");
+        assertThat(loadAt(5, "other", registering("toTal")).errorMessage())
+                .isEqualTo("ERR Function toTal already exists");
+        assertThat(loadAt(5, "other", registering("a") + registering("A")).errorMessage())
+                .endsWith("already exists in the library");
+        assertThat(loadAt(5, "\"quoted\"", registering("a")).asText()).isEqualTo("quoted");
+
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        first.log.freeze().writeTo(out);
+        second.log.clear();
+        second.log.read(new ByteArrayInputStream(out.toByteArray())).run();
+        assertThat(runAt(5, "fcall", "total", "0").asText()).isEqualTo("total");
+        assertThat(runAt(5, "fcall", "TOTAL", "0").asText()).isEqualTo("Total");
+        assertThat(runAt(5, "fcall", "A", "0").asText()).isEqualTo("a");
+    }
+
+    @Test
+    void flagsThatAreNoTableAreRefusedFromLevel5() throws Exception {
+        String code = "redis.register_function{function_name='f', callback=function() end, flags='no-writes'}";
+        assertThat(loadAt(5, "l", code).errorMessage()).endsWith("must be a table representing function flags");
+        assertThat(loadAt(4, "l", code).asText()).isEqualTo("l");
+    }
+
+    @Test
+    void scriptsSortSetsAndCanWaitFromLevel5() throws Exception {
+        String sort =
+                "redis.call('sadd', KEYS[1], 'b', 'aa', 'c', 10, 9) return table.concat(redis.call('sort', KEYS[1], 'by', 'nosort'), ' ')";
+        assertThat(runAt(5, "eval", sort, "1", "s").asText()).isEqualTo("10 9 aa b c");
+        assertThat(runAt(4, "eval", sort, "1", "s").asText()).isNotEqualTo("10 9 aa b c");
+
+        String wait = "return redis.pcall('wait', 1, ARGV[1])";
+        assertThat(runAt(5, "eval", wait, "0", "0")).isEqualTo(RespValue.integer(0));
+        assertThat(runAt(5, "eval", wait, "0", "-1").errorMessage()).isEqualTo("ERR timeout is negative");
+        assertThat(runAt(4, "eval", wait, "0", "0").errorMessage()).contains("not allowed from script");
+        assertThat(runAt(4, "eval", "return redis.pcall('sync')", "0").errorMessage())
+                .contains("Unknown Redis command");
+    }
+
     /** Otherwise the result would depend on when a replica was restarted. */
     @Test
     void eachCallOfAFunctionBeginsWithNewVariables() throws Exception {
