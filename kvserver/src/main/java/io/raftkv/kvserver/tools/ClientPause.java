@@ -2,7 +2,6 @@ package io.raftkv.kvserver.tools;
 
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
-import io.raftkv.kvserver.route.ClientMessages;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandSpec;
@@ -29,13 +28,11 @@ public final class ClientPause {
     private final Map<RespConnection, Held> held = new LinkedHashMap<>();
 
     private volatile boolean isActive;
-    /** Until then all commands wait, and until {@link #endNanos} writes do. */
-    private long readsEndNanos;
-
+    private boolean pausesReads;
     private long endNanos;
 
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
-    private record Held(byte[][] args, Reply reply, boolean mayWrite) {}
+    private record Held(byte[][] args, Reply reply) {}
 
     /** @param next executes a command after the pause */
     public ClientPause(CommandHandler next) {
@@ -66,7 +63,7 @@ public final class ClientPause {
             }
             long pauseMs = Math.min(ms, MAX_MS);
             begin(pauseMs, mode.equals("ALL"));
-            connection.eventLoop().schedule(this::resumeDue, pauseMs, TimeUnit.MILLISECONDS);
+            connection.eventLoop().schedule(this::endIfOver, pauseMs, TimeUnit.MILLISECONDS);
             reply.ok();
         } catch (CommandException e) {
             reply.send(e.reply());
@@ -75,40 +72,33 @@ public final class ClientPause {
 
     /** A second pause never shortens the first one. */
     private synchronized void begin(long ms, boolean all) {
-        long now = System.nanoTime();
-        if (!isActive) {
-            endNanos = now;
-            readsEndNanos = now;
-        }
-        long end = now + TimeUnit.MILLISECONDS.toNanos(ms);
-        endNanos = endNanos - end > 0 ? endNanos : end;
-        readsEndNanos = !all || readsEndNanos - end > 0 ? readsEndNanos : end;
+        long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ms);
+        endNanos = isActive && endNanos - end > 0 ? endNanos : end;
+        pausesReads = all || isActive && pausesReads;
         isActive = true;
     }
 
-    private boolean pauses(boolean mayWrite) {
-        return isActive && (mayWrite ? endNanos : readsEndNanos) - System.nanoTime() > 0;
+    private void endIfOver() {
+        boolean isOver;
+        synchronized (this) {
+            isOver = isActive && System.nanoTime() - endNanos >= 0;
+        }
+        if (isOver) {
+            end();
+        }
     }
 
     void unpause(RespConnection connection, byte[][] args, Reply reply) {
-        synchronized (this) {
-            isActive = false;
-        }
-        resumeDue();
+        end();
         reply.ok();
     }
 
-    /** Executes the commands whose pause is over. */
-    private void resumeDue() {
-        Map<RespConnection, Held> resumed = new LinkedHashMap<>();
+    private void end() {
+        Map<RespConnection, Held> resumed;
         synchronized (this) {
-            isActive = pauses(true);
-            held.forEach((connection, command) -> {
-                if (!pauses(command.mayWrite)) {
-                    resumed.put(connection, command);
-                }
-            });
-            held.keySet().removeAll(resumed.keySet());
+            isActive = false;
+            resumed = new LinkedHashMap<>(held);
+            held.clear();
         }
         resumed.forEach((connection, command) -> connection.eventLoop().execute(() -> {
             if (ClientState.of(connection).isClosed) {
@@ -123,11 +113,6 @@ public final class ClientPause {
     /** Returns whether a command of this connection waits for the end of the pause. */
     public synchronized boolean holds(RespConnection connection) {
         return held.containsKey(connection);
-    }
-
-    /** Returns the number of clients that wait for the end of the pause. */
-    synchronized int heldClients() {
-        return held.size();
     }
 
     /** Drops the command of a connection that was closed. */
@@ -148,20 +133,19 @@ public final class ClientPause {
             return false;
         }
         synchronized (this) {
-            if (!pauses(mayWrite(command))) {
+            if (!isActive || !pausesReads && !mayWrite(command)) {
                 return false;
             }
             connection.pauseInput(); // So the connection holds one command at most.
             connection.watchEnd();
-            held.put(connection, new Held(args, reply, mayWrite(command)));
+            held.put(connection, new Held(args, reply));
         }
         return true;
     }
 
-    /** As in Redis, which passes these commands on to its replicas. */
     private static boolean mayWrite(CommandSpec command) {
         return command.flags().contains("write")
-                || ClientMessages.mayCause(command)
-                || command.name().equals("pfcount");
+                || command.flags().contains("may_replicate")
+                || command.name().equals("exec");
     }
 }

@@ -28,6 +28,8 @@ public final class BlockingCall implements ShardRead {
     private static final Logger LOG = LoggerFactory.getLogger(BlockingCall.class);
     private static final int HEAP_BYTES = 256;
     private static final int HEAP_BYTES_PER_ARGUMENT = 24;
+/** A {@link KeyLine} with its two trees, its entry in the table, and the objects of the key. */
+private static final int HEAP_BYTES_PER_KEY = 320;
 
     private final Command command;
     private final Command.Blocking blocking;
@@ -146,7 +148,7 @@ public final class BlockingCall implements ShardRead {
 
     /** Returns the approximate bytes in the heap. */
     int bytes() {
-        long bytes = HEAP_BYTES;
+        long bytes = HEAP_BYTES + (long) HEAP_BYTES_PER_KEY * keys.length;
         for (byte[] arg : args) {
             bytes += HEAP_BYTES_PER_ARGUMENT + arg.length;
         }
