@@ -48,11 +48,11 @@ public final class Writers {
             }
         });
 
-        String address = "redis-sentinel://" + String.join(",", addresses) + "#" + MASTER;
-        RedisCommands<String, String> lettuce = RedisClient.create(address).connect().sync();
+        String uri = "redis-sentinel://" + String.join(",", addresses) + "#" + MASTER;
+        RedisCommands<String, String> lettuce = RedisClient.create(uri).connect().sync();
         repeat("lettuce", () -> lettuce.incr("lettuce"));
 
-        RedisURI impatient = RedisURI.create(address.replace("#", "?timeout=3s#"));
+        RedisURI impatient = RedisURI.create(uri.replace("#", "?timeout=3s#"));
 RedisCommands<String, String> listening = MasterReplica.connect(RedisClient.create(), StringCodec.UTF8, impatient).sync();
         repeat("lettuce-listening", () -> listening.incr("lettuce-listening"));
 

@@ -7,9 +7,12 @@ import static org.awaitility.Awaitility.await;
 import io.raftkv.config.DatabaseLayout;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.ReadPolicy;
+import io.raftkv.config.ServerConfig;
+import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import io.raftkv.testkit.Patience;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -127,11 +130,7 @@ class SentinelTest {
         try (TestCluster cluster = new TestCluster(folder, 3, 1, 1, ReadPolicy.STRICT);
                 RoutingClient clients = new RoutingClient()) {
             for (int i = 0; i < 4; i++) {
-                cluster.start(
-                        i,
-                        cluster.config(i).toBuilder()
-                                .set("sentinel-port", sentinels.get(i).port())
-                                .build());
+                cluster.start(i, withSentinelPort(cluster, i, sentinels));
             }
             HostPort asked = sentinels.get(0);
             await().untilAsserted(() -> {
@@ -174,6 +173,36 @@ class SentinelTest {
                                 + cluster.plain(lost).port() + " @ mymaster";
                     }))
                     .noneMatch(message -> message.contains("application"));
+
+            cluster.start(lost, withSentinelPort(cluster, lost, sentinels));
+            aNewMasterLetsItsClientsReconnect(cluster, clients);
+        }
+    }
+
+    private static ServerConfig withSentinelPort(TestCluster cluster, int server, List<HostPort> sentinels) {
+        return cluster.config(server).toBuilder()
+                .set("sentinel-port", sentinels.get(server).port())
+                .build();
+    }
+
+    /** Servers 0 to 2 have a copy of the databases. */
+    private static void aNewMasterLetsItsClientsReconnect(TestCluster cluster, RoutingClient clients) throws Exception {
+        await().ignoreException(JedisConnectionException.class)
+                .until(() -> IntStream.range(0, 3).allMatch(server -> reportsRole(cluster, server)));
+        int lost = await().until(() -> master(cluster, 3), server -> server >= 0);
+        List<RespClient> connections = new ArrayList<>();
+        for (int server = 0; server < 4; server++) {
+            clients.call(cluster.plain(server), "PING"); // A server counts a client from its first byte on.
+            connections.add(clients.client(cluster.plain(server)));
+        }
+        cluster.stop(lost);
+        int next = await().until(() -> master(cluster, lost == 3 ? 0 : 3), server -> server >= 0 && server != lost);
+        await().until(() -> next == 3 || !connections.get(next).isOpen());
+    }
+
+    private static boolean reportsRole(TestCluster cluster, int server) {
+        try (Jedis client = connect(cluster, server)) {
+            return client.info("replication").contains("role:slave") == (master(cluster, 3) != server);
         }
     }
 
@@ -218,7 +247,7 @@ class SentinelTest {
                     .hasMessageContaining("end of stream");
         }
         // The server closes its connections one after another, and those of the test too.
-        await().untilAsserted(() -> assertThat(clients.tryAsk(cluster.plain(master), "SENTINEL", "MASTER", "any")
+        await().untilAsserted(() -> assertThat(clients.tryAsk(cluster.plain(master), "SENTINEL", "MASTERS")
                         .toString())
                 .contains("s_down"));
         await().ignoreException(JedisConnectionException.class).until(() -> master(cluster, master) != master);

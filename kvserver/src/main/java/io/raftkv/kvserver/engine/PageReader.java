@@ -10,6 +10,8 @@ import java.util.Arrays;
 final class PageReader extends Pages {
     /** Enough for the pages above the leaves that a reader passes again and again. */
     private static final int KEPT = 256;
+    /** The usual memory of these pages. */
+    static final int KEPT_BYTES = KEPT * 4096;
 
     private final PageWriter writer;
     private final long[] numbers = new long[KEPT];

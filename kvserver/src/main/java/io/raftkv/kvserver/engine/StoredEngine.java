@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loop of the shard, unless stated otherwise.
  */
 public final class StoredEngine {
+    /** What the reader of a frozen state keeps beside the cache. */
+    public static final int READER_BYTES = PageReader.KEPT_BYTES;
+
     /** Steps of commands and changes of pages after which a checkpoint is due. A restart repeats them in few seconds. */
     private static final long MAX_WORK = 250_000;
     /** How long {@link #tidy} may delay commands. */

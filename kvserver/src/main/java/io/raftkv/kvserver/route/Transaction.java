@@ -113,4 +113,10 @@ public final class Transaction {
     /** @param place of its reply among all replies */
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
     public record Local(int place, byte[][] args) {}
+
+    /** Returns whether a command may change data or publish a message. */
+    public boolean mayWrite() {
+        return !messages.isEmpty()
+                || commands.stream().anyMatch(queued -> queued.command().isWrite());
+    }
 }

@@ -57,6 +57,16 @@ record Roster(long epoch, long master, boolean isUsed, List<Server> servers) {
         }
     }
 
+    /** Returns this roster for a server that is cut off. If it was the leader, it has taken all others for down, and clients would
+     * forget them. */
+    Roster withOnlyDown(long id) {
+        return new Roster(
+                epoch,
+                master,
+                isUsed,
+                servers.stream().map(server -> server.withUp(server.id != id)).toList());
+    }
+
     /** Returns the servers that clients see as the replicas of a master, also those that are down. */
     List<Server> replicasOf(long masterId) {
         return servers.stream()

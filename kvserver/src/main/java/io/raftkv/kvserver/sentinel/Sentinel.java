@@ -70,12 +70,21 @@ public final class Sentinel {
         }
     }
 
+    /** The clients without cluster support, except those that listen to this Sentinel. */
+    public interface Clients {
+        /** Closes their connections at once, and gives up their pending writes. */
+        void dismiss();
+
+        /** Closes their connections after the due replies. */
+        void reconnect();
+    }
+
     private final ShardTable table;
     private final int port;
     private final String name;
     private final int sentinelPort;
     private final Announcements announcements;
-    private final Runnable dismissClients;
+    private final Clients clients;
 
     /** By shard. Only the loop uses them. */
     private final SortedMap<Integer, RosterLink> links = new TreeMap<>();
@@ -97,21 +106,15 @@ public final class Sentinel {
     private long silentTicks;
     private boolean isUsed;
 
-    /**
-     * @param publisher sends a message to the clients that listen to this Sentinel
-     * @param dismissClients closes the connections of the plain port
-     */
+    /** @param publisher sends a message to the clients that listen to this Sentinel */
     public Sentinel(
-            ShardTable table,
-            ServerConfig config,
-            BiConsumer<SentinelChannel, String> publisher,
-            Runnable dismissClients) {
+            ShardTable table, ServerConfig config, BiConsumer<SentinelChannel, String> publisher, Clients clients) {
         this.table = table;
         this.port = config.plain();
         this.sentinelPort = config.operation().sentinelPort();
         this.name = config.masterName();
         this.announcements = new Announcements(name, publisher);
-        this.dismissClients = dismissClients;
+        this.clients = clients;
     }
 
     /** Starts the reports. They end with the loop. */
@@ -243,7 +246,11 @@ public final class Sentinel {
         if (isUsed) {
             announcements.replicasChanged(roster, next, master.address());
         }
+        boolean wasReplica = followed() != null;
         roster = next;
+        if (isUsed && wasReplica && master.id() == table.serverId()) {
+            clients.reconnect(); // As a Sentinel of Redis does. StackExchange.Redis asks for the role when it connects.
+        }
         announced = master.address();
         settled.complete(null);
     }
@@ -258,7 +265,7 @@ public final class Sentinel {
                     "the plain port does not reach the leader of its databases; {}",
                     isUsed ? "closing its connections, so that clients of Sentinel go elsewhere" : "its commands wait");
             if (isUsed) {
-                dismissClients.run();
+                clients.dismiss();
             }
         }
     }
@@ -343,12 +350,15 @@ public final class Sentinel {
                 .mapToInt(Topology.Shard::number)
                 .findFirst();
         int missing = leaderless.orElse(reachesLeader() ? View.NONE : shard);
+        boolean isCutOff = silentTicks >= CUT_OFF_TICKS;
+        Roster shown = isCutOff ? roster.withOnlyDown(table.serverId()) : roster;
+        Roster.Server master = master();
         return new View(
                 table.serverId(),
-                roster,
-                master(),
+                shown,
+                master == null ? null : shown.find(master.id()),
                 missing,
-                silentTicks >= CUT_OFF_TICKS,
+                isCutOff,
                 silentTicks * TICK_MS,
                 quorum());
     }

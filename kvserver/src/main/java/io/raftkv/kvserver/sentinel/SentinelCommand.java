@@ -60,8 +60,8 @@ public final class SentinelCommand implements CommandHandler {
                     case "masters" ->
                         view -> view.master() == null
                                 ? RespValue.array()
-                                : RespValue.array(master(view, sentinel.name()));
-                    case "master" -> view -> master(view, name);
+                                : RespValue.array(master(view, sentinel.name(), view.isCutOff()));
+                    case "master" -> view -> master(view, name, false);
                     case "get-master-addr-by-name" -> SentinelCommand::address;
                     case "replicas", "slaves" ->
                         view -> RespValue.array(view.replicas().stream()
@@ -115,13 +115,17 @@ public final class SentinelCommand implements CommandHandler {
                 : others;
     }
 
-    private RespValue master(Sentinel.View view, String name) {
+    /**
+     * @param isDoubted whether to mark the master as down. redis-py uses MASTERS, and then asks the next Sentinel. node-redis uses MASTER, and
+     *     would ask this one for ever
+     */
+    private RespValue master(Sentinel.View view, String name, boolean isDoubted) {
         Roster.Server master = view.master();
         if (master == null) {
             return RespValue.error(
                     "NOQUORUM this server reaches no leader of the databases, and knows no other server");
         }
-        return fields(view, master, name, "master")
+        return fields(view, isDoubted ? master.withUp(false) : master, name, "master")
                 .add("info-refresh", Long.toString(view.silentMs()))
                 .add("role-reported", "master")
                 .add("role-reported-time", "0")
@@ -155,7 +159,6 @@ public final class SentinelCommand implements CommandHandler {
         return fields(view, server, Topology.nodeIdOf(server.id()), "sentinel").toReply();
     }
 
-    /** A server that is cut off marks no other Sentinel as down: Redisson would forget it, and ask only this one. */
     private static Fields fields(Sentinel.View view, Roster.Server server, String name, String role) {
         String silentMs = Long.toString(view.silentMs());
         return new Fields()
@@ -163,12 +166,7 @@ public final class SentinelCommand implements CommandHandler {
                 .add("ip", server.address().host())
                 .add("port", Integer.toString(server.address().port()))
                 .add("runid", Topology.nodeIdOf(server.id()))
-                .add(
-                        "flags",
-                        role
-                                + (!server.isUp() || view.isCutOff() && role.equals("master")
-                                        ? ",s_down,disconnected"
-                                        : ""))
+                .add("flags", server.isUp() ? role : role + ",s_down,disconnected")
                 .add("link-pending-commands", "0")
                 .add("link-refcount", "1")
                 .add("last-ping-sent", "0")

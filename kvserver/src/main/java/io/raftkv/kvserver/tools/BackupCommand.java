@@ -7,6 +7,7 @@ import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.dump.ShardDump;
 import io.raftkv.kvserver.engine.Engine;
+import io.raftkv.kvserver.engine.StoredEngine;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.ledger.Account;
@@ -235,6 +236,11 @@ final class BackupCommand implements CommandHandler {
         @Override
         public long encodedKeys() {
             return dump.written();
+        }
+
+        @Override
+        public long readerBytes() {
+            return group.isInHeap() ? 0 : StoredEngine.READER_BYTES;
         }
 
         @Override

@@ -60,6 +60,11 @@ final class BackupStream {
         /** Returns the number of keys that were encoded until now. */
         long encodedKeys();
 
+        /** Returns the memory that reading the state takes. */
+        default long readerBytes() {
+            return 0;
+        }
+
         /** Returns whether the server needs the memory that the state keeps. */
         boolean isInTheWay();
 
@@ -175,7 +180,7 @@ final class BackupStream {
     }
 
     private void encode(Source source) {
-        long fixedBytes = (long) PARTS_IN_MEMORY * partBytes;
+        long fixedBytes = (long) PARTS_IN_MEMORY * partBytes + source.readerBytes();
         DumpOutput.Receiver receiver = new DumpOutput.Receiver() {
             @Override
             public void write(byte[] records) {

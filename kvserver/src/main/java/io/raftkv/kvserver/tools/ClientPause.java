@@ -1,8 +1,11 @@
 package io.raftkv.kvserver.tools;
 
+import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
+import io.raftkv.kvserver.route.ClientMessages;
 import io.raftkv.kvserver.route.ClientState;
+import io.raftkv.kvserver.route.Transaction;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.Reply;
@@ -15,8 +18,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes CLIENT PAUSE: lets the clients of this server wait. Their commands are executed when the pause ends. CLIENT and CONFIG are
- * never paused, so that an operator can end the pause. Nor are other servers, whose clients share one connection.
+ * Executes CLIENT PAUSE: lets the clients of this server wait. Their commands are executed when the pause ends. CONFIG and the other subcommands of
+ * CLIENT are never paused, so that an operator can end the pause. Nor are other servers, whose clients share one connection.
  *
  * <p>Threads: any.
  */
@@ -115,6 +118,11 @@ public final class ClientPause {
         return held.containsKey(connection);
     }
 
+    /** Returns the number of clients that wait for the end of the pause. */
+    synchronized int heldClients() {
+        return held.size();
+    }
+
     /** Drops the command of a connection that was closed. */
     public synchronized void drop(RespConnection connection) {
         Held command = held.remove(connection);
@@ -128,12 +136,12 @@ public final class ClientPause {
 
         if (command == null
                 || command.flags().contains("internal")
-                || command.name().equals("client")
+                || command.name().equals("client") && !(args.length > 1 && Args.is(args[1], "PAUSE"))
                 || command.name().equals("config")) {
             return false;
         }
         synchronized (this) {
-            if (!isActive || !pausesReads && !mayWrite(command)) {
+            if (!isActive || !pausesReads && !mayWrite(command, ClientState.of(connection).transaction)) {
                 return false;
             }
             connection.pauseInput(); // So the connection holds one command at most.
@@ -143,9 +151,13 @@ public final class ClientPause {
         return true;
     }
 
-    private static boolean mayWrite(CommandSpec command) {
+    /** As in Redis, which passes these commands on to its replicas. */
+    private static boolean mayWrite(CommandSpec command, @Nullable Transaction transaction) {
+        if (command.name().equals("exec")) {
+            return transaction != null && transaction.mayWrite();
+        }
         return command.flags().contains("write")
-                || command.flags().contains("may_replicate")
-                || command.name().equals("exec");
+                || ClientMessages.mayCause(command) && !command.name().endsWith("_ro")
+                || command.name().equals("pfcount");
     }
 }

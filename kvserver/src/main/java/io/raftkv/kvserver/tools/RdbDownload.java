@@ -123,7 +123,10 @@ final class RdbDownload {
 
     private void copyPart(RespClient server, String backup, long number, CompletableFuture<Void> copied) {
         ask(server, "RKV.BACKUP", "READ", backup, Long.toString(number))
-                .thenCompose(part -> send(out -> out.write(recordsOf(part))).thenApply(sent -> part.isNull()))
+                .thenCompose(part -> {
+                    boolean isLast = part.isNull(); // The part must not stay in the heap while the client reads.
+                    return send(out -> out.write(recordsOf(part))).thenApply(sent -> isLast);
+                })
                 .whenComplete((isLast, failure) -> {
                     if (failure != null) {
                         copied.completeExceptionally(failure);
@@ -170,7 +173,9 @@ final class RdbDownload {
         } catch (IOException e) {
             return CompletableFuture.failedFuture(e);
         }
-        return connection.sendRaw(unsent.take());
+        Future<?> deadline =
+                connection.eventLoop().schedule(connection::close, BackupStream.PATIENCE_SECONDS, TimeUnit.SECONDS);
+        return connection.sendRaw(unsent.take()).whenComplete((sent, failure) -> deadline.cancel(false));
     }
 
     private void finish(RdbWriter out) throws IOException {

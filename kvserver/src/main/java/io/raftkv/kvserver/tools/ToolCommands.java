@@ -26,7 +26,6 @@ import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandTable;
 import io.raftkv.resp.ConnectionCommands;
-import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.util.Map;
 import java.util.TreeMap;
@@ -83,24 +82,11 @@ public final class ToolCommands {
         this.settings = new ConfigCommands(all, changes, new PasswordSetting(gate), statistics);
         this.plainClients = new PlainClientList(shards.levels, messages.peers());
         this.zone = config.placement().zone();
-        this.sentinel = new Sentinel(table, config, messages::announce, this::dismissPlainClients);
+        this.sentinel = new Sentinel(table, config, messages::announce, new SentinelClients(activity));
     }
 
     public Sentinel sentinel() {
         return sentinel;
-    }
-
-    /** Closes the connections of the plain port, except those that wait for the messages of a Sentinel. */
-    private void dismissPlainClients() {
-        for (RespConnection connection : activity.connections().all()) {
-            connection.eventLoop().execute(() -> {
-                ClientState client = ClientState.of(connection);
-                if (client.port == Port.PLAIN && !Sentinel.isListener(client.subscriptions)) {
-                    client.isDismissed = true;
-                    connection.close();
-                }
-            });
-        }
     }
 
     /** The server is about to listen. Some settings need its connections. */
@@ -167,6 +153,8 @@ public final class ToolCommands {
     public void registerForSentinel(CommandTable rows) {
         ConnectionCommands connections = new ConnectionCommands(Map.of("mode", Port.SENTINEL.mode()));
         connections.role(Port.SENTINEL::mode);
+        connections.limitTo(
+                connection -> connection.localPort() == config.operation().sentinelPort());
         connections.describeClients(
                 (connection, fields) -> ClientMessages.describe(ClientState.of(connection), fields));
         connections.onReset(messages::reset);

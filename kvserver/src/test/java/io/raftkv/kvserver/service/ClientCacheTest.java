@@ -119,7 +119,8 @@ class ClientCacheTest {
     void theOldestKeysAreInvalidatedAboveTheLimitOfTheTable() throws Exception {
         try (FakeServer server = new FakeServer(1);
                 RespClient reader = client(server, server.port())) {
-            assertThat(server.call("CONFIG", "SET", "tracking-table-max-keys", "2")).isEqualTo(RespValue.ok());
+            assertThat(server.call("CONFIG", "SET", "tracking-table-max-keys", "2"))
+                    .isEqualTo(RespValue.ok());
             for (String key : List.of("a", "b", "c", "d")) {
                 get(read(reader, "GET", key));
             }

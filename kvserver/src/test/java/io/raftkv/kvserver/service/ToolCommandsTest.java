@@ -190,14 +190,16 @@ class ToolCommandsTest {
     }
 
     @Test
-    void aPauseOfAllCommandsEndsWhileThatOfWritesGoesOn() throws Exception {
+    void aSecondPauseWaitsForThatOfAllCommands() throws Exception {
         call("CLIENT PAUSE 20 ALL");
         call("CLIENT PAUSE 100000 WRITE");
-        CompletableFuture<RespValue> write = server.client().send("SET", "a", "1");
+        CompletableFuture<RespValue> message = server.client().send("PUBLISH", "a", "1");
         await().until(() -> info("clients", "blocked_clients").equals("1"));
-        assertThat(call("GET a").isNull()).isTrue();
+        call("MULTI");
+        call("GET a");
+        assertThat(call("EXEC")).isEqualTo(RespValue.array(RespValue.nil()));
         call("CLIENT UNPAUSE");
-        assertThat(Patience.get(write)).isEqualTo(RespValue.ok());
+        assertThat(Patience.get(message)).isEqualTo(RespValue.integer(0));
     }
 
     @Test

@@ -121,7 +121,7 @@ public record ServerConfig(
 
         @Setting(
                 text =
-                        "The largest number of clients at both ports. Further connections are refused. At most a quarter of the files that the"
+                        "The largest number of clients at all ports. Further connections are refused. At most a quarter of the files that the"
                                 + " process can open (`ulimit -n`), for each port.",
                 min = 1,
                 max = 1_000_000,

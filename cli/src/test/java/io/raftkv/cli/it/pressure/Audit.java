@@ -67,9 +67,9 @@ final class Audit {
                 .as("each account needs a user that presses it")
                 .filteredOn(name -> !List.of("unknown", "base").contains(name))
                 .isSubsetOf(User.pressedAccounts());
-        long start = System.nanoTime();
-        long stableSince = start;
         Figures stable = measure(cluster, server);
+        long start = System.nanoTime(); // On a busy machine, one measurement can take longer than STABLE.
+        long stableSince = start;
         for (Figures now = stable; !now.agree(); now = measure(cluster, server)) {
             long time = System.nanoTime();
             if (!now.areNear(stable)) {
@@ -116,8 +116,17 @@ final class Audit {
         String histogram = cluster.jcmd(server, "GC.class_histogram").strip();
         return new Figures(
                 accounts(server),
-                Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1)),
+                Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1)) - fillerBytes(histogram),
                 histogram.lines().skip(1).limit(HISTOGRAM_LINES).collect(Collectors.joining("\n")));
+    }
+
+    /** G1 leaves some garbage in place, and the histogram lists it as objects of this class. */
+    private static long fillerBytes(String histogram) {
+        return histogram
+                .lines()
+                .filter(line -> line.contains("jdk.internal.vm.Filler"))
+                .mapToLong(line -> Long.parseLong(line.strip().split("\\s+")[2]))
+                .sum();
     }
 
     private static Map<String, Long> accounts(int server) throws IOException {

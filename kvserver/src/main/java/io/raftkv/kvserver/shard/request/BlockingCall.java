@@ -28,8 +28,8 @@ public final class BlockingCall implements ShardRead {
     private static final Logger LOG = LoggerFactory.getLogger(BlockingCall.class);
     private static final int HEAP_BYTES = 256;
     private static final int HEAP_BYTES_PER_ARGUMENT = 24;
-/** A {@link KeyLine} with its two trees, its entry in the table, and the objects of the key. */
-private static final int HEAP_BYTES_PER_KEY = 320;
+    /** A {@link KeyLine} with its two trees, its entry in the table, and the objects of the key. */
+    private static final int HEAP_BYTES_PER_KEY = 320;
 
     private final Command command;
     private final Command.Blocking blocking;
