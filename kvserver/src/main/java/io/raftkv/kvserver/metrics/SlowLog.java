@@ -64,7 +64,9 @@ public final class SlowLog {
             windowNanos = now;
             inWindow = 0;
         }
-        return inWindow++ < maxLength;
+        boolean hasRoom = inWindow < maxLength;
+        inWindow += hasRoom ? 1 : 0;
+        return hasRoom;
     }
 
     synchronized void add(RespConnection connection, byte[][] args, long nanos) {

@@ -95,6 +95,13 @@ public final class LeaderLink {
         return cache != null;
     }
 
+    /** Lets the client of this link drop its whole cache, if it has one. */
+    void invalidateCache() {
+        if (cache != null) {
+            cache.invalidate(null);
+        }
+    }
+
     /** Returns whether this server leads the shard. */
     boolean leads() {
         ShardGroup group = table.group(shard);

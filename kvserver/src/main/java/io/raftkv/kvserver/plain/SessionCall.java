@@ -18,6 +18,7 @@ final class SessionCall extends LeaderCall {
 
     private final Sessions sessions;
     private final Session session;
+    private final LeaderLink link;
     private final Runnable onExpired;
     private final Consumer<RespValue> result;
 
@@ -37,6 +38,7 @@ final class SessionCall extends LeaderCall {
         super(link, loop, work, reply);
         this.sessions = sessions;
         this.session = session;
+        this.link = link;
         this.onExpired = onExpired;
         this.result = result;
     }
@@ -49,6 +51,10 @@ final class SessionCall extends LeaderCall {
                 sessions.release(session, !value.isNull());
             }
             result.accept(value);
+            if (mayBeDone()) {
+                link.invalidateCache(); // The result may be that of an earlier attempt, whose reads no leader
+                // tracks now.
+            }
         } else if (mayBeDone()) {
             result.accept(MAYBE_DONE);
         } else {

@@ -132,10 +132,7 @@ public final class ChangeNotifier {
     /** Turns tracking on for a client, or off if {@code options} is null. */
     public void track(TrackedClient client, TrackedClient.@Nullable Options options) {
         client.setOptions(options);
-        caches.broadcasts().remove(client);
-        if (options != null && options.isBroadcast()) {
-            caches.broadcasts().add(client);
-        }
+        caches.update(client);
     }
 
     /** Returns the cache of a client without cluster support, with its present options; or null if tracking is off. */
@@ -146,7 +143,7 @@ public final class ChangeNotifier {
 
     /** Forgets a client whose connection was closed. */
     public void close(TrackedClient client) {
-        caches.broadcasts().remove(client);
+        caches.remove(client);
         client.close();
     }
 

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +51,8 @@ final class ShardChanges implements CommandLog.Observer {
     /** Invalidations that are sent after the reply to the write. */
     private final List<Invalidation> due = new ArrayList<>();
 
+    private final ReadsOfWrite reads = new ReadsOfWrite();
+
     private boolean leads;
     private boolean isRelieving;
     /** The last entry before this replica became the leader. Earlier leaders have reported its effects. */
@@ -77,11 +80,11 @@ final class ShardChanges implements CommandLog.Observer {
             oldIndex = group.group().status().lastIndex();
             group.listenToScripts(new OfNewScripts());
             group.observers().add(this);
-            group.onWritten(this::send);
+            group.onWritten(this::written); // For good: a write may still succeed after the leadership has ended.
         } else if (led && !leads) {
             group.listenToScripts(null);
             group.observers().remove(this);
-            group.onWritten(null);
+
             forgetAll();
         }
     }
@@ -131,7 +134,7 @@ final class ShardChanges implements CommandLog.Observer {
     /** A client may have subscribed a moment ago, on another loop. So no event tells the shard, but each entry asks. */
     @Override
     public boolean isNeeded() {
-        return events.isOn() || hasReaders() || !due.isEmpty();
+        return events.isOn() || hasReaders() || caches.hasClients() || !due.isEmpty();
     }
 
     /** Notes that a client reads keys now. */
@@ -206,6 +209,10 @@ final class ShardChanges implements CommandLog.Observer {
 
     @Override
     public void executed(int database, Command command, byte[][] args, Set<Key> changed) {
+        if (caches.hasClients()) {
+            reads.executed(group.appliedIndex(), command, args);
+        }
+        reads.changed(changed);
         if (reporter != null && !changed.isEmpty() && isNew()) {
             expired.stream().filter(changed::contains).forEach(key -> publish(database, 'x', "expired", key));
             View after = group.engine().readAll(database, group.engine().lastTimeMs());
@@ -259,12 +266,14 @@ final class ShardChanges implements CommandLog.Observer {
         if (isNew()) {
             keys.forEach(publisher);
         }
+        reads.changed(keys);
         invalidate(PlainDatabases.isPlain(database), keys);
         send(null); // Now, because the client that sends the next write has not caused this.
     }
 
     @Override
     public void replaced(int database) {
+        reads.allChanged();
         group.whenKept(0, () -> forgetReplaced(database));
     }
 
@@ -295,6 +304,31 @@ final class ShardChanges implements CommandLog.Observer {
         if (wasEmpty && !due.isEmpty()) {
             group.group().loop().execute(() -> send(null)); // For changes without a client that waits for a reply.
         }
+    }
+
+    /** A write has its reply. */
+    private void written(RespConnection writer) {
+        TrackedClient client = caches.clientAt(writer);
+        if (client != null && (!leads || !reads.isComplete())) {
+            client.invalidate(null);
+        } else if (client != null && !client.isBroadcast()) {
+            track(client, reads.all());
+        }
+        reads.clear();
+        send(writer);
+    }
+
+    /** Notes what a transaction or script of a client has read. The client may keep none of it that the same write has changed later. */
+    private void track(TrackedClient client, List<Key> keys) {
+        if (keys.isEmpty()) {
+            return;
+        }
+        readers(client.isPlain())
+                .add(client, keys.stream().filter(key -> !reads.isOutdated(key)).toArray(Key[]::new));
+        Set<Key> outdated =
+                keys.stream().filter(reads::isOutdated).collect(Collectors.toCollection(LinkedHashSet::new));
+        due.stream().filter(other -> other.client == client).forEach(other -> other.keys.forEach(outdated::remove));
+        outdated.forEach(key -> due.add(new Invalidation(client, List.of(key))));
     }
 
     private void send(@Nullable RespConnection writer) {

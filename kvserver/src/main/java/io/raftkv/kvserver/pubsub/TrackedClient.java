@@ -147,6 +147,13 @@ public final class TrackedClient {
                 .forEach(this::invalidate);
     }
 
+    /** Returns null after {@link #close}. */
+    @Nullable
+    RespConnection connection() {
+        Subscriptions open = client;
+        return open == null ? null : open.connection();
+    }
+
     void close() {
         options = null;
         client = null;
@@ -154,8 +161,7 @@ public final class TrackedClient {
 
     boolean ignoresWritesOf(@Nullable RespConnection writer) {
         Options now = options;
-        Subscriptions open = client;
-        return writer != null && now != null && now.noLoop && open != null && open.connection() == writer;
+        return writer != null && now != null && now.noLoop && connection() == writer;
     }
 
     /** Tells the client to drop the values of these keys, or all values if {@code keys} is null. */

@@ -18,6 +18,7 @@ import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.delivery.PipelineOrder;
 import io.raftkv.kvserver.shard.request.DatabaseKey;
 import io.raftkv.ledger.Account;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.raft.Bytes;
 import io.raftkv.resp.CommandSpec;
@@ -177,7 +178,12 @@ public final class ClientState implements MeasuredClient {
         return transaction == null ? database : transaction.database;
     }
 
-    /** Returns the reply for a command whose reads no shard notes, such as a script. A client with a cache then drops the keys at once. */
+    /** Returns the cache that must drop what the present transaction or script reads, or null. From level 5 on, the leader notes these reads. */
+    public @Nullable TrackedClient cacheWithoutNotes(int level) {
+        return tracked != null && tracked.needsNotedReads() && !Feature.TRACKED_WRITES.isIn(level) ? tracked : null;
+    }
+
+    /** Returns the reply for a command whose reads no shard notes, such as XREAD BLOCK. A client with a cache then drops the keys at once. */
     public Reply uncached(Command command, byte[][] args, Reply reply) {
         TrackedClient cache = tracked;
         if (cache == null || !cache.needsNotedReads()) {

@@ -245,7 +245,7 @@ public final class ClusterRoute implements Route {
 
     /** Returns a reply that also sends the messages of the transaction, and empties the cache of the client. */
     private Reply results(ClientState client, Transaction transaction, Reply reply) {
-        TrackedClient cached = client.tracked != null && client.tracked.needsNotedReads() ? client.tracked : null;
+        TrackedClient cached = client.cacheWithoutNotes(shards.levels.level());
         if (transaction.messages.isEmpty() && cached == null) {
             return reply;
         }

@@ -158,7 +158,7 @@ public final class PlainRoute implements Route {
         if (selects) {
             reply.connection().pauseInput(); // The result decides in which database the next commands are executed.
         }
-        TrackedClient cached = client.tracked != null && client.tracked.needsNotedReads() ? client.tracked : null;
+        TrackedClient cached = client.cacheWithoutNotes(shards.levels.level());
         plain.execute(client.database, watched, transaction.commands, reply, result -> {
             if (selects) {
                 client.database = result instanceof RespValue.Array ? after : client.database;

@@ -112,7 +112,10 @@ final class CommandTables {
             CommandHandler unrestricted = on(route, script);
             rows.register(script.spec(), (connection, args, reply) -> {
                 byte[][] logged = RightsEncoder.addTo(args, ClientState.userOf(connection), shards.levels.level());
-                Reply result = ClientState.of(connection).uncached(script, args, reply);
+                ClientState client = ClientState.of(connection);
+                Reply result = client.cacheWithoutNotes(shards.levels.level()) == null
+                        ? reply
+                        : client.uncached(script, args, reply);
                 (logged == args ? unrestricted : restricted).command(connection, logged, result);
             });
         }

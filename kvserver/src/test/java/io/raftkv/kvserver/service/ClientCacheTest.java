@@ -31,6 +31,8 @@ class ClientCacheTest {
     private static final int KEYS = 8;
     private static final int ROUNDS = 400;
     private static final int PIPELINE = 50;
+    private static final String READS_AND_CHANGES =
+            "local old = redis.call('GET', KEYS[1]) redis.call('INCR', KEYS[1]) return old";
 
     /** Changed only by {@link #loop}, which receives replies and invalidations in their order. */
     private final Map<String, RespValue> cache = new ConcurrentHashMap<>();
@@ -61,13 +63,29 @@ class ClientCacheTest {
     }
 
     /** Sends from the loop. Otherwise the reply could come before its receiver is set, and reach the cache after an invalidation. */
-    private CompletableFuture<Void> read(RespClient client, String command, String key) {
+    private CompletableFuture<Void> read(String key, Supplier<CompletableFuture<RespValue>> request) {
         CompletableFuture<Void> done = new CompletableFuture<>();
-        loop.execute(() -> client.send(command, key).thenAccept(value -> {
+        loop.execute(() -> request.get().thenAccept(value -> {
             cache.put(key, value);
             done.complete(null);
         }));
         return done;
+    }
+
+    private CompletableFuture<Void> read(RespClient client, String command, String key) {
+        return read(key, () -> client.send(command, key));
+    }
+
+    private CompletableFuture<Void> readInWrite(RespClient client, String key, String... command) {
+        return read(key, () -> client.send(command));
+    }
+
+    private CompletableFuture<Void> readInTransaction(RespClient client, String key) {
+        return read(key, () -> {
+            client.send("MULTI");
+            client.send("GET", key);
+            return client.send("EXEC").thenApply(replies -> replies.asList().get(0));
+        });
     }
 
     @Test
@@ -135,10 +153,20 @@ class ClientCacheTest {
         for (int round = 0; round < ROUNDS; round++) {
             List<CompletableFuture<?>> replies = new ArrayList<>();
             for (int i = 0; i < PIPELINE; i++) {
-                replies.add(read(reader, "GET", "k" + random.nextInt(KEYS)));
+                String key = "k" + random.nextInt(KEYS);
+                replies.add(
+                        switch (random.nextInt(8)) {
+                            case 0 -> readInWrite(reader, key, "EVAL", "return redis.call('GET', KEYS[1])", "1", key);
+                            case 1 -> readInWrite(reader, key, "EVAL", READS_AND_CHANGES, "1", key);
+                            case 2 -> readInTransaction(reader, key);
+                            default -> read(reader, "GET", key);
+                        });
                 if (random.nextInt(4) == 0) {
                     RespClient other = random.nextInt(4) == 0 ? reader : writer;
-                    replies.add(other.send("INCR", "k" + random.nextInt(KEYS)));
+                    String changed = "k" + random.nextInt(KEYS);
+                    // From the loop, so that it does not come between MULTI and EXEC.
+                    replies.add(CompletableFuture.supplyAsync(() -> other.send("INCR", changed), loop)
+                            .thenCompose(reply -> reply));
                 }
             }
             get(CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new)));

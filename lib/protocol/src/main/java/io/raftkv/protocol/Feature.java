@@ -43,7 +43,8 @@ public enum Feature {
     SENTINEL_PORTS(5, "Sentinels name replicas, and the Sentinel ports of other servers."),
     RESULTS_OF_REDIS_8_8(
             5,
-            "`WAIT` and the order of `SORT` in scripts, names of functions in any case, and further errors of Redis.");
+            "`WAIT` and the order of `SORT` in scripts, names of functions in any case, and further errors of Redis."),
+    TRACKED_WRITES(5, "Clients with caches keep what their transactions and scripts have read.");
 
     /** The level of the last row. */
     static final int NEWEST_LEVEL = 5;
