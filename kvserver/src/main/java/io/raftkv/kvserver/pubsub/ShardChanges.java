@@ -340,7 +340,8 @@ final class ShardChanges implements CommandLog.Observer {
             TrackedClient client = invalidation.client;
             if (client.ignoresWritesOf(writer)) {
                 continue;
-            } else if (client.isBroadcast()) {
+            }
+            if (client.isBroadcast()) {
                 broadcast
                         .computeIfAbsent(client, first -> new LinkedHashSet<>())
                         .addAll(invalidation.keys);

@@ -57,8 +57,7 @@ record Roster(long epoch, long master, boolean isUsed, List<Server> servers) {
         }
     }
 
-    /** Returns this roster for a server that is cut off. If it was the leader, it has taken all others for down, and clients would
-     * forget them. */
+    /** Returns this roster for a server that is cut off. As the leader it has taken all others for down, and clients would forget them. */
     Roster withOnlyDown(long id) {
         return new Roster(
                 epoch,

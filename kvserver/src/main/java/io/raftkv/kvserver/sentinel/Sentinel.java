@@ -18,6 +18,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -204,7 +205,10 @@ public final class Sentinel {
         return link.send(sent, reply -> received(reply.isNull() ? known : Roster.of(reply)));
     }
 
-    /** Executes {@code RKV.SENTINEL id address master isUsed digest [sentinelPort servesAsReplica]}. The reply is the roster, or null if it has this digest. */
+    /**
+     * Executes {@code RKV.SENTINEL id address master isUsed digest [sentinelPort servesAsReplica]}. The reply is the roster, or null if it has
+     * this digest.
+     */
     public synchronized void forPeer(RespConnection connection, byte[][] args, Reply reply) {
         HostPort address = HostPort.parseOrNull(new String(args[2], StandardCharsets.UTF_8));
         try {
@@ -314,15 +318,18 @@ public final class Sentinel {
     public String describeMaster() {
         View view = viewNow();
         Roster.Server master = view.master();
-        return "name=" + name + ",status=" + (master == null || !master.isUp() || view.isCutOff() ? "sdown" : "ok")
-                + ",address=" + (master == null ? "?:0" : master.address()) + ",slaves="
-                + view.replicas().size()
-                + ",sentinels="
-                + Math.max(
-                        1,
-                        view.roster().servers().stream()
-                                .filter(one -> one.sentinelPort() != 0)
-                                .count());
+        boolean isUp = master != null && master.isUp() && !view.isCutOff();
+        long sentinels = view.roster().servers().stream()
+                .filter(one -> one.sentinelPort() != 0)
+                .count();
+        return String.format(
+                Locale.ROOT,
+                "name=%s,status=%s,address=%s,slaves=%d,sentinels=%d",
+                name,
+                isUp ? "ok" : "sdown",
+                master == null ? "?:0" : master.address(),
+                view.replicas().size(),
+                Math.max(1, sentinels));
     }
 
     /** Returns the configured name of the master. */

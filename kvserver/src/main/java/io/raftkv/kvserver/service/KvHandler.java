@@ -34,8 +34,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the commands of all connections, at all ports. Each
- * connection has a {@link ClientState}.
+ * Receives the commands of all connections, at all ports. Each connection has a {@link ClientState}.
  *
  * <p>Threads: the loops of the connections.
  */
