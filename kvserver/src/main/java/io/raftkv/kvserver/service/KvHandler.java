@@ -138,9 +138,7 @@ public final class KvHandler implements RespHandler {
     @Override
     public void connected(RespConnection connection) {
         activity.connected();
-        Port port = !connection.isAtSecondPort()
-                ? Port.CLUSTER
-                : connection.localPort() == sentinelPort ? Port.SENTINEL : Port.PLAIN;
+        Port port = portAt(connection);
         ClientState client = new ClientState(
                 port,
                 messages.connected(connection, port),
@@ -153,6 +151,13 @@ public final class KvHandler implements RespHandler {
             client.database = PlainDatabases.inEngine(0);
             tables.plainRoute.open(connection);
         }
+    }
+
+    private Port portAt(RespConnection connection) {
+        if (!connection.isAtSecondPort()) {
+            return Port.CLUSTER;
+        }
+        return sentinelPort != 0 && connection.localPort() == sentinelPort ? Port.SENTINEL : Port.PLAIN;
     }
 
     private CommandTables.OfPort portOf(RespConnection connection) {

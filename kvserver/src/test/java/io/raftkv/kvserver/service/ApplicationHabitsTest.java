@@ -102,13 +102,14 @@ class ApplicationHabitsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aCacheKeepsNothingThatAScriptHasRead(boolean isPlain) throws IOException {
+    void aCacheLearnsOfAChangeToWhatAScriptHasRead(boolean isPlain) throws IOException {
         try (RawClient client = connect(isPlain)) {
             call(client, "CLIENT TRACKING ON");
 
             assertThat(call(client, "EVAL_RO return(redis.call('exists',KEYS[1])) 1 read")
                             .text())
                     .isEqualTo("0");
+            assertThat(call(client, "SET read 1").text()).isEqualTo("OK");
             assertThat(client.receive(1).get(0)).hasToString(">[\"invalidate\", *[\"read\"]]");
         }
     }

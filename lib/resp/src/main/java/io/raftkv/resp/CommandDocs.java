@@ -224,13 +224,11 @@ final class CommandDocs {
             reply.error("ERR Invalid command specified");
             return null;
         }
-        boolean namesOnlyShard =
-                spec.details().keySpecs().stream().anyMatch(key -> key.flags().contains("not_key"));
-        int[] keys = spec.accepts(command.length) && !namesOnlyShard ? spec.keys(command) : new int[0];
+        int[] keys = spec.accepts(command.length) ? spec.keys(command) : new int[0];
         if (keys.length > 0 || spec.accepts(command.length) && spec.flags().contains("no_mandatory_keys")) {
             return keys;
         }
-        if (namesOnlyShard || spec.firstKey() == 0 && spec.finder() == null) {
+        if (spec.firstKey() == 0 && spec.finder() == null) {
             reply.error("ERR The command has no key arguments");
         } else if (!spec.accepts(command.length)) {
             reply.error("ERR Invalid number of arguments specified for command");

@@ -13,12 +13,12 @@ import io.raftkv.lua.LuaString;
 import io.raftkv.lua.LuaTable;
 import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -148,7 +148,7 @@ public final class ScriptRun {
 
     /** Runs the text of a library, and returns the functions that it has registered. */
     Map<String, Library.Function> register(LuaScript library, int level, boolean checks) throws ScriptException {
-        checkedNames = checks ? new HashSet<>() : null;
+        checkedNames = checks ? new TreeSet<>() : null;
         registers = true;
         LuaRun run = new LuaRun(RedisLibrary.forFunctions(level), MAX_STEPS, MAX_BYTES, this);
         try {
