@@ -100,9 +100,10 @@ class UpgradeIT {
             restartWith(Build.PRESENT, scripts, coordinators.get(0), servers.get(0));
             restartWith(Build.PRESENT, scripts, coordinators.get(1), servers.get(1));
 
-            assertThat(cluster.ctl("upgrade"))
-                    .contains("versions are mixed")
-                    .doesNotContain("no upgrade is in progress");
+            // The version is a part of the metrics, and the first metrics of a busy process can come too late.
+            String report =
+                    await().atMost(PATIENCE).until(() -> cluster.ctl("upgrade"), t -> t.contains("versions are mixed"));
+            assertThat(report).doesNotContain("no upgrade is in progress");
 
             // With each engine, the release opens snapshots and logs of this build.
             takeSnapshots();
