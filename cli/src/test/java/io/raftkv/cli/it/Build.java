@@ -18,29 +18,10 @@ import java.util.concurrent.TimeUnit;
 public record Build(Path home) {
     public static final Build PRESENT = new Build(Path.of("..").toAbsolutePath().normalize());
 
-    /**
-     * Builds a commit of this repository in {@code target}, unless an earlier run has done so. Needs git and the history. The build leaves
-     * out Error Prone and most tests, which would take most of its time. The tests in {@code lib} stay, for the jar of the simulator.
-     */
+    /** Builds a commit of this repository in {@code target}, unless an earlier run has done so. Needs git and the history. */
     public static Build of(String commit) throws IOException, InterruptedException {
-        Path home = Path.of("target", "releases", commit).toAbsolutePath();
-        Path done = home.resolve("built");
-        if (!Files.exists(done)) {
-            String archive =
-                    Files.createDirectories(home).resolve("sources.tar").toString();
-            output(
-                    PRESENT.home,
-                    List.of("git", "archive", "--output", archive, commit, ":(exclude,glob)*/src/test/**"));
-            output(home, List.of("tar", "-xf", archive));
-            Path pom = home.resolve("pom.xml");
-            Files.writeString(pom, Files.readString(pom).replaceAll("<arg>-Xplugin:ErrorProne .*</arg>", ""));
-            String maven = "MAVEN_OPTS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' ./mvnw -B -q -T2 -DskipTests"
-                    + " -Dspotless.check.skip -Draftkv.skipDistribution -pl cli -am package";
-            output(home, List.of("sh", "-c", maven));
-            output(home, List.of("bin/raftkv", "make-archive"));
-            Files.createFile(done);
-        }
-        return new Build(home);
+        String script = PRESENT.home.resolve(".ci/build-release").toString();
+        return new Build(Path.of(output(PRESENT.home, List.of(script, commit)).strip()));
     }
 
     /** Returns the folder of the jars. */
