@@ -3,22 +3,27 @@
 //
 //   load [option=value ...] PORT[:TAG] ...
 //
-// Connections are distributed over the ports. Keys are `{TAG}` and eight random digits. A connection sends `pipeline` commands,
-// waits for all replies, and begins again. If a server replies MOVED, the connection goes to the port that it names.
+// Connections are distributed over the ports. Keys are `{TAG}` and eight random digits; an empty TAG spreads them over all slots.
+// A connection sends `pipeline` commands, waits for all replies, and begins again. If a server replies MOVED, the connection goes
+// to the port that it names. SIGTERM ends the measurement early.
 //
-//   op=set|get|fill     fill: writes each key once and prints nothing
+//   op=set|get|fill     fill: writes each key once, however long that takes
 //   op=hset|zadd|lpush|xadd|eval|exec    eval: a script that sets a key; exec: a transaction that does
 //   connections=50  pipeline=1  size=100  keys=100000  warmup=0  seconds=10
 //   wait=1              sends `WAIT 1 0` after the commands, for Valkey; waitaof=1 sends `WAITAOF 1 1 0`
 //   readonly=1          begins each connection with READONLY
-//   rate=N              sends N requests per second. The latency counts from when a request was due, also if no connection was free
+//   rate=N              sends N requests per second. The latency counts from when a request was due, also if no connection was free,
+//                       and the measurement ends with the reply to the last request that was due
+//   mayfail=1           error replies are counted, but do not change the exit code
 //   pids=PID,PID,...    the processes whose CPU time counts
 //
-// Output: operations per second, latency in us (p50, p99, p99.9), CPU time in us per operation, number of errors.
+// Output: operations per second, latency in us (p50, p99, p99.9), CPU time in us per operation, number of errors,
+// longest latency in us, length of the measurement in s.
 #include <arpa/inet.h>
 #include <err.h>
 #include <errno.h>
 #include <netinet/tcp.h>
+#include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -29,6 +34,7 @@
 #include <unistd.h>
 
 enum { MAX_CONNECTIONS = 4096, INPUT = 1 << 16, STEPS = 64 };         // STEPS of the histogram for each power of two
+enum { PATIENCE_SECONDS = 120 };                                      // the longest time without any reply
 
 struct connection {
     int fd, port;
@@ -42,9 +48,9 @@ struct connection {
 };
 
 static struct connection connections[MAX_CONNECTIONS];
-static uint64_t latencies[64 * STEPS], operations, errors;
+static uint64_t latencies[64 * STEPS], operations, errors, longest;
 static long count = 50, pipeline = 1, size = 100, keys = 100000, seconds = 10, warmup = 0, wait_for = 0;
-static long wait_aof = 0, readonly = 0, rate = 0, next_keys[MAX_CONNECTIONS];
+static long wait_aof = 0, readonly = 0, rate = 0, may_fail = 0, next_keys[MAX_CONNECTIONS];
 static const char *op = "set", *pids = "";
 
 // The words of each command. K: key, V: value, S: script; a point begins the next command. `lines`: lines of the replies.
@@ -54,6 +60,7 @@ static const struct operation { const char *name; int lines; const char *words; 
 static const struct operation *operation;
 static const char script[] = "return redis.call('SET', KEYS[1], ARGV[1])";
 static int poll_fd, timer_fd;
+static volatile sig_atomic_t is_stopped;
 
 static uint64_t now(void) {
     struct timespec time;
@@ -61,8 +68,10 @@ static uint64_t now(void) {
     return time.tv_sec * 1000000000ull + time.tv_nsec;
 }
 
+// Each run has other keys. Otherwise it would find those of the run before it in the caches.
 static uint64_t random_number(void) {
-    static uint64_t state = 88172645463325252u;
+    static uint64_t state;
+    if (state == 0) state = now();
     state ^= state << 13;
     state ^= state >> 7;
     return state ^= state << 17;
@@ -76,7 +85,7 @@ static uint64_t cpu(void) {
         snprintf(path, sizeof path, "/proc/%ld/stat", strtol(at, &at, 10));
         FILE *file = fopen(path, "r");
         if (!file) errx(1, "a server has ended: there is no %s", path);
-        fread(stat, 1, sizeof stat - 1, file);
+        if (!fgets(stat, sizeof stat, file)) errx(1, "cannot read %s", path);
         fclose(file);
         char *field = strrchr(stat, ')');                             // the name may contain spaces
         for (int i = 0; field && i < 12; i++) field = strchr(field + 1, ' ');
@@ -187,6 +196,7 @@ static void record_latency(uint64_t ns) {
     int power = 63 - __builtin_clzll(ns | STEPS);
     latencies[power * STEPS + (ns >> (power - 6)) % STEPS]++;
     operations += pipeline;
+    if (ns > longest) longest = ns;
 }
 
 // Returns the latency in us that `part` of the requests did not exceed.
@@ -201,7 +211,7 @@ static double quantile(double part) {
 static void set_option(const char *name, const char *value) {
     struct { const char *name; long *number; } numbers[] = {{"connections", &count}, {"pipeline", &pipeline}, {"size", &size},
         {"keys", &keys}, {"warmup", &warmup}, {"seconds", &seconds}, {"wait", &wait_for}, {"waitaof", &wait_aof},
-        {"readonly", &readonly}, {"rate", &rate}};
+        {"readonly", &readonly}, {"rate", &rate}, {"mayfail", &may_fail}};
     for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
         if (strncmp(name, numbers[i].name, value - name - 1) == 0) {
             *numbers[i].number = atol(value);
@@ -219,7 +229,49 @@ static void wake_often(void) {
     epoll_ctl(poll_fd, EPOLL_CTL_ADD, timer_fd, &(struct epoll_event){.events = EPOLLIN, .data.ptr = NULL});
 }
 
+static void stop(int signal) {
+    (void)signal;
+    is_stopped = 1;
+}
+
+// Sends the requests, and prints the figures.
+static void measure(void) {
+    struct connection *idle[MAX_CONNECTIONS];
+    long idle_count = 0;
+    uint64_t time = now(), next_due = time, replied_at = time, cpu_before = warmup ? 0 : cpu();
+    uint64_t begin = time + warmup * 1000000000ull, end = *op == 'f' ? UINT64_MAX : begin + seconds * 1000000000ull;
+    for (long i = 0; i < count; i++)
+        if (rate) idle[idle_count++] = &connections[i];
+        else send_next(&connections[i], now());
+    if (rate) wake_often();
+    for (long filling = count; filling > 0 && (time < end || (rate && (next_due < end || idle_count < count)));) {
+        struct epoll_event events[1024];
+        int ready = epoll_wait(poll_fd, events, 1024, 1000);
+        if (ready < 0 && errno != EINTR) err(1, "epoll_wait");
+        time = now();
+        if (is_stopped && time < end) end = time;
+        if (time - replied_at > PATIENCE_SECONDS * 1000000000ull) errx(1, "no reply for %d s", PATIENCE_SECONDS);
+        if (cpu_before == 0 && time >= begin) cpu_before = cpu();
+        for (int i = 0; i < ready; i++) {
+            struct connection *from = events[i].data.ptr;
+            if (!from || !receive(from)) continue;
+            replied_at = time;
+            if (time >= begin) record_latency(now() - from->sent_at);
+            if (*op == 'f' && *from->next_key >= keys) filling--;
+            else if (rate) idle[idle_count++] = from;
+            else send_next(from, now());
+        }
+        if (rate && read(timer_fd, &(uint64_t){0}, 8) < 0 && errno != EAGAIN) err(1, "timer");
+        for (; idle_count > 0 && next_due <= time && next_due < end; next_due += 1000000000ull / rate)
+            send_next(idle[--idle_count], next_due);
+    }
+    double length = (time - begin) / 1e9;
+    printf("%.0f %.0f %.0f %.0f %.1f %lu %lu %.3f\n", operations / length, quantile(0.5), quantile(0.99), quantile(0.999),
+        operations ? (double)(cpu() - cpu_before) / 1000 / operations : 0, errors, longest / 1000, length);
+}
+
 int main(int argc, char **args) {
+    signal(SIGTERM, stop);
     char **target = args + 1;
     for (; *target && strchr(*target, '='); target++) set_option(*target, strchr(*target, '=') + 1);
     int targets = args + argc - target;
@@ -239,33 +291,6 @@ int main(int argc, char **args) {
         connections[i].next_key = &next_keys[i % targets];
         open_connection(&connections[i]);
     }
-    struct connection *idle[MAX_CONNECTIONS];
-    long idle_count = 0;
-    for (long i = 0; i < count; i++)
-        if (rate) idle[idle_count++] = &connections[i];
-        else send_next(&connections[i], now());
-    if (rate) wake_often();
-    uint64_t next_due = now();
-    uint64_t begin = now() + warmup * 1000000000ull, end = begin + seconds * 1000000000ull, cpu_before = warmup ? 0 : cpu();
-    for (long filling = count; *op != 'f' || filling > 0;) {
-        struct epoll_event events[1024];
-        int ready = epoll_wait(poll_fd, events, 1024, 1000);
-        uint64_t time = now();
-        if (*op != 'f' && time >= end) break;
-        if (cpu_before == 0 && time >= begin) cpu_before = cpu();
-        for (int i = 0; i < ready; i++) {
-            struct connection *from = events[i].data.ptr;
-            if (!from || !receive(from)) continue;
-            if (time >= begin) record_latency(now() - from->sent_at);
-            if (*op == 'f' && *from->next_key >= keys) filling--;
-            else if (rate) idle[idle_count++] = from;
-            else send_next(from, now());
-        }
-        if (rate && read(timer_fd, &(uint64_t){0}, 8) < 0 && errno != EAGAIN) err(1, "timer");
-        for (; idle_count > 0 && next_due <= time; next_due += 1000000000ull / rate) send_next(idle[--idle_count], next_due);
-    }
-    if (*op != 'f')
-        printf("%.0f %.0f %.0f %.0f %.1f %lu\n", (double)operations / seconds, quantile(0.5), quantile(0.99), quantile(0.999),
-            operations ? (double)(cpu() - cpu_before) / 1000 / operations : 0, errors);
-    return errors > 0;
+    measure();
+    return errors > 0 && !may_fail;
 }

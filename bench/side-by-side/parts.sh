@@ -1,68 +1,79 @@
 # shellcheck shell=bash
 # The parts of side-by-side.sh. Each function starts its systems, measures them, and prints its tables.
-: "${here:?}" "${work:?}" "${rounds:?}" "${warm:?}" "${shards:?}"
+: "${here:?}" "${work:?}" "${rounds:?}" "${warm:?}" "${shards:?}" "${keys:?}"
 declare -A port servers
 
 # Connections with 64 key tags reach all shards.
 tagged() { printf "${port[$1]}:%s\n" {1..64}; }
-warm_up() { # seconds, options and targets of load.c
-    load seconds="$1" "${@:2}" > /dev/null
-}
+release_column() { last_release | sed 's/ .*//; s/^/release /'; }
 
 measure_commands() {
-    local loads=('1 1' '50 1' '256 1' '50 16') others=(hset zadd lpush xadd eval exec) strict leases shape options key op round
+    local loads=('1 1' '50 1' '256 1' '50 16') others=(hset zadd lpush xadd eval exec) shape options key op round
+    local strict release leases valkey floor targets synced
     start_raftkv strict 3 "--shards $shards"
     mapfile -t strict < <(tagged strict)
-    measure cold strict seconds=10 "${strict[@]}"
+    measure cold strict seconds=$((warm / 2)) "${strict[@]}"
+    start_release release 3 "--shards $shards"
+    mapfile -t release < <(tagged release)
+    measure cold-release release seconds=$((warm / 2)) "${release[@]}"
     start_raftkv leases 3 "--shards $shards --reads lease"
     mapfile -t leases < <(tagged leases)
     start_valkey valkey
-    start_floor floor
-    for key in strict leases valkey floor; do
-        # shellcheck disable=SC2046 # One word for each target.
-        load op=fill $(tagged $key)
-    done
-    for op in get "${others[@]}"; do warm_up $((warm / 5 + 1)) op="$op" "${strict[@]}"; done
-    warm_up "$warm" "${strict[@]}"
-    warm_up $((warm / 2)) pipeline=16 "${strict[@]}"
-    warm_up "$warm" op=get "${leases[@]}"
-
-    local valkey floor synced
     mapfile -t valkey < <(tagged valkey)
+    start_floor floor
     mapfile -t floor < <(tagged floor)
+    for key in valkey floor leases release strict; do
+        mapfile -t targets < <(tagged $key)
+        unmeasured op=fill "${targets[@]}"
+        case $key in
+            leases) warm_up "$warm" op=get "${targets[@]}" ;;
+            release | strict)
+                warm_up $((warm / 2)) op=get "${targets[@]}"
+                warm_up $((3 * warm / 2)) "${targets[@]}"
+                warm_up $((warm / 2)) pipeline=16 "${targets[@]}"
+                ;;
+            *) continue ;;
+        esac
+        warm_up $((warm / 4)) op=get pipeline=16 "${targets[@]}"
+    done
+
     for ((round = 0; round < rounds; round++)); do
         for shape in "${loads[@]}"; do
             options=(connections="${shape% *}" pipeline="${shape#* }") key=${shape/ /x}
             measure "set-$key" strict "${options[@]}" "${strict[@]}"
+            measure "set-$key-release" release "${options[@]}" "${release[@]}"
             measure "set-$key-wait" valkey "${options[@]}" wait=1 "${valkey[@]}"
             measure "set-$key-waitaof" valkey "${options[@]}" waitaof=1 "${valkey[@]}"
             measure "set-$key-floor" floor "${options[@]}" "${floor[@]}"
             [ "$key" != 256x1 ] || continue
             measure "get-$key" strict op=get "${options[@]}" "${strict[@]}"
+            measure "get-$key-release" release op=get "${options[@]}" "${release[@]}"
             measure "get-$key-leases" leases op=get "${options[@]}" "${leases[@]}"
             measure "get-$key-valkey" valkey op=get "${options[@]}" "${valkey[@]}"
             measure "get-$key-floor" floor op=get "${options[@]}" "${floor[@]}"
         done
     done
     for op in "${others[@]}"; do
+        warm_up $((warm / 4)) op="$op" "${strict[@]}"
         measure "$op" strict op="$op" "${strict[@]}"
         measure "$op-wait" valkey op="$op" wait=1 "${valkey[@]}"
     done
 
-    header "\`SET\`, in flight" RaftKV latency CPU "Valkey + \`WAIT\`" latency CPU ratio "Valkey + \`WAITAOF\`" ratio floor ratio
+    header "\`SET\`, in flight" RaftKV latency CPU "Valkey + \`WAIT\`" latency CPU ratio "Valkey + \`WAITAOF\`" ratio floor ratio \
+        "$(release_column)" ratio
     for shape in "${loads[@]}"; do
         key=set-${shape/ /x}
         synced=$(ratio "$key" "$key-waitaof")
         [ "$shape" != '1 1' ] || synced= # Valkey waits for a timer here.
         row "$(in_flight "$shape")" "$(cells "$key")" "$(cells "$key-wait")" "$(ratio "$key" "$key-wait")" \
-            "$(rate "$key-waitaof")" "$synced" "$(rate "$key-floor")" "$(ratio "$key" "$key-floor")"
+            "$(rate "$key-waitaof")" "$synced" "$(beside "$key" "$key-floor")" "$(beside "$key" "$key-release")"
     done
     echo
-    header "\`GET\`, in flight" RaftKV latency CPU Valkey latency CPU ratio 'with leases' ratio floor ratio
+    header "\`GET\`, in flight" RaftKV latency CPU Valkey latency CPU ratio 'with leases' ratio floor ratio "$(release_column)" ratio
     for shape in '1 1' '50 1' '50 16'; do
         key=get-${shape/ /x}
         row "$(in_flight "$shape")" "$(cells "$key")" "$(cells "$key-valkey")" "$(ratio "$key" "$key-valkey")" \
-            "$(rate "$key-leases")" "$(ratio "$key-leases" "$key-valkey")" "$(rate "$key-floor")" "$(ratio "$key" "$key-floor")"
+            "$(rate "$key-leases")" "$(ratio "$key-leases" "$key-valkey")" "$(beside "$key" "$key-floor")" "$(beside "$key" "$key-release")"
     done
     echo
     header '50 in flight, one round' RaftKV latency CPU "Valkey + \`WAIT\`" latency CPU ratio
@@ -70,8 +81,8 @@ measure_commands() {
         row "\`${op^^}\`" "$(cells "$op")" "$(cells "$op-wait")" "$(ratio "$op" "$op-wait")"
     done
     echo
-    header "\`SET\`, 50 in flight" RaftKV latency CPU 'to the warm rate'
-    row 'the first 10 s' "$(cells cold)" "$(ratio cold set-50x1)"
+    header "\`SET\`, 50 in flight" RaftKV latency CPU 'to the warm rate' "$(release_column)" ratio
+    row "the first $((warm / 2)) s" "$(cells cold)" "$(ratio cold set-50x1)" "$(beside cold cold-release)"
 }
 in_flight() { [ "${1#* }" = 1 ] && echo "${1% *}" || echo "${1/ / × } pipelined"; }
 
@@ -80,26 +91,26 @@ measure_jobs() {
     [ -d "$node/node_modules/bullmq" ] || npm ci --prefix "$node" --ignore-scripts --silent >&2
     start_valkey valkey
     start_raftkv raftkv 3 '--shards 16'
-    local own=$((port[raftkv] + 1000)) other=${port[valkey]}
+    start_release release 3 '--shards 16'
+    local own=$((port[raftkv] + 1000)) old=$((port[release] + 1000)) other=${port[valkey]}
     # Node is warm after its first rounds with Valkey.
-    order=("$other" "$other" "$own")
-    for ((round = 0; round < warm / 2; round++)); do order+=("$own"); done
-    for ((round = 0; round < rounds; round++)); do order+=("$own" "$other"); done
+    order=("$other" "$other")
+    for ((round = 0; round < warm / 4; round++)); do order+=("$own" "$old"); done
+    for ((round = 0; round < rounds; round++)); do order+=("$own" "$old" "$other"); done
     node "$node/throughput.js" "${order[@]}" | tee "$work/jobs" >&2
     note jobs-cold "$(sed -n '3s/.* //p' "$work/jobs")"
-    tail -n $((2 * rounds)) "$work/jobs" | sed "s/^$own/jobs/; s/^$other/jobs-valkey/" >> "$work/results"
-    header 'jobs per second' RaftKV Valkey ratio 'first 10,000 jobs' 'to the warm rate'
-    row BullMQ "$(rate jobs)" "$(rate jobs-valkey)" "$(ratio jobs jobs-valkey)" "$(rate jobs-cold)" "$(ratio jobs-cold jobs)"
+    tail -n $((3 * rounds)) "$work/jobs" | sed "s/^$own/jobs/; s/^$old/jobs-release/; s/^$other/jobs-valkey/" >> "$work/results"
+    header 'jobs per second' RaftKV Valkey ratio "$(release_column)" ratio 'first 10,000 jobs' 'to the warm rate'
+    row BullMQ "$(rate jobs)" "$(beside jobs jobs-valkey)" "$(beside jobs jobs-release)" "$(rate jobs-cold)" "$(ratio jobs-cold jobs)"
 }
 
-leads_all() { [ "$(redis-cli -p "$1" rkv.status | grep -cx serving)" = 16 ]; }
 measure_shards() {
     local name op round targets
     start_raftkv one 3 '--shards 1'
     start_raftkv spread 3 '--shards 16'
     start_raftkv together 3 '--shards 16'
     redis-cli -e -p "${port[together]}" config set leaders together > /dev/null
-    await leads_all "${port[together]}"
+    await leads "${port[together]}" 16
     for name in one spread together; do
         mapfile -t targets < <(tagged $name)
         warm_up $((2 * warm)) "${targets[@]}"
@@ -137,8 +148,8 @@ measure_followers() {
         measure set-leader leader "$plain"
         measure set-forwarded leader $((plain + 1)) $((plain + 2))
     }
-    load op=fill "$first"
-    load op=fill "$plain"
+    unmeasured op=fill "$first"
+    unmeasured op=fill "$plain"
     before=$seconds seconds=$((warm / 5 + 1))
     follower_round
     seconds=$before
@@ -154,61 +165,27 @@ measure_followers() {
     row "\`SET\` at the plain ports of the followers" "$(cells set-forwarded)"
 }
 
-info() { redis-cli -p "$1" info everything | tr -d '\r' | sed -n "s/^$2://p"; } # port, field
-# Prints the largest resident memory of the servers of a system, in MB.
-resident() { # system, VmRSS or VmHWM
-    local pid
-    for pid in ${servers[$1]//,/ }; do awk -v field="$2:" '$1 == field { printf("%.0f\n", $2 * 1.024 / 1000) }' "/proc/$pid/status"; done |
-        sort -n | tail -n 1
-}
-measure_size() {
-    local data targets options=(size=1000 keys=1000000)
-    start_raftkv raftkv 3 '--shards 16'
-    mapfile -t targets < <(tagged raftkv)
-    size_row() {
-        data=$(($(info "${port[raftkv]}" used_memory) / 1000000))
-        row "$1" "$data" "$(resident raftkv VmRSS)" "$(quotient "$(resident raftkv VmRSS)" "$data")"
-    }
-    header '1,000,000 values of 1,000 bytes' 'data, MB' 'largest server, MB' ratio
-    load op=fill "${options[@]}" "${targets[@]}"
-    size_row 'after they were written'
-    warm_up "$warm" "${options[@]}" "${targets[@]}"
-    size_row "after $warm s of overwriting"
-}
-
 measure_network() {
-    local options=(size=1000 keys=1000000) plain half
+    local options=(size=1000 keys="$keys") plain half
     delay=1000 start_raftkv raftkv 3 '--shards 1'
     plain=$((port[raftkv] + 1000))
-    load op=fill "${options[@]}" "$plain"
+    unmeasured op=fill "${options[@]}" "$plain"
     measure network-highest raftkv "${options[@]}" connections=256 seconds=$((warm / 2)) "$plain"
     measure network-alone raftkv "${options[@]}" connections=1 "$plain"
     half=$(($(figure network-highest 1) / 2))
-    at_half() { measure "$1" raftkv "${options[@]}" connections=256 rate="$half" seconds="$warm" "$plain"; }
-    with_snapshots() { # key, servers
-        # BGSAVE is refused while a snapshot is in progress.
-        (while sleep 0.2; do for i in "${@:2}"; do redis-cli -p $((plain + i)) bgsave; done; done > "$work/$1") &
-        started+=($!)
-        at_half "$1"
-        kill "${started[-1]}"
-    }
-    at_half network-half
-    with_snapshots network-leader 0
-    with_snapshots network-all 0 1 2
+    measure network-half raftkv "${options[@]}" connections=256 rate="$half" seconds="$warm" "$plain"
     header "\`SET\`" 'per second' latency CPU
     row 'one at a time' "$(cells network-alone)"
     row '256 in flight' "$(cells network-highest)"
     row 'half of that rate' "$(cells network-half)"
-    row "the same while the leader writes snapshots ($(grep -c started "$work/network-leader") in $warm s)" "$(cells network-leader)"
-    row "the same while all servers write snapshots ($(grep -c started "$work/network-all") in $warm s)" "$(cells network-all)"
 }
 
 measure_disk() {
-    local options=(size=1000 keys=600000) name op round
+    local options=(size=1000 keys=$((keys * 3 / 5))) name op round
     RAFTKV_JAVA_OPTS=-Xmx256m start_raftkv raftkv 1 '--shards 1' --engine rocksdb
     start_kvrocks kvrocks
     for name in raftkv kvrocks; do
-        load op=fill "${options[@]}" "${port[$name]}"
+        unmeasured op=fill "${options[@]}" "${port[$name]}"
         for op in set get; do warm_up $((warm / 2)) op="$op" "${options[@]}" "${port[$name]}"; done
     done
     for ((round = 0; round < rounds; round++)); do
@@ -220,5 +197,5 @@ measure_disk() {
     for op in set get; do
         row "\`${op^^}\`" "$(cells "disk-$op-raftkv")" "$(cells "disk-$op-kvrocks")" "$(ratio "disk-$op-raftkv" "disk-$op-kvrocks")"
     done
-    row 'memory of the process, MB' "$(resident raftkv VmRSS) | |" "$(resident kvrocks VmRSS) | |" ''
+    row 'memory of the process, MB' "$(resident raftkv) | |" "$(resident kvrocks) | |" ''
 }

@@ -16,14 +16,19 @@ class ReadmeFiguresTest {
             | | RaftKV | Valkey 9.1 | ratio |
             |---|--:|--:|--:|
             | `SET`, synced and replicated (Valkey: `appendfsync always`, `WAIT 1`) | %s |
+            | `SET` in pipelines of 16 | %s |
             | `GET` (RaftKV: linearizable; Valkey: from the master alone) | %s |
+            | `GET` in pipelines of 16 | %s |
             | `GET` with leases | %s |
             | jobs of BullMQ (Valkey does not wait for its replicas) | %s |
+            | seconds to fill a new cluster with 1 GB | %s |
+            | seconds until a killed server with 1 GB is whole again | %s |
+            | MB of memory for a server with 1 GB | %s |
 
-            - A new cluster is slower: in its first 10 s, `SET` has %s of this rate.
-            - With 1 GB of data, the process of a server is %s times as large as the data.
-            - With a round trip of 2 ms between the servers, and at half of the highest rate, the p99.9 of `SET` is %s ms. While the leader
-              writes snapshots, it is %s ms.
+            - In the first 10 s of a new cluster, `SET` has %s of its warm rate.
+            - With 1 GB and at half of the highest rate, `SET` has a median of %s ms and a p99.9 of %s ms. The longest wait is %s ms.
+              It is %s ms while all servers write snapshots, and %s ms during a split.
+            - With shards on disk, `SET` has %s times the rate of Kvrocks, and `GET` %s times.
             """;
 
     /** One row of a table, with the names of its columns. */
@@ -40,6 +45,11 @@ class ReadmeFiguresTest {
             return String.join(" | ", get(own), get(other), cells.get(ratio));
         }
 
+        /** Returns the first of p50, p99 and p99.9. */
+        String median() {
+            return get("latency").replaceFirst(" / .*", "");
+        }
+
         /** Returns the last of p50, p99 and p99.9. */
         String tail() {
             return get("latency").replaceFirst(".* / ", "");
@@ -54,31 +64,43 @@ class ReadmeFiguresTest {
     @Test
     void theFiguresAreThoseOfTheBenchmarks() throws IOException {
         String page = Files.readString(Project.ROOT.resolve("docs/benchmarks.md"));
+        String pipelined = "50 × 16 pipelined";
+        String large = "[\\d,]+ values of 1,000 bytes";
+        String disk = page.substring(page.indexOf("### Shards on disk"));
         Row get = row(page, "`GET`, in flight", "50");
+        Row steady = row(page, "`SET`, steady", "half of it.*");
         String figures = FIGURES.formatted(
                 row(page, "`SET`, in flight", "50").compare("RaftKV", "Valkey + `WAIT`"),
+                row(page, "`SET`, in flight", pipelined).compare("RaftKV", "Valkey + `WAIT`"),
                 get.compare("RaftKV", "Valkey"),
+                row(page, "`GET`, in flight", pipelined).compare("RaftKV", "Valkey"),
                 get.compare("with leases", "Valkey"),
                 row(page, "jobs per second", "BullMQ").compare("RaftKV", "Valkey"),
-                row(page, "`SET`, 50 in flight", "the first 10 s").get("to the warm rate"),
-                row(page, "1,000,000 values of 1,000 bytes", "after .* of overwriting")
-                        .get("ratio"),
-                row(page, "`SET`", "half of that rate").tail(),
-                row(page, "`SET`", "the same while the leader writes snapshots.*")
-                        .tail());
+                row(page, large, "filling .*").compare("RaftKV", "Valkey"),
+                row(page, large, "a killed server .*").compare("RaftKV", "Valkey"),
+                row(page, large, "largest process.*").compare("RaftKV", "Valkey"),
+                row(page, "`SET`, 50 in flight", "the first .*").get("to the warm rate"),
+                steady.median(),
+                steady.tail(),
+                steady.get("longest wait"),
+                row(page, "`SET`, with snapshots", "all servers .*").get("longest wait"),
+                row(page, "`SET`, with a split", "half of the keys .*").get("longest wait"),
+                row(disk, "50 in flight", "`SET`").get("ratio"),
+                row(disk, "50 in flight", "`GET`").get("ratio"));
         GeneratedPage.checkPart("README.md", "ReadmeFiguresTest", figures);
     }
 
     /**
      * Returns the only row with this name.
      *
-     * @param table the first cell of its head
+     * @param table a pattern for the first cell of its head
      * @param name a pattern for the first cell of the row
      */
     private static Row row(String page, String table, String name) {
         List<Row> rows = Stream.of(page.split("\n\n"))
-                .filter(block -> block.startsWith("| " + table + " |"))
+                .filter(block -> block.startsWith("| "))
                 .map(block -> block.lines().map(ReadmeFiguresTest::cells).toList())
+                .filter(lines -> lines.get(0).get(0).matches(table))
                 .flatMap(lines -> lines.stream().map(cells -> new Row(lines.get(0), cells)))
                 .filter(row -> row.cells().get(0).matches(name))
                 .toList();
