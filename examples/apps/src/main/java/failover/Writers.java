@@ -53,7 +53,7 @@ public final class Writers {
         repeat("lettuce", () -> lettuce.incr("lettuce"));
 
         RedisURI impatient = RedisURI.create(uri.replace("#", "?timeout=3s#"));
-RedisCommands<String, String> listening = MasterReplica.connect(RedisClient.create(), StringCodec.UTF8, impatient).sync();
+        RedisCommands<String, String> listening = MasterReplica.connect(RedisClient.create(), StringCodec.UTF8, impatient).sync();
         repeat("lettuce-listening", () -> listening.incr("lettuce-listening"));
 
         Config config = new Config();

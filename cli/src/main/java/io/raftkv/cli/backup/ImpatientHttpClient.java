@@ -20,7 +20,7 @@ import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 
 /**
- * Fails a request that makes no progress. The JDK's HTTP client has a time limit only for reads. A write can block for ever. With TLS,
+ * Fails a request that makes no progress. The JDK's HTTP client has a time limit only for reads. A write can block without end. With TLS,
  * closing the socket can block too. So the request and its abort run on threads that the caller can leave behind.
  *
  * <p>Threads: any.

@@ -46,9 +46,9 @@ public final class CommandStatistics {
 
     private static final int MAX_CODE_LENGTH = 32;
 
-    /** By the name of the command. Both ports use the same ones. */
     private volatile Runnable onReset = () -> {};
 
+    /** By the name of the command. Both ports use the same ones. */
     private final Map<String, CommandMeter> meters = new HashMap<>();
 
     private final Map<EventLoop, LoopStatistics> loops = new ConcurrentHashMap<>();

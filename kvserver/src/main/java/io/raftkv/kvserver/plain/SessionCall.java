@@ -52,8 +52,8 @@ final class SessionCall extends LeaderCall {
             }
             result.accept(value);
             if (mayBeDone()) {
-                link.invalidateCache(); // The result may be that of an earlier attempt, whose reads no leader
-                // tracks now.
+                // The result may be that of an earlier attempt, whose reads no leader tracks now.
+                link.invalidateCache();
             }
         } else if (mayBeDone()) {
             result.accept(MAYBE_DONE);

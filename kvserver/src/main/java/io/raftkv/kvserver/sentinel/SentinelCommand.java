@@ -117,7 +117,7 @@ public final class SentinelCommand implements CommandHandler {
 
     /**
      * @param isDoubted whether to mark the master as down. redis-py uses MASTERS, and then asks the next Sentinel. node-redis uses MASTER, and
-     *     would ask this one for ever
+     *     would keep asking this one
      */
     private RespValue master(Sentinel.View view, String name, boolean isDoubted) {
         Roster.Server master = view.master();

@@ -144,7 +144,8 @@ public interface RespConnection {
     }
 
     /**
-     * Sends bytes outside of the protocol, within {@link Reply#inOrder}. The caller must not change them.
+     * Sends bytes outside of the protocol, within {@link Reply#inOrder}. The caller must not change them. The default fails, because
+     * implementations for earlier releases lack this method.
      *
      * @return completes on the loop when the socket has accepted them, or the connection is closed
      */

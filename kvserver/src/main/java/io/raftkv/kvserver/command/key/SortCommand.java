@@ -159,10 +159,8 @@ public final class SortCommand {
         } else if (sorts && by != null) {
             elements = byText(view, by, elements);
         } else if (sorts || type == Type.SET && (destination != null || ordersSets)) {
-            elements.sort(
-                    descends
-                            ? BY_BYTES.reversed()
-                            : BY_BYTES); // A set has no order that a list or a script could keep.
+            // A set has no order that a list or a script could keep.
+            elements.sort(descends ? BY_BYTES.reversed() : BY_BYTES);
         } else if (descends && type != Type.SET) {
             Collections.reverse(elements);
         }
