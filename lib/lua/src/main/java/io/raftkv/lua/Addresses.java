@@ -13,7 +13,7 @@ final class Addresses {
     /** Addresses begin where those of a C program could be. */
     private long next = 0x7f0000000000L;
 
-    private IdentityHashMap<Object, Long> known = new IdentityHashMap<>();
+    private IdentityHashMap<Object, Long> known = new IdentityHashMap<>(0); // Most runs need none.
 
     String of(Object value) {
         Long address = known.get(value);

@@ -25,6 +25,7 @@ public final class LuaCall extends Counted {
     private static final int RESERVE = 200;
 
     private static final int CALL_BYTES = 80;
+    private static final int SHORT_LIST = 10;
 
     final LuaRun run;
     final @Nullable LuaCall caller;
@@ -79,9 +80,18 @@ public final class LuaCall extends Counted {
         call.pc = 0;
         call.inUse = null;
         call.heldBytes = 0;
-        call.held = null;
+        call.releaseHeld();
         run.top = call;
         return call;
+    }
+
+    /** A short list is used again, because most host functions create a value. */
+    private void releaseHeld() {
+        if (held != null && held.size() > SHORT_LIST) {
+            held = null;
+        } else if (held != null) {
+            held.clear();
+        }
     }
 
     /** Lets a value count as reachable until this call returns. */
@@ -106,7 +116,7 @@ public final class LuaCall extends Counted {
         census.add(r);
         census.add(varargs);
         census.add(inUse);
-        if (held != null) {
+        if (held != null && !held.isEmpty()) {
             census.addArray((long) held.size() * Census.REFERENCE_BYTES);
             held.forEach(census::add);
         }

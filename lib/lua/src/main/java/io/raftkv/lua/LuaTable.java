@@ -260,7 +260,8 @@ public final class LuaTable extends Counted {
 
     /** Sizes both parts for the present keys and one more, as {@code rehash} of Lua 5.1 does. */
     private void rehash(Object extra) {
-        int[] counts = new int[MAX_ARRAY_BITS + 1];
+        // More than half of the array part must be in use. So larger keys need no count.
+        int[] counts = new int[Math.min(MAX_ARRAY_BITS, bits(array.length + used + 1)) + 1];
         int integers = count(extra, counts);
         int total = 1;
         for (int i = 0; i < array.length; i++) {
@@ -296,7 +297,10 @@ public final class LuaTable extends Counted {
     /** Adds a key to the counts if it could be in the array part. Entry i counts the keys from 2^(i-1) + 1 to 2^i. */
     private static int count(@Nullable Object key, int[] counts) {
         if (key instanceof Double d && d == Math.rint(d) && d >= 1 && d <= 1 << MAX_ARRAY_BITS) {
-            counts[bits((int) (double) d)]++;
+            int bits = bits((int) (double) d);
+            if (bits < counts.length) {
+                counts[bits]++;
+            }
             return 1;
         }
         return 0;
