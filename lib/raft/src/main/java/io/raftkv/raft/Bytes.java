@@ -3,6 +3,7 @@ package io.raftkv.raft;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -117,6 +118,12 @@ public final class Bytes implements Comparable<Bytes> {
     /** Copies all bytes to {@code target[targetOffset, targetOffset + length)}. */
     public void copyTo(byte[] target, int targetOffset) {
         System.arraycopy(array, offset, target, targetOffset, length);
+    }
+
+    /** Copies the bytes {@code [from, to)} to {@code target}, beginning at {@code targetOffset}. */
+    public void copyTo(int from, int to, byte[] target, int targetOffset) {
+        Objects.checkFromToIndex(from, to, length);
+        System.arraycopy(array, offset + from, target, targetOffset, to - from);
     }
 
     /** Adds all bytes to {@code crc}. */

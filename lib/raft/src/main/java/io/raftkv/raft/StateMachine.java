@@ -3,6 +3,7 @@ package io.raftkv.raft;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +70,14 @@ public interface StateMachine {
     default @Nullable DurableState durableState() {
         return null;
     }
+
+    /**
+     * Announces some commands that {@link #apply} receives next, in their order. A state machine can use this to load their data together.
+     * It must change nothing: not every command is announced, and one may be announced twice. An exception is logged, and has no other effect. Threads: that of {@link #apply}.
+     *
+     * @param commands valid only during the call
+     */
+    default void lookAhead(List<Bytes> commands) {}
 
     /**
      * Returns whether {@link #apply} can apply this command. Depends on the command only, because it runs on the event

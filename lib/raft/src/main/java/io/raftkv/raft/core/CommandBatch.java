@@ -2,8 +2,7 @@ package io.raftkv.raft.core;
 
 import io.raftkv.raft.Bytes;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -44,7 +43,7 @@ public final class CommandBatch {
     /** Returns the commands of a batch by position; null in place of removed ones. */
     public static List<@Nullable Bytes> commands(Bytes payload) {
         List<@Nullable Bytes> commands =
-                new ArrayList<>(Collections.nCopies(payload.asByteBuffer().getInt(), null));
+                Arrays.asList(new @Nullable Bytes[payload.asByteBuffer().getInt()]);
         forEach(payload, commands::set);
         return commands;
     }

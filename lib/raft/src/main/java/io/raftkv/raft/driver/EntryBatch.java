@@ -1,6 +1,7 @@
 package io.raftkv.raft.driver;
 
 import io.raftkv.raft.ApplyElsewhere;
+import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.GroupFailure;
@@ -20,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * entries, then the thread of the state machine applies them, then the event loop reads the outcome.
  */
 final class EntryBatch {
+    /** The commands that a state machine sees in advance. The data of many more would not stay in the processor's cache. */
+    private static final int COMMANDS_AHEAD = 32;
+
     private record Part(Entry entry, List<Completion> completions) {}
 
     private final long before;
@@ -81,17 +85,31 @@ final class EntryBatch {
     private void apply(Part part, StateMachine machine) throws UserCode.Threw {
         Entry entry = part.entry();
         EntryInfo info = new EntryInfo(entry.index(), entry.timeMs(), entry.clusterTimeMs());
-        CommandBatch.forEach(entry.payload(), (position, command) -> {
-            if (position < commands) {
-                return;
+        List<@Nullable Bytes> all = CommandBatch.commands(entry.payload());
+        for (int announced = commands; commands < all.size(); ) {
+            if (commands == announced) {
+                announced = Math.min(all.size(), announced + COMMANDS_AHEAD);
+                List<Bytes> next = withoutRemoved(all.subList(commands, announced));
+                UserCode.run(() -> machine.lookAhead(next));
             }
-            commands = position;
-            Object result = UserCode.get(() -> machine.apply(info, command));
+            int position = commands;
+            Bytes command = all.get(position);
+            Object result = command == null ? null : UserCode.apply(machine, info, command);
             commands++;
-            if (position < part.completions().size()) {
+            if (command != null && position < part.completions().size()) {
                 UserCode.succeed(part.completions().get(position), result);
             }
-        });
+        }
+    }
+
+    private static List<Bytes> withoutRemoved(List<@Nullable Bytes> commands) {
+        List<Bytes> present = new ArrayList<>(commands.size());
+        for (Bytes command : commands) {
+            if (command != null) {
+                present.add(command);
+            }
+        }
+        return present;
     }
 
     /** Returns the index of the last entry that was applied. */

@@ -6,6 +6,7 @@ import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.ResultCodec;
 import io.raftkv.raft.StateMachine;
 import io.raftkv.raft.UnsupportedFormat;
+import io.raftkv.raft.replica.UserCode;
 import io.raftkv.raft.session.SessionMachine;
 import io.raftkv.raft.session.SessionReply;
 import java.io.ByteArrayInputStream;
@@ -14,6 +15,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PushbackInputStream;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +39,7 @@ final class FormatGuard implements StateMachine {
 
     private final long groupId;
     private final StateMachine machine;
+    private final UserCode.Frequent hints;
     private final @Nullable DurableState durable;
 
     private Features features = Features.NONE;
@@ -51,6 +54,7 @@ final class FormatGuard implements StateMachine {
     FormatGuard(long groupId, StateMachine machine) {
         this.groupId = groupId;
         this.machine = machine;
+        this.hints = new UserCode.Frequent(machine);
         DurableState state = machine.durableState();
         this.durable = state == null ? null : new StateWithFeatures(state);
     }
@@ -88,6 +92,17 @@ final class FormatGuard implements StateMachine {
             isProven = true;
         }
         return result;
+    }
+
+    @Override
+    public void lookAhead(List<Bytes> commands) {
+        // The state machine knows neither the command for a feature, nor the format of the commands behind it.
+        int end = 0;
+        while (end < commands.size() && Features.nameIn(commands.get(end)) == null) {
+            end++;
+        }
+        List<Bytes> known = commands.subList(0, end);
+        hints.run(() -> machine.lookAhead(known));
     }
 
     private void skipped(long index) {

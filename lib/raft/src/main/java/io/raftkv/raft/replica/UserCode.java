@@ -1,7 +1,10 @@
 package io.raftkv.raft.replica;
 
+import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
+import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.RaftException;
+import io.raftkv.raft.StateMachine;
 import java.util.Collection;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -15,7 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Calls the code of the embedding program. Such code can throw any {@link Throwable}, because Kotlin, Scala and Lombok do not
- * check exceptions. {@link #get} is the only place that catches them.
+ * check exceptions. This class is the only place that catches them.
  *
  * <p>An exception from a completion or a listener is logged and has no other effect, unless the process cannot continue.
  *
@@ -71,9 +74,25 @@ public final class UserCode {
         } catch (Throwable thrown) {
             throw new Threw(thrown);
         } finally {
-            if (wasInterrupted) {
-                Thread.currentThread().interrupt();
-            }
+            restore(wasInterrupted);
+        }
+    }
+
+    private static void restore(boolean wasInterrupted) {
+        if (wasInterrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Like {@link #get}, without an object for each command. */
+    public static @Nullable Object apply(StateMachine machine, EntryInfo entry, Bytes command) throws Threw {
+        boolean wasInterrupted = Thread.interrupted();
+        try {
+            return machine.apply(entry, command);
+        } catch (Throwable thrown) {
+            throw new Threw(thrown);
+        } finally {
+            restore(wasInterrupted);
         }
     }
 
@@ -90,15 +109,25 @@ public final class UserCode {
         try {
             run(call);
         } catch (Threw e) {
-            LOG.error(
-                    "{} threw an exception; the server continues",
-                    listener.getClass().getName(),
-                    e.unlessFatal());
+            log(listener, e.unlessFatal());
         }
     }
 
+    /** Like {@link #call}, without an object for each command. */
     public static void succeed(Completion completion, @Nullable Object result) {
-        call(completion, () -> completion.succeeded(result));
+        boolean wasInterrupted = Thread.interrupted();
+        try {
+            completion.succeeded(result);
+        } catch (Throwable thrown) {
+            log(completion, new Threw(thrown).unlessFatal());
+        } finally {
+            restore(wasInterrupted);
+        }
+    }
+
+    private static void log(Object callee, Throwable thrown) {
+        LOG.error(
+                "{} threw an exception; the server continues", callee.getClass().getName(), thrown);
     }
 
     /** Never throws, not even a fatal error: the caller has further requests to end. */
@@ -106,10 +135,7 @@ public final class UserCode {
         try {
             run(() -> completion.failed(failure));
         } catch (Threw e) {
-            LOG.error(
-                    "{} threw an exception; the server continues",
-                    completion.getClass().getName(),
-                    e.thrown());
+            log(completion, e.thrown());
         }
     }
 

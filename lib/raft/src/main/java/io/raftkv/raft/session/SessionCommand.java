@@ -66,7 +66,8 @@ public final class SessionCommand {
      */
     public static Bytes plainAround(byte[] array) {
         int start = ROOM_BYTES - HEADER_BYTES;
-        putHeader(ByteBuffer.wrap(array, start, HEADER_BYTES), PLAIN);
+        array[start] = VERSION;
+        array[start + 1] = PLAIN;
         return Bytes.wrap(array, start, array.length - start);
     }
 

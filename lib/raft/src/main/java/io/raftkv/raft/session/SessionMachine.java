@@ -11,7 +11,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PushbackInputStream;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
@@ -239,6 +241,22 @@ public final class SessionMachine implements StateMachine {
     @SuppressWarnings("InlineMeSuggester")
     public @Nullable Object apply(long index, long timeMs, Bytes command) {
         return apply(new EntryInfo(index, timeMs, 0), command);
+    }
+
+    @Override
+    public void lookAhead(List<Bytes> commands) {
+        if (!hasSessions) {
+            inner.lookAhead(commands);
+            return;
+        }
+        List<Bytes> payloads = new ArrayList<>(commands.size());
+        for (Bytes command : commands) {
+            int at = SessionCommand.payloadAt(command);
+            if (at >= 0) {
+                payloads.add(command.slice(at, command.length()));
+            }
+        }
+        inner.lookAhead(payloads);
     }
 
     private SessionReply register(long index, long timeMs, Bytes command) {

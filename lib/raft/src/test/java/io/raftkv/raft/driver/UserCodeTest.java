@@ -48,6 +48,7 @@ class UserCodeTest {
     private static final class Hooked implements SmallStateMachine, ResultCodec {
         final StringBuilder text = new StringBuilder();
         final Map<String, Runnable> hooks = new HashMap<>();
+        final StringBuilder announced = new StringBuilder();
 
         void throwsIn(String method, Throwable thrown) {
             hooks.put(method, () -> raise(thrown));
@@ -61,6 +62,11 @@ class UserCodeTest {
         @Override
         public Object apply(EntryInfo entry, Bytes command) {
             return Bytes.utf8(text.append(after("apply", command.toUtf8())).toString());
+        }
+
+        @Override
+        public void lookAhead(List<Bytes> commands) {
+            after("lookAhead", commands).forEach(command -> announced.append(command.toUtf8()));
         }
 
         @Override
@@ -164,6 +170,28 @@ class UserCodeTest {
         leader.propose(Bytes.utf8("a"), then(() -> raise(thrown)));
         assertThat(nodes.propose(leader, "b").value).isEqualTo(Bytes.utf8("-ab"));
         assertAllHave("-ab");
+    }
+
+    @Test
+    void eachCommandIsAnnouncedBeforeItIsApplied() {
+        Hooked machine = machine(follower);
+        List<Integer> ahead = new ArrayList<>();
+        machine.hooks.put("apply", () -> ahead.add(machine.announced.length() - machine.text.length()));
+        String text = "abcde".repeat(20);
+        text.chars().forEach(letter -> leader.propose(Bytes.utf8(Character.toString(letter)), new Outcome()));
+
+        assertAllHave("-" + text);
+        assertThat(machine.announced).hasToString("-" + text);
+        assertThat(ahead).allMatch(commands -> commands >= 1).contains(32);
+    }
+
+    @ParameterizedTest
+    @MethodSource("throwables")
+    void aLookAheadThatThrowsHasNoEffect(Throwable thrown) {
+        machine(follower).throwsIn("lookAhead", thrown);
+        nodes.append(servers, GROUP, "a");
+
+        assertAllHave("-a");
     }
 
     @ParameterizedTest
