@@ -3,11 +3,11 @@ package io.raftkv.resp;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
-import io.netty.buffer.UnpooledByteBufAllocator;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +20,7 @@ final class RespEncoder {
     // Size at which a buffer is passed on. Small enough for the thread-local caches of the pooled allocator.
     private static final int FULL_BYTES = 32 * 1024;
     private static final int FIRST_BYTES = 1024;
+    private static final int FIRST_HEAP_BYTES = 64;
     // From this size on, a separate buffer is cheaper than a copy.
     private static final int LARGE_BULK_BYTES = 16 * 1024;
 
@@ -34,7 +35,7 @@ final class RespEncoder {
     private static final byte[] NIL_3 = ascii("_\r\n");
     private static final byte[] CRLF = ascii("\r\n");
 
-    private final ByteBufAllocator allocator;
+    private final Supplier<ByteBuf> buffers;
     private final Consumer<ByteBuf> sink;
     private final byte[] digits = new byte[24];
     private @Nullable ByteBuf buffer;
@@ -43,7 +44,11 @@ final class RespEncoder {
     private boolean isExact;
 
     RespEncoder(ByteBufAllocator allocator, Consumer<ByteBuf> sink) {
-        this.allocator = allocator;
+        this(() -> allocator.ioBuffer(FIRST_BYTES), sink);
+    }
+
+    private RespEncoder(Supplier<ByteBuf> buffers, Consumer<ByteBuf> sink) {
+        this.buffers = buffers;
         this.sink = sink;
     }
 
@@ -53,7 +58,7 @@ final class RespEncoder {
      */
     static byte[] toBytes(RespValue value) {
         List<ByteBuf> parts = new ArrayList<>(1);
-        RespEncoder encoder = new RespEncoder(UnpooledByteBufAllocator.DEFAULT, parts::add);
+        RespEncoder encoder = new RespEncoder(() -> Unpooled.buffer(FIRST_HEAP_BYTES), parts::add);
         encoder.protocol(3);
         encoder.isExact = true;
         encoder.value(value);
@@ -303,7 +308,7 @@ final class RespEncoder {
             out = null;
         }
         if (out == null) {
-            out = allocator.ioBuffer(FIRST_BYTES);
+            out = buffers.get();
             buffer = out;
         }
         return out;
