@@ -259,6 +259,11 @@ public final class KvServer implements AutoCloseable {
         return failure.copy();
     }
 
+    /** Returns the replicas of this server, for tests. */
+    ShardTable table() {
+        return table;
+    }
+
     private void fail(Throwable why) {
         if (why instanceof IOException) {
             LOG.error("KV server {} must stop: {}", address(), why.getMessage());

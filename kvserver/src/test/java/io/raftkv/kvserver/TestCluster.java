@@ -142,6 +142,10 @@ final class TestCluster implements AutoCloseable {
         return -1;
     }
 
+    KvServer server(int server) {
+        return servers.get(server);
+    }
+
     void stop(int server) {
         KvServer running = servers.set(server, null);
         if (running != null) {

@@ -42,8 +42,22 @@ public record Allowance(MemoryState memory, int steps, int kib, int addedKib) {
         return (int) Math.min(number, Integer.MAX_VALUE);
     }
 
-    static Allowance read(int memory, LoggedCommand.Reader in) {
-        return new Allowance(STATES.get(memory), in.varint(), in.varint(), in.varint());
+    /** Reads the next allowance. Returns this one if it is equal, as it is for most writes of an entry. */
+    Allowance next(int state, LoggedCommand.Reader in) {
+        MemoryState newMemory = STATES.get(state);
+        int newSteps = in.varint();
+        int newKib = in.varint();
+        int newAddedKib = in.varint();
+        return newMemory == memory && newSteps == steps && newKib == kib && newAddedKib == addedKib
+                ? this
+                : new Allowance(newMemory, newSteps, newKib, newAddedKib);
+    }
+
+    /** Skips the fields behind the state of the memory. */
+    static void skip(LoggedCommand.Reader in) {
+        in.varint();
+        in.varint();
+        in.varint();
     }
 
     long bytes() {

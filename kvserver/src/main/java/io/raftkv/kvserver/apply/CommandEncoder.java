@@ -158,7 +158,7 @@ public final class CommandEncoder {
             args.add(key.key().bytes());
             args.add(Decimal.bytesOf(key.version()));
         }
-        return together(LoggedCommand.TRANSACTION, level, inOneDatabase, args, commands, limits);
+        return together(LoggedCommand.TRANSACTION, level, inOneDatabase, args.toArray(byte[][]::new), commands, limits);
     }
 
     /**
@@ -171,21 +171,18 @@ public final class CommandEncoder {
     public static Bytes pipelineOnce(
             int level, boolean inOneDatabase, List<Queued> commands, Limits limits, long session, long sequence)
             throws CommandException {
-        List<byte[]> args = new ArrayList<>();
-        args.add(NAME);
-        byte[] encoded = together(LoggedCommand.PIPELINE, level, inOneDatabase, args, commands, limits);
+        byte[] encoded = together(LoggedCommand.PIPELINE, level, inOneDatabase, NO_ARGS, commands, limits);
         return SessionCommand.commandAround(encoded, session, sequence, sequence);
     }
 
     private static byte[] together(
-            int number, int level, boolean inOneDatabase, List<byte[]> args, List<Queued> commands, Limits limits)
+            int number, int level, boolean inOneDatabase, byte[][] args, List<Queued> commands, Limits limits)
             throws CommandException {
         for (Queued queued : commands) {
             limits.checkCommand(queued.args());
-            args.add(LoggedCommand.encode(level, queued.command().number(), queued.database(), queued.args(), 0));
         }
-        byte[] encoded = LoggedCommand.encode(
-                level, number, inOneDatabase ? 1 : 0, args.toArray(byte[][]::new), SessionCommand.ROOM_BYTES);
+        byte[] encoded =
+                LoggedCommand.encode(level, number, inOneDatabase ? 1 : 0, args, commands, SessionCommand.ROOM_BYTES);
         limits.checkEncoded(encoded.length, level);
         return encoded;
     }

@@ -150,6 +150,11 @@ public final class CommandLog {
 
     private long stepsBeforeEntry;
 
+    /** That of the last write. The next one of its entry can mostly use it too. */
+    private @Nullable Execution lastExecution;
+
+    private Allowance lastAllowance = Allowance.DEFAULT;
+
     // Each Execution continues with these fields.
     final ChangedKeys changes = new ChangedKeys();
     final EntryGrowth growth = new EntryGrowth();
@@ -281,7 +286,11 @@ public final class CommandLog {
     }
 
     private RespValue apply(EntryInfo entry, Bytes bytes, Allowance allowance, Engine engine) {
-        LoggedCommand.Reader in = new LoggedCommand.Reader(bytes);
+        return apply(entry, new LoggedCommand.Reader(bytes), allowance, engine);
+    }
+
+    private RespValue apply(EntryInfo entry, LoggedCommand.Reader in, Allowance allowance, Engine engine) {
+        int length = in.left();
         int level = in.u8();
         highestLevel = Math.max(highestLevel, level);
         int number = in.varint();
@@ -289,17 +298,15 @@ public final class CommandLog {
         if (level > FeatureLevel.own()) {
             throw unknown(level, number);
         } else if (number == LoggedCommand.ALLOWANCE && Feature.WHOLE_WRITES.isIn(level)) {
-            Allowance own = Allowance.read(database, in);
-            return apply(entry, in.rest(), own, engine);
+            lastAllowance = lastAllowance.next(database, in);
+            return apply(entry, in, lastAllowance, engine);
         }
         Observer active = observer != null && observer.isNeeded() ? observer : null;
         engine.listen(active == null ? null : changes);
-        Execution execution = Feature.WHOLE_WRITES.isIn(level)
-                ? new Execution(this, entry, level, allowance, engine, active)
-                : new EarlyExecution(this, entry, level, engine, active);
+        Execution execution = executionFor(entry, level, allowance, engine, active);
         growth.allow(execution.maxGrowth());
         if (number < LoggedCommand.FIRST_INTERNAL || number > LoggedCommand.LAST_INTERNAL) {
-            return execution.command(number, database, in.args(), bytes.length());
+            return execution.command(number, database, in.args(), length);
         }
         return switch (number) {
             case LoggedCommand.TIME -> {
@@ -333,12 +340,24 @@ public final class CommandLog {
                 yield RespValue.ok();
             }
             case LoggedCommand.SCRIPTS -> ScriptCommands.store(scripts, in.args(), level);
-            case LoggedCommand.TRANSACTION -> execution.transaction(database == 1, in.args(), bytes.length());
-            case LoggedCommand.PIPELINE -> execution.pipeline(database == 1, in.args());
+            case LoggedCommand.TRANSACTION -> execution.transaction(database == 1, in.args(), length);
+            case LoggedCommand.PIPELINE -> execution.pipeline(database == 1, in);
             case LoggedCommand.PARTS -> parts(entry, in.args(), allowance, engine);
             case LoggedCommand.SLOTS -> slots(entry, in.args(), engine, active);
             default -> throw unknown(level, number);
         };
+    }
+
+    private Execution executionFor(
+            EntryInfo entry, int level, Allowance allowance, Engine engine, @Nullable Observer active) {
+        Execution next = lastExecution;
+        if (next == null || !next.isFor(entry, level, allowance, engine, active)) {
+            next = Feature.WHOLE_WRITES.isIn(level)
+                    ? new Execution(this, entry, level, allowance, engine, active)
+                    : new EarlyExecution(this, entry, level, engine, active);
+            lastExecution = next;
+        }
+        return next;
     }
 
     /** Returns the number of removed keys. If there were fields too, it returns both numbers. */
@@ -483,6 +502,7 @@ public final class CommandLog {
 
     /** Begins with an empty state. */
     public void clear() {
+        lastExecution = null; // It refers to the engine.
         scripts = new Scripts();
         checksum = new ReplicaChecksum();
         lastMicros = 0;
@@ -506,6 +526,7 @@ public final class CommandLog {
         long added = next == SECOND_VERSION ? in.readLong() : 0;
         Scripts stored = Scripts.read(next == SECOND_VERSION ? in.readInt() : next, in);
         return () -> {
+            lastExecution = null;
             checksum = sum;
             scripts = stored;
             lastMicros = micros;

@@ -40,7 +40,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes the commands of one write in the log: a single one, those of a transaction or a pipeline, and those that scripts call. Each
+ * Executes writes of one entry of the log: single commands, those of a transaction or a pipeline, and those that scripts call. Each
  * write runs to its end or changes nothing. {@link EarlyExecution} takes the entries before {@link Feature#WHOLE_WRITES}.
  *
  * <p>Threads: the loop of the shard.
@@ -54,8 +54,6 @@ sealed class Execution permits EarlyExecution {
 
     /** A reply exists as objects, and encoded. */
     private static final int REPLY_COPIES = 2;
-
-    private static final int[] NO_KEYS = {};
 
     final CommandLog log;
     final Engine engine;
@@ -90,6 +88,12 @@ sealed class Execution permits EarlyExecution {
         this.observer = observer;
     }
 
+    /** Returns whether this object can execute a further write. */
+    @SuppressWarnings("ReferenceEquality") // An equal object only costs a new execution.
+    final boolean isFor(EntryInfo ofWrite, int itsLevel, Allowance allowed, Engine data, @Nullable Observer active) {
+        return entry == ofWrite && level == itsLevel && allowance == allowed && engine == data && observer == active;
+    }
+
     private Queued call(int number, int database, byte[][] args) {
         Command command = DataCommands.find(number);
         if (command == null) {
@@ -99,7 +103,10 @@ sealed class Execution permits EarlyExecution {
     }
 
     final Queued decode(byte[] encoded) {
-        LoggedCommand.Reader in = new LoggedCommand.Reader(Bytes.wrap(encoded));
+        return decode(new LoggedCommand.Reader(Bytes.wrap(encoded)));
+    }
+
+    private Queued decode(LoggedCommand.Reader in) {
         in.u8();
         return call(in.varint(), in.varint(), in.args());
     }
@@ -131,15 +138,20 @@ sealed class Execution permits EarlyExecution {
 
     /** @param length the bytes of the command in the log */
     RespValue command(int number, int database, byte[][] args, int length) {
+        isInOneDatabase = false;
         Queued call = call(number, database, args);
-        RespValue refusal = gate(slotOf(call));
+        RespValue refusal = gate(call);
         return refusal != null ? refusal : unmistakable(Objects.requireNonNull(alone(call, length, true)));
     }
 
     /** Returns the hash slot of a command of a cluster client, or -1. */
     private static int slotOf(Queued call) {
-        int[] keys = call.database() == 0 ? call.command().spec().keys(call.args()) : NO_KEYS;
-        return keys.length == 0 ? -1 : KeySlot.of(call.args()[keys[0]]);
+        int key = call.database() == 0 ? call.command().firstKey(call.args()) : -1;
+        return key < 0 ? -1 : KeySlot.of(call.args()[key]);
+    }
+
+    private @Nullable RespValue gate(Queued call) {
+        return log.ownership().hasGate(level) ? gate(slotOf(call)) : null;
     }
 
     /** Returns the refusal of a hash slot that the shard does not serve, or null. */
@@ -311,21 +323,25 @@ sealed class Execution permits EarlyExecution {
     }
 
     /** Only the first command of a pipeline may take long. The pipeline ends before any other, and before a slot of another shard, and the client's server sends it again. */
-    RespValue pipeline(boolean inOneDatabase, byte[][] args) {
+    RespValue pipeline(boolean inOneDatabase, LoggedCommand.Reader in) {
         isInOneDatabase = inOneDatabase;
-        List<RespValue> replies = new ArrayList<>(args.length - 1);
+        int count = in.length();
+        List<RespValue> replies = new ArrayList<>(count);
         long before = log.steps;
         long replyBytes = 0;
-        for (int at = 1; at < args.length; at++) {
-            Queued call = decode(args[at]);
-            RespValue refusal = gate(slotOf(call));
+        while (replies.size() < count) {
+            boolean isFirst = replies.isEmpty();
+            LoggedCommand.Reader part = in.nested();
+            int length = part.left();
+            Queued call = decode(part);
+            RespValue refusal = gate(call);
             if (refusal != null) {
-                return at == 1 ? refusal : RespValue.array(replies);
+                return isFirst ? refusal : RespValue.array(replies);
             }
-            boolean isFull = at > 1
+            boolean isFull = !isFirst
                     && (log.steps - before >= Engine.MAX_STEPS
                             || replyBytes + knownReplyBytes(call) > PIPELINE_REPLY_BYTES);
-            RespValue reply = isFull ? null : alone(call, args[at].length, at == 1);
+            RespValue reply = isFull ? null : alone(call, length, isFirst);
             if (reply == null) {
                 break;
             }

@@ -1,8 +1,9 @@
 package io.raftkv.kvserver.apply;
 
+import io.raftkv.kvserver.command.Queued;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.session.SessionCommand;
-import java.nio.ByteBuffer;
+import java.util.List;
 
 /**
  * The bytes of a command in the log, after the header of a {@link SessionCommand}:
@@ -44,20 +45,38 @@ final class LoggedCommand {
 
     /** Encodes a command with free bytes before it, see {@link SessionCommand#plainAround}. */
     static byte[] encode(int level, int number, int database, byte[][] args, int roomBytes) {
-        int count = args.length - 1;
-        long size = roomBytes + 1L + sizeOf(number) + sizeOf(database) + sizeOf(count);
+        Writer out = new Writer(new byte[Math.toIntExact(roomBytes + sizeOf(number, database, args))], roomBytes);
+        out.command(level, number, database, args.length - 1, args);
+        return out.bytes;
+    }
+
+    /** Like {@link #encode(int, int, int, byte[][], int)}, with a further argument for each of the nested commands. */
+    static byte[] encode(int level, int number, int database, byte[][] args, List<Queued> nested, int roomBytes) {
+        int count = args.length - 1 + nested.size();
+        long size = roomBytes + sizeOf(number, database, args) - sizeOf(args.length - 1) + sizeOf(count);
+        for (Queued queued : nested) {
+            int length = sizeOf(queued);
+            size += (long) sizeOf(length) + length;
+        }
+        Writer out = new Writer(new byte[Math.toIntExact(size)], roomBytes);
+        out.command(level, number, database, count, args);
+        for (Queued queued : nested) {
+            out.varint(sizeOf(queued));
+            out.command(level, queued.command().number(), queued.database(), queued.args().length - 1, queued.args());
+        }
+        return out.bytes;
+    }
+
+    private static int sizeOf(Queued command) {
+        return Math.toIntExact(sizeOf(command.command().number(), command.database(), command.args()));
+    }
+
+    private static long sizeOf(int number, int database, byte[][] args) {
+        long size = 1L + sizeOf(number) + sizeOf(database) + sizeOf(args.length - 1);
         for (int i = 1; i < args.length; i++) {
             size += sizeOf(args[i].length) + args[i].length;
         }
-        Writer out = new Writer(new byte[Math.toIntExact(size)], roomBytes);
-        out.u8(level);
-        out.varint(number);
-        out.varint(database);
-        out.varint(count);
-        for (int i = 1; i < args.length; i++) {
-            out.field(args[i]);
-        }
-        return out.bytes;
+        return size;
     }
 
     /** Returns a copy of {@code command} with a level and some varints at an index. */
@@ -71,8 +90,8 @@ final class LoggedCommand {
         for (int varint : varints) {
             out.varint(varint);
         }
-        ByteBuffer parts = command.asByteBuffer();
-        parts.get(out.bytes, 0, at).get(out.bytes, out.at, parts.remaining());
+        command.copyTo(0, at, out.bytes, 0);
+        command.copyTo(at, command.length(), out.bytes, out.at);
         return Bytes.wrap(out.bytes);
     }
 
@@ -100,6 +119,17 @@ final class LoggedCommand {
                 rest >>>= 7;
             }
             u8(rest);
+        }
+
+        /** Writes a command with the first of its {@code count} arguments. */
+        void command(int level, int number, int database, int count, byte[][] args) {
+            u8(level);
+            varint(number);
+            varint(database);
+            varint(count);
+            for (int i = 1; i < args.length; i++) {
+                field(args[i]);
+            }
         }
 
         void field(byte[] field) {
@@ -160,14 +190,41 @@ final class LoggedCommand {
             byte[][] args = new byte[length() + 1][];
             args[0] = name;
             for (int i = 1; i < args.length; i++) {
-                int end = length() + at;
-                args[i] = bytes.slice(at, end).toArray(); // A slice would keep the whole entry in memory.
-                at = end;
+                args[i] = field(NO_NAME);
             }
             if (at != bytes.length()) {
                 throw new IllegalStateException((bytes.length() - at) + " bytes follow a command in the log");
             }
             return args;
+        }
+
+        /** Reads an argument. It is a copy, because a slice would keep the whole entry in memory.
+         *
+         * @param spare receives the argument if it has the same length
+         */
+        byte[] field(byte[] spare) {
+            int length = length();
+            byte[] field = length == spare.length ? spare : new byte[length];
+            bytes.copyTo(at, at + field.length, field, 0);
+            at += field.length;
+            return field;
+        }
+
+        /** Reads an argument that is a command itself. */
+        Reader nested() {
+            int length = length();
+            at += length;
+            return new Reader(bytes.slice(at - length, at));
+        }
+
+        void skipField() {
+            int length = length();
+            at += length;
+        }
+
+        /** Returns the number of bytes that were not read yet. */
+        int left() {
+            return bytes.length() - at;
         }
 
         /**
@@ -181,8 +238,7 @@ final class LoggedCommand {
                 return 0;
             }
             for (int i = 0; i < index; i++) {
-                int skipped = length();
-                at += skipped;
+                skipField();
             }
             int length = length();
             int hash = length;
@@ -194,7 +250,8 @@ final class LoggedCommand {
             return hash ^ hash >>> 16;
         }
 
-        private int length() {
+        /** Reads the length of an argument, or the number of arguments. */
+        int length() {
             int length = varint();
             if (length < 0 || length > bytes.length() - at) {
                 throw new IllegalStateException(

@@ -45,8 +45,8 @@ public final class Observers implements CommandLog.Observer {
 
     @Override
     public boolean isNeeded() {
-        for (CommandLog.Observer receiver : receivers) {
-            if (receiver.isNeeded()) {
+        for (int i = 0; i < receivers.size(); i++) { // For each write, so without an iterator.
+            if (receivers.get(i).isNeeded()) {
                 return true;
             }
         }

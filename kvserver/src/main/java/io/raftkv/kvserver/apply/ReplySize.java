@@ -21,8 +21,9 @@ final class ReplySize {
             return BYTES_PER_VALUE + 2L * verbatim.text().length();
         }
         long sum = BYTES_PER_VALUE;
-        for (RespValue item : itemsOf(reply)) {
-            sum += of(item);
+        List<RespValue> items = itemsOf(reply);
+        for (int i = 0; i < items.size(); i++) {
+            sum += of(items.get(i));
         }
         return sum;
     }

@@ -61,7 +61,7 @@ public final class StoredCommands {
             int number = in.varint();
             int database = in.varint();
             if (number == LoggedCommand.ALLOWANCE) {
-                Allowance.read(database, in);
+                Allowance.skip(in);
                 return read(in);
             }
             return new Decoded(number, in.rest());

@@ -26,6 +26,11 @@ public final class Args {
 
     private final boolean isInScript;
 
+    /** The argument that was last used as a key, and its index. Its position takes two hashes. */
+    private @Nullable Key key;
+
+    private int keyIndex;
+
     /**
      * @param args owned by this object from now on
      * @param level the feature level of the log entry; a change in the effect of a command needs a new level
@@ -68,8 +73,8 @@ public final class Args {
     }
 
     /** Returns the arguments of a read whose reply may take so much memory. */
-    public Args withMaxBytes(long bytes) {
-        return new Args(args, level, seed, calls, bytes);
+    public static Args ofRead(byte[][] args, int level, long maxBytes) {
+        return new Args(args, level, ThreadLocalRandom.current().nextLong(), null, maxBytes);
     }
 
     /** Returns the memory that the command may take, or {@code early} before {@link Feature#WHOLE_WRITES}. */
@@ -116,7 +121,20 @@ public final class Args {
     }
 
     public Key key(int index) {
-        return Key.of(args[index]);
+        Key known = key;
+        if (known == null || index != keyIndex) {
+            known = Key.of(args[index]);
+            key = known;
+            keyIndex = index;
+        }
+        return known;
+    }
+
+    /** Notes the key that the caller has made of an argument. */
+    public Args withKey(int index, Key known) {
+        key = known;
+        keyIndex = index;
+        return this;
     }
 
     /** Returns an option in upper case. An argument that is too long to be an option is cut. */
@@ -134,7 +152,18 @@ public final class Args {
     }
 
     public static boolean is(byte[] arg, String option) {
-        return arg.length == option.length() && option(arg).equals(option);
+        if (arg.length != option.length()) {
+            return false;
+        }
+        for (int i = 0; i < arg.length; i++) {
+            int letter = arg[i];
+            if (letter < 0) {
+                return option(arg).equals(option);
+            } else if ((letter >= 'a' && letter <= 'z' ? letter - 'a' + 'A' : letter) != option.charAt(i)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** @throws CommandException if the argument is not an integer of 64 bits */

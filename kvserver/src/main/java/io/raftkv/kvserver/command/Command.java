@@ -128,6 +128,7 @@ public final class Command {
     private final KeyEvents.Reporter events;
     private final boolean isScript;
     private final boolean isCountedRead;
+    private final boolean needsMemory;
 
     private Command(
             CommandSpec spec,
@@ -151,6 +152,7 @@ public final class Command {
         this.isCountedRead =
                 read != null && spec.flags().contains("readonly") && (spec.firstKey() > 0 || spec.finder() != null);
         this.isScript = spec.group().equals("scripting");
+        this.needsMemory = spec.flags().contains("denyoom");
     }
 
     /**
@@ -176,6 +178,9 @@ public final class Command {
     public static Command readValues(int number, String name, Read read) {
         Command command = read(number, name, read);
         return command.replyBytes((view, args) -> {
+            if (command.hasOneKey(args.all())) {
+                return view.bytes(args.key(command.spec.firstKey()));
+            }
             long bytes = 0;
             for (int key : command.spec.keys(args.all())) {
                 bytes += view.bytes(args.key(key));
@@ -334,7 +339,7 @@ public final class Command {
 
     /** Returns whether the command is refused above {@code maxmemory}. */
     public boolean needsMemory() {
-        return spec.flags().contains("denyoom");
+        return needsMemory;
     }
 
     /** Returns whether the reply of a write contains a value, whose size is not known before. */
@@ -361,8 +366,8 @@ public final class Command {
     public Key[] anyKeys(byte[][] args, Limits limits) throws CommandException {
         if (isKeyless()) {
             return new Key[0];
-        } else if (spec.lastKey() == spec.firstKey() && spec.finder() == null && spec.firstKey() < args.length) {
-            return new Key[] {limits.key(args[spec.firstKey()])}; // Most commands.
+        } else if (hasOneKey(args)) {
+            return new Key[] {limits.key(args[spec.firstKey()])};
         }
         int[] indices = spec.keys(args);
         if (indices.length == 0 && isScript) {
@@ -375,6 +380,23 @@ public final class Command {
             keys[i] = limits.key(args[indices[i]]);
         }
         return keys;
+    }
+
+    /** Most commands have one key at a fixed place. */
+    private boolean hasOneKey(byte[][] args) {
+        return spec.finder() == null
+                && spec.lastKey() == spec.firstKey()
+                && spec.firstKey() > 0
+                && spec.firstKey() < args.length;
+    }
+
+    /** Returns the index of the first key among the arguments, or -1. */
+    public int firstKey(byte[][] args) {
+        if (hasOneKey(args)) {
+            return spec.firstKey();
+        }
+        int[] keys = spec.keys(args);
+        return keys.length == 0 ? -1 : keys[0];
     }
 
     /** Returns the error of a command whose number of keys is wrong. Only the command itself can explain this number. */

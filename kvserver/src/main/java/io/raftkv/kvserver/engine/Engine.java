@@ -92,6 +92,11 @@ public interface Engine {
     /** Returns the number of steps of the last command, equal on all replicas. */
     long lastSteps();
 
+    /** Returns how often commands have searched a key from the root of its tree, each on its own. For tests. */
+    default long searches() {
+        return 0;
+    }
+
     /**
      * Returns the present state for one read.
      *

@@ -72,6 +72,11 @@ final class HeapPages extends Pages {
     }
 
     @Override
+    boolean areInMemory() {
+        return true;
+    }
+
+    @Override
     long generationOf(long place) {
         return generationOf((int) INT.get(slabs.array(place), Slabs.offset(place) - Slabs.HEAD_BYTES));
     }
@@ -151,6 +156,11 @@ final class HeapPages extends Pages {
 
     private long returnableBytes() {
         return freeBytes() - leftBytes;
+    }
+
+    @Override
+    void dropSpares() {
+        slabs.dropSpares();
     }
 
     @Override

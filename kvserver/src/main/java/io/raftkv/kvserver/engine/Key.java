@@ -1,6 +1,5 @@
 package io.raftkv.kvserver.engine;
 
-import io.raftkv.protocol.KeySlot;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +22,7 @@ public final class Key implements Comparable<Key> {
 
     /** Takes ownership of {@code bytes}. */
     public static Key of(byte[] bytes) {
-        return new Key(Position.of(KeySlot.of(bytes), bytes), bytes);
+        return new Key(Position.of(bytes), bytes);
     }
 
     /** A key of UTF-8 text. */

@@ -12,9 +12,11 @@ class KeyspaceView implements View {
     final Pages pages;
     final Steps steps = new Steps();
     final KeyBuffer row = new KeyBuffer();
+    final PageSearch search = new PageSearch();
     Database database = new Database(0);
 
     private final TreeReader keys;
+    private final KeyFinder finder;
     private final LongStrings longStrings;
     private long timeMs;
     /** The time of the last entry. */
@@ -44,6 +46,7 @@ class KeyspaceView implements View {
     KeyspaceView(Pages pages) {
         this.pages = pages;
         keys = new TreeReader(pages);
+        finder = new KeyFinder(pages, keys);
         longStrings = new LongStrings(pages);
     }
 
@@ -63,11 +66,23 @@ class KeyspaceView implements View {
 
     /** Finds a key, whether or not it has expired. */
     boolean find(Key key) {
-        if (!keys.find(database.keys, key)) {
+        if (!finder.find(database.keys, key)) {
             return false;
         }
         enter(keys);
         return true;
+    }
+
+    @Override
+    public final void lookAhead(long[] positions, int count) {
+        if (count > 1 && pages.areInMemory()) {
+            finder.lookAhead(database.keys, positions, count);
+        }
+    }
+
+    /** See {@link Engine#searches}. */
+    long searches() {
+        return finder.searches();
     }
 
     private void enter(TreeReader reader) {
@@ -339,6 +354,11 @@ class KeyspaceView implements View {
     private long rank(long position) {
         row.set(position);
         return keys.rank(database.keys, row.bytes(), row.length());
+    }
+
+    @Override
+    public void beginLookups() {
+        counted = null;
     }
 
     @Override

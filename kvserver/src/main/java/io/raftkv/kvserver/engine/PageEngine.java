@@ -209,6 +209,11 @@ public final class PageEngine implements Engine {
         return tx.steps.taken();
     }
 
+    @Override
+    public long searches() {
+        return tx.searches() + view.searches();
+    }
+
     private Database database(int number) {
         if (current.number != number) {
             current = databases.computeIfAbsent(number, Database::new);
@@ -287,8 +292,10 @@ public final class PageEngine implements Engine {
         end();
         pages.settle();
         int steps = free(maxSteps);
+        pages.dropSpares();
         if (steps > 0 && compaction.isUseful()) {
             compaction.run(databases, steps);
+            pages.dropSpares();
         }
         pages.settle();
         return !deleted.isEmpty() || !pages.isTidy() || compaction.isUseful();

@@ -14,8 +14,10 @@ final class PageSearch {
     /** The distance from the estimate in which most keys are. */
     private static final int MAX_DISTANCE = 8;
 
+    private static final byte[] NO_KEY = {};
+
     /** Contains the key without its head, from {@link #restAt} on. */
-    private byte[] rest = {};
+    private byte[] rest = NO_KEY;
 
     private int restAt;
     /** The length of the key with its head. */
@@ -47,6 +49,34 @@ final class PageSearch {
         high = Position.END ^ Long.MIN_VALUE;
     }
 
+    /** Begins at the root of a tree of keys, for a key that is not above any key of a position. */
+    void begin(long position) {
+        length = Page.KEY_HEAD_BYTES;
+        head = position ^ Long.MIN_VALUE;
+        low = Long.MIN_VALUE;
+        high = Position.END ^ Long.MIN_VALUE;
+    }
+
+    /** Stores what this search knows about the next page, as number {@code i} of several searches. */
+    void saveBounds(long[] bounds, int i) {
+        bounds[2 * i] = low;
+        bounds[2 * i + 1] = high;
+    }
+
+    /** Continues the search for a position, after {@link #saveBounds}. */
+    void resume(long position, long[] bounds, int i) {
+        begin(position);
+        low = bounds[2 * i];
+        high = bounds[2 * i + 1];
+    }
+
+    /** Returns where the heads begin that a search of this page will probably compare. */
+    int likelyHeadsAt(byte[] a, int page) {
+        int count = Page.count(a, page);
+        int first = count > MIN_ESTIMATED ? Math.max(0, Math.min(count, estimate(count)) - MAX_DISTANCE / 2) : 0;
+        return Page.fixed(a, page) + first * Page.fixedBytes(Page.format(a, page));
+    }
+
     /** Returns the index of the child that may contain the key. */
     int findChild(byte[] a, int page) {
         int i = find(a, page, 1);
@@ -67,6 +97,14 @@ final class PageSearch {
     }
 
     private int find(byte[] a, int page, int first) {
+        int from = findHead(a, page, first);
+        boolean hasHead = from < Page.count(a, page)
+                && Page.headAt(a, Page.fixed(a, page), Page.fixedBytes(Page.format(a, page)), from) == head;
+        return hasHead ? findRest(a, page, from) : -1 - from;
+    }
+
+    /** Returns the index of the first row from {@code first} on whose head is not below that of the key. */
+    int findHead(byte[] a, int page, int first) {
         int count = Page.count(a, page);
         int heads = Page.fixed(a, page);
         int width = Page.fixedBytes(Page.format(a, page));
@@ -91,7 +129,7 @@ final class PageSearch {
             from += Page.headAt(a, heads, width, from + half - 1) < head ? half : 0;
             left -= half;
         }
-        return from == count || Page.headAt(a, heads, width, from) != head ? -1 - from : findRest(a, page, from);
+        return from;
     }
 
     /** Searches the rows from {@code from} on that have the same head. */

@@ -281,4 +281,12 @@ abstract class Pages {
 
     /** Returns the bytes of the heap that are reserved for later pages. Threads: any. */
     abstract long freeBytes();
+
+    /** Returns whether {@link #array} never reads a disk. */
+    boolean areInMemory() {
+        return false;
+    }
+
+    /** Returns the memory that was kept for the next pages. */
+    void dropSpares() {}
 }

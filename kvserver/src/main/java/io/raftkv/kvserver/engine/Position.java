@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.engine;
 
+import io.raftkv.protocol.KeySlot;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -20,6 +21,11 @@ public final class Position {
     private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
     private Position() {}
+
+    /** The position of a key. */
+    public static long of(byte[] key) {
+        return of(KeySlot.of(key), key);
+    }
 
     /** The position of a key of this hash slot. */
     public static long of(int hashSlot, byte[] key) {

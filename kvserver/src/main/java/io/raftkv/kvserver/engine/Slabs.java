@@ -7,7 +7,6 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
-import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -24,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * has to look at again. Slabs hold no references and stay where they are: of a write the collector notices nothing.
  *
  * <p>A place is the number of a slab and the offset of a slot in it. A value that is larger than the largest slot is a slab by
- * itself. A slab without values is left to the collector, so that its memory is there for values of another size.
+ * itself. A slab without values is left to the collector, so that its memory is there for values of another size. A few stay until
+ * {@link #dropSpares}, because each script copies some pages and frees as many.
  *
  * <p>Threads: one adds and frees; another one may read values that are not freed meanwhile.
  */
@@ -42,6 +42,8 @@ final class Slabs {
     private static final int NEW_SLAB_PART = 8;
 
     private static final int MIN_SLAB_BYTES = 4 << 10;
+
+    private static final int MAX_SPARE_BYTES = 256 << 10;
     /** Before each value: its length, or what the caller of {@link #reserve} writes there; in a free slot the next free one. */
     static final int HEAD_BYTES = Integer.BYTES;
 
@@ -59,6 +61,9 @@ final class Slabs {
     private final SizeClass[] classes = new SizeClass[SLOT_BYTES.length];
     private final ArrayDeque<Integer> freeNumbers = new ArrayDeque<>();
     private int count;
+    /** The bytes of the slabs without values. */
+    private int spareBytes;
+
     /** Whether an array was added since {@link #takeGrowth}. */
     private boolean hasGrown;
     /** By number of the slab; null for a value that is a slab by itself, and for an unused number. */
@@ -236,6 +241,13 @@ final class Slabs {
         return had;
     }
 
+    /** Leaves all slabs without values to the collector. */
+    void dropSpares() {
+        for (int i = 0; spareBytes > 0; i++) {
+            classes[i].dropSpares();
+        }
+    }
+
     /** Chooses the emptiest slabs, as many as the others have room for. They get no further values until {@link #keepSparse}. */
     void chooseSparse() {
         Arrays.stream(classes).forEach(SizeClass::chooseSparse);
@@ -315,6 +327,9 @@ final class Slabs {
         /** Those that a compaction empties. */
         private final LinkedHashSet<Slab> sparse = new LinkedHashSet<>();
 
+        /** Those without values. */
+        private final ArrayDeque<Slab> spares = new ArrayDeque<>(0);
+
         private long bytes;
 
         SizeClass(int slotBytes) {
@@ -348,11 +363,13 @@ final class Slabs {
         }
 
         private Slab nextWithRoom() {
-            Iterator<Slab> others = withRoom.iterator();
-            if (others.hasNext()) {
-                Slab slab = others.next();
-                others.remove();
+            if (!withRoom.isEmpty()) {
+                Slab slab = withRoom.iterator().next();
+                withRoom.remove(slab);
                 return slab;
+            } else if (!spares.isEmpty()) {
+                spareBytes -= spares.getLast().bytes.length;
+                return spares.removeLast();
             }
             long size = Math.max(MIN_SLAB_BYTES, Math.min(MAX_SLAB_BYTES, bytes / NEW_SLAB_PART));
             byte[] array = new byte[(int) Math.max(slotBytes, size / slotBytes * slotBytes)];
@@ -401,12 +418,28 @@ final class Slabs {
                 if (slab == current) {
                     current = null;
                 }
-                bytes -= slab.bytes.length;
-                account(0, -slab.bytes.length);
-                forget(slab.number);
+                if (slab.isSparse || spareBytes + slab.bytes.length > MAX_SPARE_BYTES) {
+                    drop(slab);
+                } else {
+                    spareBytes += slab.bytes.length;
+                    spares.add(slab);
+                }
             } else if (wasFull && slab != current) {
                 withRoom.add(slab);
             }
+        }
+
+        void dropSpares() {
+            for (Slab slab = spares.poll(); slab != null; slab = spares.poll()) {
+                spareBytes -= slab.bytes.length;
+                drop(slab);
+            }
+        }
+
+        private void drop(Slab slab) {
+            bytes -= slab.bytes.length;
+            account(0, -slab.bytes.length);
+            forget(slab.number);
         }
     }
 

@@ -31,14 +31,14 @@ class StoredRows implements Rows {
 
     private final KeyspaceView view;
     private final TreeReader reader;
-    private final PageSearch search = new PageSearch();
+
     private int changes;
 
     StoredRows(KeyspaceView view, Key key, Type type) {
         this.view = view;
         this.key = key;
         this.type = type;
-        reader = new TreeReader(view.pages);
+        reader = new TreeReader(view.pages, view.search);
         load();
     }
 
@@ -84,8 +84,8 @@ class StoredRows implements Rows {
 
     /** Returns the index of a row in the single page, as {@link PageSearch#find}. */
     final int findPacked(byte[] row) {
-        search.begin(row, row.length);
-        return search.find(array, page);
+        view.search.begin(row, row.length);
+        return view.search.find(array, page);
     }
 
     private void at(TreeReader target, long rank) {
@@ -218,7 +218,7 @@ class StoredRows implements Rows {
     }
 
     private final class RowCursor implements Cursor {
-        private final TreeReader place = new TreeReader(view.pages);
+        private final TreeReader place = new TreeReader(view.pages, view.search);
         /** The rank of the next row. */
         private long next;
         /** The rank of the current row, or -1. */

@@ -9,13 +9,22 @@ import java.util.Arrays;
  * <p>Threads: one; a reader of a frozen state needs a reader of its own.
  */
 final class TreeReader {
+    private static final byte[] NO_ARRAY = {};
+
     private final Pages pages;
-    private final PageSearch search = new PageSearch();
-    private byte[] array = {};
+    private final PageSearch search;
+    private byte[] array = NO_ARRAY;
+    private long place;
     private int page;
     private int index;
 
     TreeReader(Pages pages) {
+        this(pages, new PageSearch());
+    }
+
+    /** @param search is used only within a call, so the readers of one thread can share it */
+    TreeReader(Pages pages, PageSearch search) {
+        this.search = search;
         this.pages = pages;
     }
 
@@ -116,7 +125,18 @@ final class TreeReader {
         return found >= 0;
     }
 
-    private void enter(long place) {
+    /** Returns the leaf in which the last search has ended. */
+    long place() {
+        return place;
+    }
+
+    /** Returns whether the key that was not found belongs between two rows of the leaf. */
+    boolean isBetweenRows() {
+        return index < -1 && -1 - index < Page.count(array, page);
+    }
+
+    private void enter(long newPlace) {
+        place = newPlace;
         array = pages.array(place);
         page = Pages.offset(place);
     }

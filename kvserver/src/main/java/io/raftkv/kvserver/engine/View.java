@@ -20,6 +20,9 @@ public interface View {
     /** A command that works through a string reads so many bytes at once. They do not count as its memory. */
     int PIECE_BYTES = 64 * 1024;
 
+    /** The most keys of one {@link #lookAhead}. */
+    int KEYS_AHEAD = 32;
+
     /** Returns the number of this database. */
     int database();
 
@@ -152,4 +155,13 @@ public interface View {
     default boolean isGuarded() {
         return false;
     }
+
+    /**
+     * Announces the keys of the next commands by their {@linkplain Key#position positions}, so that their memory is loaded together. It changes
+     * no result, and counts no steps.
+     */
+    default void lookAhead(long[] positions, int count) {}
+
+    /** Lets {@link #lookups} count the key of the last call again, because another command asks for it. */
+    default void beginLookups() {}
 }

@@ -103,7 +103,8 @@ public final class ClusterRoute implements Route {
             shards.writeInOrder(
                     new ShardWrite(ShardTask.BY_SLOT, slot, keys, RequestSize.of(args), needsMemory, encoder), reply);
         } else {
-            ShardRead read = new DataRead(command, new Args(args, level), statistics);
+            ShardRead read =
+                    new DataRead(command, new Args(args, level).withKey(command.firstKey(args), keys[0]), statistics);
             ShardTask task = ShardTask.read(keys, notifier.observed(client.tracked, keys, read));
             if (replica != null) {
                 replicas.read(

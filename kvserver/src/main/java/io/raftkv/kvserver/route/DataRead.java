@@ -11,6 +11,7 @@ import io.raftkv.resp.RespValue;
 record DataRead(Command command, Args args, CommandStatistics statistics) implements ShardRead {
     @Override
     public RespValue read(View view) {
+        view.beginLookups();
         long lookups = view.lookups();
         long hits = view.hits();
         RespValue reply = command.run(view, args);

@@ -13,7 +13,6 @@ import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.engine.Key;
-import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.plain.LeaderLink;
 import io.raftkv.kvserver.plain.ShardWork;
@@ -166,8 +165,8 @@ public final class LocalLeader implements LeaderLink.Leader {
     private ShardTask task(int shard, ShardWork.Read read, @Nullable PlainCache cache, Reply reply)
             throws CommandException {
         int database = read.commands().isEmpty() ? 0 : read.commands().get(0).database();
-        ShardRead batch =
-                new Batch(read, check(read.commands()), reply.connection().maxReplyBytes());
+        ShardRead batch = new PipelinedReads(
+                read, check(read.commands()), reply.connection().maxReplyBytes(), statistics);
         return ShardTask.readShard(
                         slotOf(read.commands()),
                         database,
@@ -323,69 +322,17 @@ public final class LocalLeader implements LeaderLink.Leader {
     }
 
     private static boolean needsMemory(List<Queued> commands) {
-        return commands.stream().anyMatch(queued -> queued.command().needsMemory());
+        for (Queued queued : commands) {
+            if (queued.command().needsMemory()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns 0, which is never a session, if the session belongs to an earlier group of the shard. */
     private long sessionOf(int shard, SessionToken token) {
         ShardGroup group = table.group(shard);
         return group == null || group.group().id() == token.group() ? token.session() : 0;
-    }
-
-    /** Reads several keys at once. Stops early if the reply would be large, and continues with the next request. */
-    private final class Batch implements ShardRead {
-        private final List<Queued> commands;
-        private final long mostBytes;
-        private final int level;
-
-        /** The limit of a reply whose size is not known before. */
-        private final long maxBytes;
-        /** The number of commands that fit into the reply. */
-        private int count;
-        /** The size of the first reply, if it does not fit; or 0. */
-        private long largeBytes;
-
-        Batch(ShardWork.Read work, int level, long maxBytes) throws CommandException {
-            this.maxBytes = maxBytes;
-            this.commands = work.commands();
-            this.mostBytes = work.mostBytes();
-            this.level = level;
-            this.count = commands.size();
-            int database = commands.isEmpty() ? 0 : commands.get(0).database();
-            if (!commands.stream().allMatch(queued -> !queued.command().isWrite() && queued.database() == database)) {
-                throw new CommandException("ERR not all commands read the same database");
-            }
-        }
-
-        @Override
-        public long replyBytes(View view) {
-            long bytes = 0;
-            int fitting = 0;
-            while (fitting < commands.size()) {
-                Queued next = commands.get(fitting);
-                long more = next.command().replyBytes(view, new Args(next.args(), level));
-                if (bytes + more > mostBytes) {
-                    largeBytes = fitting == 0 ? more : 0;
-                    break;
-                }
-                bytes += more;
-                fitting++;
-            }
-            count = fitting;
-            return bytes;
-        }
-
-        @Override
-        public RespValue read(View view) {
-            if (count == 0 && largeBytes > 0) {
-                return ShardWork.Read.large(largeBytes);
-            }
-            List<RespValue> replies = new ArrayList<>(count);
-            for (Queued queued : commands.subList(0, count)) {
-                Args args = new Args(queued.args(), level).withMaxBytes(maxBytes);
-                replies.add(new DataRead(queued.command(), args, statistics).read(view));
-            }
-            return RespValue.array(replies);
-        }
     }
 }

@@ -4,15 +4,12 @@ import io.raftkv.kvserver.resources.CacheBudget;
 import io.raftkv.kvserver.shard.request.Departures;
 import io.raftkv.kvserver.shard.request.Request;
 import io.raftkv.kvserver.shard.state.ShardStateMachine;
-import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.ReadMode;
 import io.raftkv.resp.RespValue;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Serves reads at a replica that does not lead. The replica asks the leader for its commit index, and reads when it has applied the log up to
@@ -27,6 +24,7 @@ final class ReadsAtFollower {
     private final RaftGroup group;
     private final ShardStateMachine state;
     private final ShardReads reads;
+    private final ReadBatches batches;
     private final Departures departures;
     private final CacheBudget cache;
     private final Consumer<Request> toLeader;
@@ -42,6 +40,7 @@ final class ReadsAtFollower {
         this.group = group;
         this.state = state;
         this.reads = reads;
+        this.batches = new ReadBatches(group, state, ReadMode.ANY, this::read, this::failed);
         this.departures = departures;
         this.cache = cache;
         this.toLeader = toLeader;
@@ -54,25 +53,19 @@ final class ReadsAtFollower {
     }
 
     void serve(Request request) {
-        group.read(ReadMode.ANY, () -> null, new Completion() {
-            @Override
-            public void succeeded(@Nullable Object nothing) {
-                read(request);
-            }
-
-            @Override
-            public void failed(RaftException failure) {
-                failedNanos = group.loop().nowNanos();
-                toLeader.accept(request);
-            }
-        });
+        batches.add(request);
     }
 
-    private void read(Request request) {
+    private void failed(Request request, RaftException failure) {
+        failedNanos = group.loop().nowNanos();
+        toLeader.accept(request);
+    }
+
+    private void read(Request request, long timeMs) {
         if (departures.takes(request)) {
             return;
         }
-        RespValue reply = reads.read(request, Objects.requireNonNull(request.task.read()), reads.view(request));
+        RespValue reply = reads.read(request, reads.view(request, timeMs));
         if (reply != null && state.engine().readAheadOfLog()) {
             // A key has expired only by the clock of this server, so the leader could still return it.
             toLeader.accept(request);

@@ -32,6 +32,7 @@ import io.raftkv.raft.session.SessionMachine;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.util.BitSet;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -387,6 +388,12 @@ public final class ShardGroup {
         } else {
             loop.runInOrder(task);
         }
+    }
+
+    /** See {@link ShardLoop#wakeAfterTask}. Threads: any. */
+    public boolean wakeAfterTask(Executor other) {
+        ShardLoop loop = state.executor();
+        return loop != null && loop.wakeAfterTask(other);
     }
 
     /** Proposes a command of the server itself. Threads: any; completes on the loop. */

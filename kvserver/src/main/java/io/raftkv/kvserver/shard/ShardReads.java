@@ -10,6 +10,7 @@ import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.kvserver.shard.upkeep.KeyEviction;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.resp.RespValue;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,14 +35,12 @@ final class ShardReads {
         this.longReads = new LongReads(group.loop());
     }
 
-    /** Returns the data at the time of a request. */
-    View view(Request request) {
+    /** Returns the data at a cluster time, unless the request repeats an earlier attempt. */
+    View view(Request request, long nowMs) {
         Engine engine = state.engine();
         engine.offer(eviction);
-        long repeatedMs = request.timeMs();
-        return engine.read(
-                request.task.database(),
-                repeatedMs == 0 ? group.clusterTimeMs() : Math.max(repeatedMs, engine.lastTimeMs()));
+        long timeMs = request.timeMs() == 0 ? nowMs : request.timeMs();
+        return engine.read(request.task.database(), Math.max(timeMs, engine.lastTimeMs()));
     }
 
     /**
@@ -49,7 +48,8 @@ final class ShardReads {
      * starts again when there is memory for its reply.
      */
     @Nullable
-    RespValue read(Request request, ShardRead read, View view) {
+    RespValue read(Request request, View view) {
+        ShardRead read = Objects.requireNonNull(request.task.read());
         Engine engine = state.engine();
         read.servedBy(state.log().ownership());
         long most = request.reply().connection().maxReplyBytes();

@@ -9,7 +9,6 @@ import io.raftkv.kvserver.shard.request.BlockingCall;
 import io.raftkv.kvserver.shard.request.Departures;
 import io.raftkv.kvserver.shard.request.HeldRequests;
 import io.raftkv.kvserver.shard.request.Request;
-import io.raftkv.kvserver.shard.request.ShardRead;
 import io.raftkv.kvserver.shard.state.ShardIds;
 import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.kvserver.shard.upkeep.KeyEviction;
@@ -63,6 +62,11 @@ public final class ShardService {
     private final BlockedRequests blocked;
     private final Departures departures;
     private final ShardReads reads;
+    private final ReadBatches readBatches;
+
+    /** The blocking commands that do not know yet whether they must wait. */
+    private final ReadBatches looks;
+
     private final ReadsAtFollower followerReads;
     private final WriteProposer writes;
     /** Reads that wait for an entry with the present time. */
@@ -99,6 +103,8 @@ public final class ShardService {
         this.departures = new Departures(group.loop(), state, memory);
         this.leader = new KnownLeader(group, directory);
         this.reads = new ShardReads(group, state, eviction);
+        this.readBatches = new ReadBatches(group, state, READ_MODE, this::read, this::unconfirmed);
+        this.looks = new ReadBatches(group, state, READ_MODE, this::look, this::unconfirmed);
         this.followerReads = new ReadsAtFollower(group, state, reads, departures, memory.cache(), this::redirectOrHold);
         this.writes = new WriteProposer(group, state, sessions, memory, eviction);
     }
@@ -138,34 +144,17 @@ public final class ShardService {
         } else if (call.end() == null && call.hasEffectInVain(blocked.view(call.database()))) {
             execute(request);
         } else {
-            lookFor(request, call);
+            looks.add(request);
         }
     }
 
     /** Executes a blocking command if it can reply now. Otherwise the command waits. */
-    private void lookFor(Request request, BlockingCall call) {
-        group.read(READ_MODE, () -> null, new Completion() {
-            @Override
-            public void succeeded(@Nullable Object nothing) {
-                look(request, call);
-            }
-
-            @Override
-            public void failed(RaftException failure) {
-                if (failure instanceof RaftException.OutcomeUnknown) {
-                    hold(request); // Nothing was executed.
-                } else {
-                    refused(request, failure);
-                }
-            }
-        });
-    }
-
-    private void look(Request request, BlockingCall call) {
+    private void look(Request request, long timeMs) {
         if (departures.takes(request)) {
             return;
         }
-        View view = reads.view(request);
+        BlockingCall call = request.call();
+        View view = reads.view(request, timeMs);
         if (call.isRepeated() && hasResult(request)) {
             execute(request);
         } else if (!call.isReady(view, false)) {
@@ -179,7 +168,7 @@ public final class ShardService {
         } else if (call.end() != null) {
             block(request, call); // Which replies at once.
         } else if (!request.isWrite()) {
-            read(request, call);
+            read(request, timeMs);
         } else if (blocked.hasEarlier(call)) {
             block(request, call);
         } else {
@@ -233,27 +222,26 @@ public final class ShardService {
 
     /** Submits the request to the Raft group. */
     private void execute(Request request) {
-        Completion completion = new Completion() {
-            @Override
-            public void succeeded(@Nullable Object result) {
-                completed(request, result);
-            }
-
-            @Override
-            public void failed(RaftException failure) {
-                refused(request, failure);
-            }
-        };
         Bytes write = request.task.write();
         if (write == null) {
-            group.read(READ_MODE, () -> null, completion);
+            readBatches.add(request);
             return;
         } else if (request.task.blocking() == null && departures.isBehind(request, directory.owners())) {
             refusal = "its log lacks a move of slots";
             hold(request);
             return;
         }
-        RespValue instead = writes.propose(request, write, completion);
+        RespValue instead = writes.propose(request, write, new Completion() {
+            @Override
+            public void succeeded(@Nullable Object result) {
+                applied(request, write, result);
+            }
+
+            @Override
+            public void failed(RaftException failure) {
+                refused(request, failure);
+            }
+        });
         if (instead == WriteProposer.LATER || instead == WriteProposer.AFTER_EVICTION) {
             refusal =
                     instead == WriteProposer.LATER ? "earlier commands take long" : "eviction frees too little memory";
@@ -263,18 +251,13 @@ public final class ShardService {
         }
     }
 
-    /** Replies to a write that was applied, or reads now that the state is linearizable. */
-    private void completed(Request request, @Nullable Object result) {
+    /** Replies to a write. */
+    private void applied(Request request, Bytes write, @Nullable Object result) {
         assert group.loop().inLoop();
-        Bytes write = request.task.write();
-        if (write != null && writes.applied(request, write)) {
+        if (writes.applied(request, write)) {
             retrySoon();
         }
-        ShardRead read = request.task.read();
-        if (read != null) {
-            read(request, read);
-            return;
-        } else if (result instanceof RespValue value) {
+        if (result instanceof RespValue value) {
             if (!isTurnedAway(request, value)) {
                 reply(request, value);
             }
@@ -320,12 +303,13 @@ public final class ShardService {
         request.replyWith(value);
     }
 
-    private void read(Request request, ShardRead read) {
+    /** Executes a read whose batch was confirmed. */
+    private void read(Request request, long timeMs) {
         if (departures.takes(request)) { // Only now, because the slot may have left while the read waited.
             return;
         }
-        View view = reads.view(request);
-        RespValue reply = reads.read(request, read, view);
+        View view = reads.view(request, timeMs);
+        RespValue reply = reads.read(request, view);
         if (reply != null && state.engine().readAheadOfLog()) {
             request.repeatAt(view.timeMs());
             waitForTime(request);
@@ -360,6 +344,14 @@ public final class ShardService {
         List<Request> taken = waitForTime;
         waitForTime = new ArrayList<>();
         return taken;
+    }
+
+    private void unconfirmed(Request request, RaftException failure) {
+        if (failure instanceof RaftException.OutcomeUnknown) {
+            hold(request); // Nothing was executed.
+        } else {
+            refused(request, failure);
+        }
     }
 
     /** Redirects, holds or fails a request that the Raft group did not execute. */

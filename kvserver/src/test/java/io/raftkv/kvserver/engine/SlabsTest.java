@@ -73,6 +73,26 @@ class SlabsTest {
     }
 
     @Test
+    void aPageThatIsCopiedAgainAndAgainNeedsNoFurtherSlab() {
+        long page = slabs.reserve(10_000);
+        slabs.free(slabs.reserve(10_000));
+        slabs.takeGrowth();
+
+        for (int i = 0; i < 100; i++) {
+            long copy = slabs.reserve(10_000);
+            slabs.free(page);
+            page = copy;
+        }
+        assertThat(slabs.takeGrowth()).isFalse();
+
+        slabs.free(page);
+        assertThat(slabs.freeBytes()).isEqualTo(slabs.bytes());
+        slabs.dropSpares();
+        assertThat(slabs.bytes()).isZero();
+        assertThat(slabs.freeBytes()).isZero();
+    }
+
+    @Test
     void memoryOfOneSizeServesAnother() {
         List<Long> places = new ArrayList<>();
         for (int i = 0; i < 100_000; i++) {

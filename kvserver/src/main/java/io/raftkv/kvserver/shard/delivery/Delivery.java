@@ -1,5 +1,7 @@
 package io.raftkv.kvserver.shard.delivery;
 
+import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.AbstractEventExecutor;
 import io.raftkv.kvserver.shard.ShardFinder;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.ShardService;
@@ -34,7 +36,7 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
 
     /** Null on the loop of the connection before the request has a shard. */
     private @Nullable ShardService shard;
-    /** The replica that has received the request last. Belongs to the loop of the connection. */
+    /** The replica that has received the request last. Only the loop of the connection sets it. */
     private @Nullable ShardGroup target;
 
     private boolean isTurnedAway;
@@ -187,10 +189,13 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
     @Override
     public void replyWith(RespValue result) {
         value = result;
-        if (reply.connection().eventLoop().inEventLoop()) {
+        EventLoop loop = reply.connection().eventLoop();
+        if (loop.inEventLoop()) {
             deliver(result);
+        } else if (loop instanceof AbstractEventExecutor lazy && target != null && target.wakeAfterTask(loop)) {
+            lazy.lazyExecute(this);
         } else {
-            reply.connection().eventLoop().execute(this);
+            loop.execute(this);
         }
     }
 

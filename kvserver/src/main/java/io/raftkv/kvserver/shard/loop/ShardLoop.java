@@ -1,7 +1,9 @@
 package io.raftkv.kvserver.shard.loop;
 
 import io.raftkv.raft.EventLoop;
+import java.util.LinkedHashSet;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -23,10 +25,15 @@ public final class ShardLoop implements EventLoop {
     /** Then other work of the home gets its turn. */
     private static final int TASKS_AT_ONCE = 1_024;
 
+    private static final Runnable NOTHING = () -> {};
+
     private final EventLoop home;
     private final Executor threads;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final Runnable runTasks = this::runTasks;
+
+    /** The loops that have got tasks from the present one, and were not woken for them. */
+    private final Set<Executor> sleepers = new LinkedHashSet<>();
 
     /** Whether {@link #runTasks} runs or will run. */
     private final AtomicBoolean isPlanned = new AtomicBoolean();
@@ -90,9 +97,11 @@ public final class ShardLoop implements EventLoop {
                     break;
                 }
                 task.run();
+                wakeSleepers();
             }
         } finally {
             isRunning = false;
+            wakeSleepers();
             if (leaving != null) {
                 leave(leaving);
             } else {
@@ -102,6 +111,33 @@ public final class ShardLoop implements EventLoop {
                 }
             }
         }
+    }
+
+    /**
+     * Wakes another loop when the present task has ended, however often it is called. So that loop sends the replies of a batch together.
+     *
+     * @return false if the caller is no task at home, and must wake the loop itself
+     */
+    public boolean wakeAfterTask(Executor other) {
+        boolean isInTask = home.inLoop() && isRunning;
+        if (isInTask) {
+            sleepers.add(other);
+        }
+        return isInTask;
+    }
+
+    private void wakeSleepers() {
+        if (sleepers.isEmpty()) {
+            return;
+        }
+        for (Executor other : sleepers) {
+            try {
+                other.execute(NOTHING);
+            } catch (RejectedExecutionException e) {
+                LOG.debug("a loop has ended before its replies were ready", e);
+            }
+        }
+        sleepers.clear();
     }
 
     /** Returns an executor for one long task, which runs next. Threads: a task of {@link #execute}, at home. */

@@ -80,12 +80,20 @@ public final class ShardLoopGroup implements RaftGroup {
 
     @Override
     public void propose(Bytes command, Completion completion) {
-        loop.runInLoop(() -> pass(new Proposal(command, completion, false)));
+        propose(command, completion, false);
     }
 
     @Override
     public void proposeUsingReserve(Bytes command, Completion completion) {
-        loop.runInLoop(() -> pass(new Proposal(command, completion, true)));
+        propose(command, completion, true);
+    }
+
+    private void propose(Bytes command, Completion completion, boolean mayUseReserve) {
+        if (loop.inLoop()) {
+            pass(new Proposal(command, completion, mayUseReserve));
+        } else {
+            loop.execute(() -> propose(command, completion, mayUseReserve));
+        }
     }
 
     /**

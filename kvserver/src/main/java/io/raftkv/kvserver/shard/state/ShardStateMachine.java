@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.shard.state;
 
 import io.raftkv.kvserver.apply.CommandLog;
+import io.raftkv.kvserver.apply.KeyPreview;
 import io.raftkv.kvserver.apply.LongWork;
 import io.raftkv.kvserver.apply.Observers;
 import io.raftkv.kvserver.apply.Ownership;
@@ -24,6 +25,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +43,7 @@ public final class ShardStateMachine implements StateMachine {
 
     private final CommandLog log;
     private final Observers observers;
+    private final KeyPreview preview = new KeyPreview();
 
     /** Null if all writes run on the event loop. */
     private final @Nullable LongWriteThread longWrites;
@@ -252,6 +255,13 @@ public final class ShardStateMachine implements StateMachine {
             if (isLarge) {
                 room.countCommand(0);
             }
+        }
+    }
+
+    @Override
+    public void lookAhead(List<Bytes> commands) {
+        if (stored == null) {
+            preview.announce(commands, engine);
         }
     }
 

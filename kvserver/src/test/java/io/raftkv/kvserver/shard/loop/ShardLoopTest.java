@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -78,6 +79,21 @@ class ShardLoopTest {
             loop.runInOrder(() -> seen.add("at once"));
             assertThat(seen).endsWith("at once");
         });
+    }
+
+    @Test
+    void wakesAnotherLoopOnceAfterEachTask() throws Exception {
+        Executor other = task -> seen.add("woken");
+        assertThat(loop.wakeAfterTask(other)).isFalse();
+
+        loop.execute(() -> seen.add("replies " + loop.wakeAfterTask(other) + " " + loop.wakeAfterTask(other)));
+        loop.execute(() -> {
+            loop.wakeAfterTask(other);
+            loop.away().execute(() -> seen.add("long " + loop.wakeAfterTask(other)));
+        });
+
+        await().untilAsserted(
+                        () -> assertThat(seen).containsExactly("replies true true", "woken", "woken", "long false"));
     }
 
     @Test

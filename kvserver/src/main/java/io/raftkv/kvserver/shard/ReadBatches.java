@@ -1,0 +1,115 @@
+package io.raftkv.kvserver.shard;
+
+import io.raftkv.kvserver.engine.View;
+import io.raftkv.kvserver.shard.request.Request;
+import io.raftkv.kvserver.shard.state.ShardIds;
+import io.raftkv.kvserver.shard.state.ShardStateMachine;
+import io.raftkv.raft.Completion;
+import io.raftkv.raft.RaftException;
+import io.raftkv.raft.RaftGroup;
+import io.raftkv.raft.ReadMode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.ObjLongConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets Raft confirm reads in batches. All reads that arrive in one iteration of the loop are one request to Raft. When it has succeeded, they
+ * run one after the other at the same cluster time, and their keys are searched together.
+ *
+ * <p>Threads: the loop of the shard.
+ */
+final class ReadBatches {
+    private static final Logger LOG = LoggerFactory.getLogger(ReadBatches.class);
+
+    private final RaftGroup group;
+    private final ShardStateMachine state;
+    private final ReadMode mode;
+    private final ObjLongConsumer<Request> onConfirmed;
+    private final BiConsumer<Request, RaftException> onFailed;
+    private final long[] positions = new long[View.KEYS_AHEAD];
+
+    /** The batch that Raft has not received yet. A later read must not use an earlier confirmation. */
+    private @Nullable Batch open;
+
+    /** @param onConfirmed receives a request and the cluster time, when the state has all writes that had ended at its arrival */
+    ReadBatches(
+            RaftGroup group,
+            ShardStateMachine state,
+            ReadMode mode,
+            ObjLongConsumer<Request> onConfirmed,
+            BiConsumer<Request, RaftException> onFailed) {
+        this.group = group;
+        this.state = state;
+        this.mode = mode;
+        this.onConfirmed = onConfirmed;
+        this.onFailed = onFailed;
+    }
+
+    void add(Request request) {
+        Batch batch = open;
+        if (batch == null) {
+            batch = new Batch();
+            group.loop().execute(batch);
+            open = batch;
+        }
+        batch.requests.add(request);
+    }
+
+    private final class Batch implements Runnable, Completion {
+        private final List<Request> requests = new ArrayList<>();
+
+        @Override
+        public void run() {
+            open = null;
+            group.read(mode, () -> null, this);
+        }
+
+        @Override
+        public void succeeded(@Nullable Object nothing) {
+            long timeMs = group.clusterTimeMs();
+            for (int i = 0, announced = 0; i < requests.size(); i++) {
+                announced = i == announced ? lookAhead(i) : announced;
+                try {
+                    onConfirmed.accept(requests.get(i), timeMs);
+                } catch (RuntimeException e) {
+                    log(e);
+                }
+            }
+        }
+
+        /** Announces the keys of the requests from an index on, and returns the index of the first request that is left. */
+        private int lookAhead(int from) {
+            int count = 0;
+            int next = from;
+            for (; next < requests.size() && count < positions.length; next++) {
+                long[] keys = requests.get(next).task.positions();
+                for (int i = 0; i < keys.length && count < positions.length; i++) {
+                    positions[count++] = keys[i];
+                }
+            }
+            // Only the tasks of cluster clients name their keys.
+            state.engine().read(0, state.engine().lastTimeMs()).lookAhead(positions, count);
+            return next;
+        }
+
+        @Override
+        public void failed(RaftException failure) {
+            for (Request request : requests) {
+                try {
+                    onFailed.accept(request, failure);
+                } catch (RuntimeException e) {
+                    log(e);
+                }
+            }
+        }
+
+        /** A defect concerns one request. The others of its batch must get their replies. */
+        private void log(RuntimeException defect) {
+            LOG.error("shard {}: a read failed; the others continue", ShardIds.shardOf(group.id()), defect);
+        }
+    }
+}
