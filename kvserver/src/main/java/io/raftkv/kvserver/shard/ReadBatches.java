@@ -50,13 +50,13 @@ final class ReadBatches {
     }
 
     void add(Request request) {
-        Batch batch = open;
-        if (batch == null) {
-            batch = new Batch();
-            group.loop().execute(batch);
-            open = batch;
-        }
+        boolean isFirst = open == null;
+        Batch batch = open == null ? new Batch() : open;
+        open = batch;
         batch.requests.add(request);
+        if (isFirst) {
+            group.loop().execute(batch);
+        }
     }
 
     private final class Batch implements Runnable, Completion {
