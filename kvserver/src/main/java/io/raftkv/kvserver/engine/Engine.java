@@ -92,7 +92,7 @@ public interface Engine {
     /** Returns the number of steps of the last command, equal on all replicas. */
     long lastSteps();
 
-    /** Returns how often commands have searched a key from the root of its tree, each on its own. For tests. */
+    /** Returns how often a command has searched a key whose path in the tree was not known. For tests. */
     default long searches() {
         return 0;
     }

@@ -41,11 +41,15 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
 
     private final byte[] moved = new byte[MAX_ROW_BYTES];
     private long index;
-    private long searches;
 
     KeyspaceTx(
-            Pages pages, Deadlines deadlines, DeletedValues deleted, Totals totals, IntFunction<Database> databases) {
-        super(pages);
+            Pages pages,
+            KeyPaths paths,
+            Deadlines deadlines,
+            DeletedValues deleted,
+            Totals totals,
+            IntFunction<Database> databases) {
+        super(pages, paths);
         this.deadlines = deadlines;
         this.deleted = deleted;
         this.totals = totals;
@@ -104,16 +108,11 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
     /** Most commands use a key several times. Only the first time, the editor goes through the tree. */
     private boolean locate(Key key) {
         if (!key.equals(located)) {
-            searches++;
-            isPresent = keysEditor.find(database.keys, key);
+
+            isPresent = keysEditor.find(database.keys, key, paths);
             located = key;
         }
         return isPresent;
-    }
-
-    @Override
-    long searches() {
-        return searches;
     }
 
     @Override

@@ -10,13 +10,14 @@ class KeyspaceView implements View {
     static final long NO_LIMIT = Long.MAX_VALUE;
 
     final Pages pages;
+    final KeyPaths paths;
     final Steps steps = new Steps();
     final KeyBuffer row = new KeyBuffer();
     final PageSearch search = new PageSearch();
     Database database = new Database(0);
 
     private final TreeReader keys;
-    private final KeyFinder finder;
+
     private final LongStrings longStrings;
     private long timeMs;
     /** The time of the last entry. */
@@ -44,9 +45,14 @@ class KeyspaceView implements View {
     long head;
 
     KeyspaceView(Pages pages) {
+        this(pages, new KeyPaths(pages));
+    }
+
+    KeyspaceView(Pages pages, KeyPaths paths) {
+        this.paths = paths;
         this.pages = pages;
         keys = new TreeReader(pages);
-        finder = new KeyFinder(pages, keys);
+
         longStrings = new LongStrings(pages);
     }
 
@@ -66,7 +72,7 @@ class KeyspaceView implements View {
 
     /** Finds a key, whether or not it has expired. */
     boolean find(Key key) {
-        if (!finder.find(database.keys, key)) {
+        if (!keys.find(database.keys, key, paths)) {
             return false;
         }
         enter(keys);
@@ -76,13 +82,8 @@ class KeyspaceView implements View {
     @Override
     public final void lookAhead(long[] positions, int count) {
         if (count > 1 && pages.areInMemory()) {
-            finder.lookAhead(database.keys, positions, count);
+            paths.lookAhead(database.keys, positions, count);
         }
-    }
-
-    /** See {@link Engine#searches}. */
-    long searches() {
-        return finder.searches();
     }
 
     private void enter(TreeReader reader) {

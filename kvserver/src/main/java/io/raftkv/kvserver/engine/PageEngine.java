@@ -51,8 +51,9 @@ public final class PageEngine implements Engine {
         deleted = new DeletedValues(pages);
         compaction = new Compaction(pages);
         deadlines = new Deadlines(pages);
-        tx = new KeyspaceTx(pages, deadlines, deleted, totals, this::database);
-        view = new KeyspaceView(pages);
+        KeyPaths paths = new KeyPaths(pages);
+        tx = new KeyspaceTx(pages, paths, deadlines, deleted, totals, this::database);
+        view = new KeyspaceView(pages, paths);
         databases.put(0, current);
     }
 
@@ -211,7 +212,7 @@ public final class PageEngine implements Engine {
 
     @Override
     public long searches() {
-        return tx.searches() + view.searches();
+        return view.paths.searches();
     }
 
     private Database database(int number) {

@@ -14,6 +14,10 @@ final class PageSearch {
     /** The distance from the estimate in which most keys are. */
     private static final int MAX_DISTANCE = 8;
 
+    /** A path has so many bits for each of the lowest levels. */
+    private static final int STEP_BITS = Character.SIZE;
+
+    private static final long NO_PATH = -1;
     private static final byte[] NO_KEY = {};
 
     /** Contains the key without its head, from {@link #restAt} on. */
@@ -29,6 +33,11 @@ final class PageSearch {
 
     private long high;
 
+    /** See {@link KeyPaths}: the path that is tried first, and the one that was taken. */
+    private long guess;
+
+    private long path;
+
     /** Begins at the root of a tree of rows. */
     void begin(byte[] key, int newLength) {
         rest = key;
@@ -37,10 +46,13 @@ final class PageSearch {
         head = Page.head(key, newLength);
         low = Long.MIN_VALUE;
         high = Long.MAX_VALUE;
+        guess = NO_PATH;
     }
 
     /** Begins at the root of a tree of keys, where the position is the head. */
-    void begin(Key key) {
+    void begin(Key key, long likelyPath) {
+        guess = likelyPath;
+        path = 0;
         rest = key.bytes();
         restAt = 0;
         length = Page.KEY_HEAD_BYTES + rest.length;
@@ -49,32 +61,14 @@ final class PageSearch {
         high = Position.END ^ Long.MIN_VALUE;
     }
 
-    /** Begins at the root of a tree of keys, for a key that is not above any key of a position. */
-    void begin(long position) {
-        length = Page.KEY_HEAD_BYTES;
-        head = position ^ Long.MIN_VALUE;
-        low = Long.MIN_VALUE;
-        high = Position.END ^ Long.MIN_VALUE;
+    /** Returns the path from the root of a tree of keys until here. */
+    long path() {
+        return path;
     }
 
-    /** Stores what this search knows about the next page, as number {@code i} of several searches. */
-    void saveBounds(long[] bounds, int i) {
-        bounds[2 * i] = low;
-        bounds[2 * i + 1] = high;
-    }
-
-    /** Continues the search for a position, after {@link #saveBounds}. */
-    void resume(long position, long[] bounds, int i) {
-        begin(position);
-        low = bounds[2 * i];
-        high = bounds[2 * i + 1];
-    }
-
-    /** Returns where the heads begin that a search of this page will probably compare. */
-    int likelyHeadsAt(byte[] a, int page) {
-        int count = Page.count(a, page);
-        int first = count > MIN_ESTIMATED ? Math.max(0, Math.min(count, estimate(count)) - MAX_DISTANCE / 2) : 0;
-        return Page.fixed(a, page) + first * Page.fixedBytes(Page.format(a, page));
+    /** Returns the part of a path for one page, in which {@code index} is the first row whose head is not below that of the key. */
+    static long step(int level, int index) {
+        return level < Long.SIZE / STEP_BITS ? (long) index << STEP_BITS * level : 0;
     }
 
     /** Returns the index of the child that may contain the key. */
@@ -97,17 +91,24 @@ final class PageSearch {
     }
 
     private int find(byte[] a, int page, int first) {
-        int from = findHead(a, page, first);
-        boolean hasHead = from < Page.count(a, page)
-                && Page.headAt(a, Page.fixed(a, page), Page.fixedBytes(Page.format(a, page)), from) == head;
-        return hasHead ? findRest(a, page, from) : -1 - from;
-    }
-
-    /** Returns the index of the first row from {@code first} on whose head is not below that of the key. */
-    int findHead(byte[] a, int page, int first) {
         int count = Page.count(a, page);
         int heads = Page.fixed(a, page);
         int width = Page.fixedBytes(Page.format(a, page));
+        int level = Page.level(a, page);
+        int from = (char) (guess >>> STEP_BITS * level);
+        boolean isRight = from >= first
+                && from <= count
+                && (from == first || Page.headAt(a, heads, width, from - 1) < head)
+                && (from == count || Page.headAt(a, heads, width, from) >= head);
+        if (!isRight) {
+            from = findHead(a, heads, width, first, count);
+        }
+        path |= step(level, from);
+        return from == count || Page.headAt(a, heads, width, from) != head ? -1 - from : findRest(a, page, from);
+    }
+
+    /** Returns the index of the first row from {@code first} on whose head is not below that of the key. */
+    private int findHead(byte[] a, int heads, int width, int first, int count) {
         int from = first;
         int to = count;
         if (count > MIN_ESTIMATED) {

@@ -57,9 +57,11 @@ final class TreeEditor {
     }
 
     /** Goes to a key in the tree of keys. Returns whether the tree contains it. */
-    boolean find(long newRoot, Key key) {
-        search.begin(key);
-        return find(newRoot);
+    boolean find(long newRoot, Key key, KeyPaths paths) {
+        paths.begin(search, key);
+        boolean isFound = find(newRoot);
+        paths.end(search, key);
+        return isFound;
     }
 
     private boolean find(long newRoot) {

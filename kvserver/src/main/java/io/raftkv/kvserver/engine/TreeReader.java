@@ -14,7 +14,6 @@ final class TreeReader {
     private final Pages pages;
     private final PageSearch search;
     private byte[] array = NO_ARRAY;
-    private long place;
     private int page;
     private int index;
 
@@ -35,9 +34,11 @@ final class TreeReader {
     }
 
     /** Finds a row in the tree of keys. Returns whether it exists. */
-    boolean find(long root, Key key) {
-        search.begin(key);
-        return find(root);
+    boolean find(long root, Key key, KeyPaths paths) {
+        paths.begin(search, key);
+        boolean isFound = find(root);
+        paths.end(search, key);
+        return isFound;
     }
 
     private boolean find(long root) {
@@ -125,18 +126,7 @@ final class TreeReader {
         return found >= 0;
     }
 
-    /** Returns the leaf in which the last search has ended. */
-    long place() {
-        return place;
-    }
-
-    /** Returns whether the key that was not found belongs between two rows of the leaf. */
-    boolean isBetweenRows() {
-        return index < -1 && -1 - index < Page.count(array, page);
-    }
-
-    private void enter(long newPlace) {
-        place = newPlace;
+    private void enter(long place) {
         array = pages.array(place);
         page = Pages.offset(place);
     }

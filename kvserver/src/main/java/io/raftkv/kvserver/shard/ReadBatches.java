@@ -72,7 +72,7 @@ final class ReadBatches {
         public void succeeded(@Nullable Object nothing) {
             long timeMs = group.clusterTimeMs();
             for (int i = 0, announced = 0; i < requests.size(); i++) {
-                announced = i == announced ? lookAhead(i) : announced;
+                announced = i == announced ? announce(i) : announced;
                 try {
                     onConfirmed.accept(requests.get(i), timeMs);
                 } catch (RuntimeException e) {
@@ -82,7 +82,7 @@ final class ReadBatches {
         }
 
         /** Announces the keys of the requests from an index on, and returns the index of the first request that is left. */
-        private int lookAhead(int from) {
+        private int announce(int from) {
             int count = 0;
             int next = from;
             for (; next < requests.size() && count < positions.length; next++) {
@@ -91,8 +91,12 @@ final class ReadBatches {
                     positions[count++] = keys[i];
                 }
             }
-            // Only the tasks of cluster clients name their keys.
-            state.engine().read(0, state.engine().lastTimeMs()).lookAhead(positions, count);
+            try {
+                // Only the tasks of cluster clients name their keys.
+                state.engine().read(0, state.engine().lastTimeMs()).lookAhead(positions, count);
+            } catch (RuntimeException e) {
+                log(e);
+            }
             return next;
         }
 

@@ -390,10 +390,10 @@ public final class ShardGroup {
         }
     }
 
-    /** See {@link ShardLoop#wakeAfterTask}. Threads: any. */
+    /** See {@link ShardLoop#wakeAfterTask}. A task of a shard on disk may block, so no loop waits for its end. Threads: any. */
     public boolean wakeAfterTask(Executor other) {
         ShardLoop loop = state.executor();
-        return loop != null && loop.wakeAfterTask(other);
+        return loop != null && !state.isOnDisk() && loop.wakeAfterTask(other);
     }
 
     /** Proposes a command of the server itself. Threads: any; completes on the loop. */

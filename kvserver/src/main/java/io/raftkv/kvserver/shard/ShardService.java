@@ -234,7 +234,7 @@ public final class ShardService {
         RespValue instead = writes.propose(request, write, new Completion() {
             @Override
             public void succeeded(@Nullable Object result) {
-                applied(request, write, result);
+                applied(request, result);
             }
 
             @Override
@@ -252,9 +252,9 @@ public final class ShardService {
     }
 
     /** Replies to a write. */
-    private void applied(Request request, Bytes write, @Nullable Object result) {
+    private void applied(Request request, @Nullable Object result) {
         assert group.loop().inLoop();
-        if (writes.applied(request, write)) {
+        if (writes.applied(request)) {
             retrySoon();
         }
         if (result instanceof RespValue value) {

@@ -2,7 +2,6 @@ package io.raftkv.kvserver.shard;
 
 import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.shard.request.Request;
-import io.raftkv.raft.Bytes;
 import java.util.Arrays;
 
 /**
@@ -35,8 +34,8 @@ final class StepThrottle {
     }
 
     /** Returns whether a write can be proposed now. If so, {@link #ended} must follow. */
-    boolean begin(Request request, Bytes write) {
-        long steps = expected[CommandEncoder.kindOf(write)];
+    boolean begin(Request request) {
+        long steps = expected[request.kind()];
         if (proposed > 0 && proposed + steps > MAX_STEPS) {
             return false;
         }
@@ -46,8 +45,8 @@ final class StepThrottle {
     }
 
     /** Notes that a write was applied, and learns from the steps that it has taken. */
-    void applied(Request request, Bytes write, long taken) {
-        int kind = CommandEncoder.kindOf(write);
+    void applied(Request request, long taken) {
+        int kind = request.kind();
         // A slow write counts at once, and is forgotten slowly.
         expected[kind] = Math.max(taken, expected[kind] - (expected[kind] - taken + 3) / 4);
         ended(request);

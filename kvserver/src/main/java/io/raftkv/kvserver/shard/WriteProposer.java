@@ -78,7 +78,7 @@ final class WriteProposer {
             group.propose(refused, completion);
         } else if (WriteParts.isNeeded(write)) {
             parts.propose(write, allowance(room, write), completion);
-        } else if (request.task.blocking() == null && !slow.begin(request, write)) {
+        } else if (request.task.blocking() == null && !slow.begin(request)) {
             return LATER; // A blocking command has its place among the others that wait, and takes few steps.
         } else if (takesMemory) {
             group.propose(allowance(room, write).before(write), completion);
@@ -122,8 +122,8 @@ final class WriteProposer {
     }
 
     /** Notes that a write was applied. Returns whether writes that wait should be proposed now. */
-    boolean applied(Request request, Bytes write) {
-        slow.applied(request, write, state.log().lastSteps());
+    boolean applied(Request request) {
+        slow.applied(request, state.log().lastSteps());
         return slow.isLow();
     }
 

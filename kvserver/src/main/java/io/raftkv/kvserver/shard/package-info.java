@@ -13,7 +13,7 @@
  *   <li><b>Arrived</b>, on the loop of the shard. {@link io.raftkv.kvserver.shard.ShardService} goes on if this replica leads. Otherwise
  *       it replies {@code MOVED}, or lets {@code ReadsAtFollower} serve a read.
  *   <li><b>Submitted</b> to Raft. {@code WriteProposer} proposes a write, as far as memory, disk and the {@code StepThrottle} allow.
- *       A read waits until a majority has confirmed the leader.
+ *       A read waits in {@code ReadBatches} until a majority has confirmed the leader.
  *   <li><b>Executed</b>. {@code ShardStateMachine} applies the committed write on every replica. {@code ShardReads} runs the read. If that
  *       takes long, a write continues on the {@code LongWriteThread}, and a read in {@code LongReads}.
  *   <li><b>Replied</b>, on the loop of its connection. The commands that have waited for it start.

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.shard.request;
 
+import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.raft.Bytes;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
@@ -14,6 +15,9 @@ public abstract class Request {
     public final ShardTask task;
     /** See {@code StepThrottle}. */
     private long expectedSteps;
+
+    /** See {@link #kind}; -1 until it is known. */
+    private int kind = -1;
     /** From 1, in the order in which the shard received its requests. */
     private long arrival;
 
@@ -85,6 +89,14 @@ public abstract class Request {
 
     public long arrivalNanos() {
         return arrivalNanos;
+    }
+
+    /** Returns the {@linkplain CommandEncoder#kindOf kind} of this write. It is read once, because its bytes soon leave the processor's cache. */
+    public int kind() {
+        if (kind < 0) {
+            kind = CommandEncoder.kindOf(Objects.requireNonNull(task.write()));
+        }
+        return kind;
     }
 
     public long expectedSteps() {

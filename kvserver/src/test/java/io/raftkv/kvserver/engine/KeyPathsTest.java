@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class KeyFinderTest {
+class KeyPathsTest {
     private static final int KEYS = 3_000;
 
     private final PageEngine engine = new PageEngine();
@@ -26,7 +26,7 @@ class KeyFinderTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4})
-    void knownLeavesChangeNoResult(long seed) {
+    void knownPathsChangeNoResult(long seed) {
         Random random = new Random(seed);
         Map<Key, byte[]> model = new HashMap<>();
         int[] announced = new int[View.KEYS_AHEAD];
@@ -86,7 +86,7 @@ class KeyFinderTest {
         assertThat(view.get(keys.get(100))).hasSize(100);
         assertThat(engine.searches()).isEqualTo(before + 1);
 
-        List<Key> announced = keys.subList(0, View.KEYS_AHEAD);
+        List<Key> announced = keys.subList(0, 8);
         view.lookAhead(announced.stream().mapToLong(Key::position).toArray(), announced.size());
         announced.forEach(key -> assertThat(view.get(key)).hasSize(100));
         assertThat(engine.searches()).isEqualTo(before + 1);
