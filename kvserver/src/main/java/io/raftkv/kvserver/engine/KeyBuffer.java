@@ -47,6 +47,14 @@ final class KeyBuffer {
         System.arraycopy(key, 0, bytes, start, key.length);
     }
 
+    /** Returns the key of a row in the tree of keys, in an array of its own. */
+    static byte[] rowOf(Key key) {
+        byte[] row = new byte[Long.BYTES + key.bytes().length];
+        LONG.set(row, 0, key.position());
+        System.arraycopy(key.bytes(), 0, row, Long.BYTES, key.bytes().length);
+        return row;
+    }
+
     /** Returns the key at a row in the tree of keys. */
     static Key key(TreeReader row) {
         int at = row.keyRestAt();

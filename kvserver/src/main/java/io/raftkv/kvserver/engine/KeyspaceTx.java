@@ -98,8 +98,8 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
         located = null;
     }
 
-    /** Begins to load a key with this version. No key has expired, and the steps have no limit. */
-    void beginLoading(Database newDatabase, long version) {
+    /** Begins changes with this version. No key has expired, and the steps have no limit. */
+    void beginTimeless(Database newDatabase, long version) {
         begin(newDatabase, Long.MIN_VALUE, Long.MIN_VALUE, NO_LIMIT);
         index = version;
         located = null;

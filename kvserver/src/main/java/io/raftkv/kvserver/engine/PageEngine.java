@@ -71,7 +71,8 @@ public final class PageEngine implements Engine {
 
     /** Like {@link #read}, into this engine, which must be empty. */
     public void load(InputStream in, int maxLevel) throws IOException {
-        DatabaseSnapshot.read(in, maxLevel, this);
+        new SnapshotLoader(in, pages).load(this, maxLevel);
+        pages.relieve();
     }
 
     /** Returns the databases with at least one key. Their trees must not change before the pages are held. */
@@ -87,12 +88,15 @@ public final class PageEngine implements Engine {
         featureLevel = root.featureLevel();
         logTimeMs = root.timeMs();
         deleted.restore(root.deleted());
-        for (Database database : root.databases()) {
-            databases.put(database.number, database);
-            totals.add(database.size, database.expiring, database.bytes);
-            totals.set(database);
-        }
-        current = databases.computeIfAbsent(0, Database::new);
+        root.databases().forEach(this::restore);
+    }
+
+    /** Adds a database whose trees are in the pages. The engine must have no keys in that database. */
+    void restore(Database database) {
+        databases.put(database.number, database);
+        totals.add(database.size, database.expiring, database.bytes);
+        totals.set(database);
+        current = database;
     }
 
     /** Returns a measure of the work of all commands until now. */
@@ -130,14 +134,6 @@ public final class PageEngine implements Engine {
         logTimeMs = timeMs;
     }
 
-    /** Begins to read a key from a snapshot. */
-    Tx beginLoading(int database, long version) {
-        end();
-        pages.relieve();
-        tx.beginLoading(database(database), version);
-        return tx;
-    }
-
     @Override
     public Tx begin(int database, long index, long timeMs, long maxSteps) {
         end();
@@ -155,7 +151,8 @@ public final class PageEngine implements Engine {
     @Override
     public Tx beginTimeless(int database, long index, long timeMs) {
         begin(database, index, timeMs);
-        return beginLoading(database, index);
+        tx.beginTimeless(database(database), index);
+        return tx;
     }
 
     @Override

@@ -78,20 +78,25 @@ final class SnapshotInput {
         }
         // Allocates no more than twice the bytes that the source has, whatever the length is.
         byte[] bytes = new byte[Math.min(length, buffer.length)];
-        int done = 0;
-        while (done < length) {
+        read(bytes, 0, bytes.length);
+        while (bytes.length < length) {
+            int done = bytes.length;
+            bytes = Arrays.copyOf(bytes, (int) Math.min(length, 2L * done));
+            read(bytes, done, bytes.length - done);
+        }
+        return bytes;
+    }
+
+    void read(byte[] target, int offset, int length) throws IOException {
+        for (int done = 0; done < length; ) {
             if (at == end) {
                 fill();
             }
-            if (done == bytes.length) {
-                bytes = Arrays.copyOf(bytes, (int) Math.min(length, 2L * done));
-            }
-            int part = Math.min(bytes.length - done, end - at);
-            System.arraycopy(buffer, at, bytes, done, part);
+            int part = Math.min(length - done, end - at);
+            System.arraycopy(buffer, at, target, offset + done, part);
             at += part;
             done += part;
         }
-        return bytes;
     }
 
     /** Reads the checksum of everything before, and compares it. */

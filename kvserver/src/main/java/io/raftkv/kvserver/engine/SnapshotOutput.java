@@ -2,10 +2,15 @@ package io.raftkv.kvserver.engine;
 
 import java.io.IOException;
 import java.io.OutputStream;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
 /** Writes the parts of a snapshot, and their checksum. */
 final class SnapshotOutput {
+    private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
+
     private final OutputStream target;
     private final byte[] buffer = new byte[64 << 10];
     private final CRC32C checksum = new CRC32C();
@@ -24,9 +29,16 @@ final class SnapshotOutput {
 
     /** Writes the lowest bytes of a number, the highest one first. */
     void writeNumber(long number, int byteCount) throws IOException {
-        for (int shift = 8 * (byteCount - 1); shift >= 0; shift -= 8) {
-            writeByte((int) (number >>> shift));
+        writeFirstBytes(number << Long.SIZE - 8 * byteCount, byteCount);
+    }
+
+    /** Writes the highest bytes of a number, the highest one first. */
+    void writeFirstBytes(long number, int byteCount) throws IOException {
+        if (buffer.length - used < Long.BYTES) {
+            flush();
         }
+        LONG.set(buffer, used, number);
+        used += byteCount;
     }
 
     void writeVarint(long number) throws IOException {

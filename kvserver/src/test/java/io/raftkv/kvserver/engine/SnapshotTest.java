@@ -66,6 +66,39 @@ class SnapshotTest {
         assertThat(snapshotOf(loaded)).isEqualTo(snapshotOf(writer));
     }
 
+    /** The lengths lie around those at which a value gets a tree, a page of its own, or a further piece. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 490, 512, 513, 2_020, 2_040, 4_000, 4_001, 70_000})
+    void aLoadedEngineHasTheSameTotalsAndDeadlines(int length) throws IOException {
+        byte[] value = new byte[length];
+        new Random(length).nextBytes(value);
+        PageEngine writer = new PageEngine();
+        Tx tx = writer.begin(3, 7, 0);
+        tx.set(Key.of("string"), value);
+        tx.expireAt(Key.of("string"), 2_000);
+        tx.write(Key.of("zeros"), length, new byte[0]);
+        tx.write(Key.of("short piece"), 0, new byte[] {1});
+        tx.write(Key.of("short piece"), length, new byte[0]);
+        tx.create(Key.of("list"), Type.LIST).insert(0, value);
+        Rows hash = tx.create(Key.of("hash"), Type.HASH);
+        hash.put(value, value);
+        hash.setTimes(new FieldTimes(1_000, 3_000));
+        byte[] snapshot = snapshotOf(writer);
+
+        PageEngine loaded = load(snapshot);
+
+        assertThat(snapshotOf(loaded)).isEqualTo(snapshot);
+        assertThat(loaded.bytes()).isEqualTo(writer.bytes()).isEqualTo(loaded.bytes(3));
+        assertThat(loaded.expiringKeys(3)).isOne();
+        assertThat(loaded.nextDeadlineMs()).isEqualTo(1_000);
+        for (String key : new String[] {"string", "zeros", "short piece", "list", "hash"}) {
+            assertThat(loaded.begin(3, 8, 0).remove(Key.of(key))).isTrue();
+        }
+        loaded.tidy(Integer.MAX_VALUE);
+        assertThat(loaded.bytes()).isZero();
+        assertThat(loaded.heapBytes()).isZero();
+    }
+
     private static byte[] small() throws IOException {
         PageEngine engine = new PageEngine();
         Tx tx = engine.begin(0, 7, 0);
