@@ -23,6 +23,7 @@ import java.io.InputStream;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -161,7 +162,7 @@ final class EntryApplier {
         EntryBatch one = new EntryBatch(last.index());
         one.add(entry, proposals.takeCompletions(entry));
         last = new EntryInfo(entry.index(), entry.timeMs(), entry.clusterTimeMs());
-        one.applyTo(machine, false, applied -> {});
+        applyTimed(one, false, applied -> {});
         Throwable cause = one.cause();
         if (cause != null) {
             one.failRest(notApplied(one.failure()));
@@ -170,6 +171,14 @@ final class EntryApplier {
         snapshots.applied(entry);
         replica.metrics().applied(entry.index());
         observed(entry);
+    }
+
+    /** Like {@link EntryBatch#applyTo}, and counts the time that a restart would spend again. Threads: that of the state machine. */
+    private boolean applyTimed(EntryBatch applied, boolean mayMove, Consumer<Entry> observer) {
+        long start = replica.loop().nowNanos();
+        boolean isWhole = applied.applyTo(machine, mayMove, observer);
+        snapshots.spent(replica.loop().nowNanos() - start);
+        return isWhole;
     }
 
     private void observed(Entry entry) {
@@ -199,7 +208,7 @@ final class EntryApplier {
         Map<Bytes, Bytes> position = durable == null ? Map.of() : position(core.snapshotAt(last));
         runner.call(
                 () -> {
-                    if (!next.applyTo(machine, true, this::observed)) {
+                    if (!applyTimed(next, true, this::observed)) {
                         runner.breaks();
                     } else if (durable != null) {
                         durable.commit(position);

@@ -5,7 +5,6 @@ import io.raftkv.raft.DurableState;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
-import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.StateMachine;
 import io.raftkv.raft.core.Entry;
 import io.raftkv.raft.core.Input;
@@ -20,7 +19,6 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SortedSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -28,19 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes snapshots of the state machine of one replica (Raft §5.1): when the log has grown, or on request. Waits for a
- * permit of the node.
- *
- * <p>All replicas of a group apply the same entries, so their logs grow equally. If they took their snapshots at the same
- * moment, no replica would be left to reply quickly. So the replicas take turns:
- *
- * <ul>
- *   <li>A cycle is the growth of the log after which a snapshot is due. It has {@value #TURNS} parts, and the turns of the
- *       voters are spread over the parts.
- *   <li>A snapshot in part {@code i} is taken at an index with {@code index % TURNS == i}. So the index of the newest
- *       snapshot shows in which part the cycle was, also after a restart, and if the snapshot came from the leader.
- *   <li>A replica that was late takes its next snapshot earlier, so that it returns to its turn.
- * </ul>
+ * Takes snapshots of the state machine of one replica (Raft §5.1): by its {@link SnapshotSchedule}, or on request. Waits for
+ * a permit of the node.
  *
  * <p>If the state machine has a {@link DurableState}, that state is synced instead, and the snapshot file does not contain
  * it. Only when a follower needs a snapshot, its file contains the state. A leader keeps that file while further replicas
@@ -59,7 +46,7 @@ public final class SnapshotTaker {
     private static final long FIRST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(60);
     private static final int MAX_REQUESTS = 64;
-    private static final int TURNS = 8;
+
     private static final int STATE_KEPT_SECONDS = 10;
 
     /** In place of the state if the state machine keeps it on disk. */
@@ -77,8 +64,7 @@ public final class SnapshotTaker {
     private final @Nullable DurableState durable;
     private final SnapshotResources node;
     private final SnapshotRetention retention;
-    /** Bytes of the entries that were applied since the last snapshot. */
-    private long bytesSince;
+    private final SnapshotSchedule schedule;
 
     private boolean isTaking;
     /** The newest snapshot is damaged. Another one is due even if no entry was applied since. */
@@ -107,17 +93,23 @@ public final class SnapshotTaker {
         this.durable = runner.durable();
         this.node = node;
         this.retention = retention;
+        this.schedule = new SnapshotSchedule(replica, node, durable != null);
         this.notBeforeNanos = replica.loop().nowNanos();
         this.stateUsedNanos = notBeforeNanos;
     }
 
     public void applied(Entry entry) {
-        bytesSince += entry.bytes();
+        schedule.applied(entry);
+    }
+
+    /** Counts time for which the state machine has applied entries. Threads: any. */
+    public void spent(long nanos) {
+        schedule.spent(nanos);
     }
 
     /** A snapshot from the leader replaced the state. */
     public void installed() {
-        bytesSince = 0;
+        schedule.installed();
         stateUsedNanos = replica.loop().nowNanos();
     }
 
@@ -233,7 +225,7 @@ public final class SnapshotTaker {
             passState(null);
             return;
         }
-        if (waiting.isEmpty() && !isOtherDue && !isDue(lastApplied)) {
+        if (waiting.isEmpty() && !isOtherDue && !schedule.isDue(lastApplied)) {
             return;
         }
         long now = replica.loop().nowNanos();
@@ -244,27 +236,6 @@ public final class SnapshotTaker {
         } else {
             retryIn(PERMIT_PAUSE_NANOS);
         }
-    }
-
-    /**
-     * Returns whether a snapshot is due. A group with one voter takes a snapshot when the log has grown by the size of the
-     * newest one, which may have come from the leader. In other groups, this growth is the length of a cycle.
-     */
-    private boolean isDue(long lastApplied) {
-        // A state on disk is cheap to sync, and a new replica receives a new state sooner than it applies a long log.
-        long newestBytes = durable == null ? node.store().newestBytes(replica.groupId()) : 0;
-        long cycleBytes = Math.max(node.thresholdBytes(), newestBytes);
-        SortedSet<ReplicaId> voters = core.configuration().voters();
-        if (voters.size() == 1) {
-            return bytesSince >= cycleBytes;
-        }
-        long newest = core.snapshot().index();
-        int turn = TURNS * voters.headSet(replica.self()).size() / voters.size();
-        int partsUntilTurn = TURNS - Math.floorMod(newest - turn, TURNS);
-        long parts = bytesSince / Math.max(1, cycleBytes / TURNS);
-        boolean showsPart = (newest + parts - lastApplied) % TURNS == 0;
-        // The second limit bounds the log, because large entries can skip the indexes that show the part.
-        return (parts >= partsUntilTurn && showsPart) || parts >= 2 * TURNS;
     }
 
     /** Schedules a loop iteration, because an idle group has none. */
@@ -286,7 +257,7 @@ public final class SnapshotTaker {
     private void take(SnapshotMeta meta) {
         isTaking = true;
         served = takeWaiting();
-        long bytes = bytesSince;
+        schedule.begun();
         boolean hasState = durable == null || !receivers.isEmpty();
         // Also without a state: the executor of the state machine may not have applied all entries yet.
         runner.call(
@@ -297,7 +268,7 @@ public final class SnapshotTaker {
                         close(frozen, () -> {});
                         return;
                     }
-                    node.backgroundExecutor().execute(() -> write(meta, frozen, bytes));
+                    node.backgroundExecutor().execute(() -> write(meta, frozen));
                 },
                 why -> {
                     ended();
@@ -310,7 +281,7 @@ public final class SnapshotTaker {
     }
 
     /** Threads: the background executor. */
-    private void write(SnapshotMeta meta, StateMachine.FrozenState frozen, long bytesCovered) {
+    private void write(SnapshotMeta meta, StateMachine.FrozenState frozen) {
         StoredSnapshot written;
         long start = System.nanoTime();
         try {
@@ -329,7 +300,7 @@ public final class SnapshotTaker {
         replica.loop()
                 .execute(() -> close(frozen, () -> {
                     replica.metrics().snapshotTaken(written.totalBytes(), nanos);
-                    stored(written, bytesCovered);
+                    stored(written);
                 }));
     }
 
@@ -389,9 +360,9 @@ public final class SnapshotTaker {
         next.forEach(Runnable::run);
     }
 
-    private void stored(StoredSnapshot written, long bytesCovered) {
+    private void stored(StoredSnapshot written) {
         SnapshotMeta meta = written.meta();
-        bytesSince = Math.max(0, bytesSince - bytesCovered);
+        schedule.stored();
         pauseNanos = FIRST_PAUSE_NANOS;
         problem = null;
         if (!isNewestDamaged) {

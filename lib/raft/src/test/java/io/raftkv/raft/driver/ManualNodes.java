@@ -174,7 +174,12 @@ final class ManualNodes {
             timer.task().run();
             run();
         }
-        nowNanos = end;
+        nowNanos = Math.max(nowNanos, end);
+    }
+
+    /** Lets the present task take some time. */
+    void spend(long ms) {
+        nowNanos += ms * 1_000_000;
     }
 
     long nowNanos() {

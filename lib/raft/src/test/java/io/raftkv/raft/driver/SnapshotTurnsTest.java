@@ -36,6 +36,9 @@ class SnapshotTurnsTest {
 
     private int installed;
 
+    /** The time that each command takes. */
+    private long applyMs;
+
     SnapshotTurnsTest() {
         nodes.raft = nodes.raft.with(o -> {
             o.lagBytes = 0;
@@ -80,11 +83,12 @@ class SnapshotTurnsTest {
     }
 
     /** A state that does not grow. */
-    private static final class Counter implements SmallStateMachine {
+    private final class Counter implements SmallStateMachine {
         private long count;
 
         @Override
         public Object apply(EntryInfo entry, Bytes command) {
+            nodes.spend(applyMs);
             return ++count;
         }
 
@@ -154,5 +158,37 @@ class SnapshotTurnsTest {
         // A replica that was late needs one snapshot to return to its turn.
         write(2 * PERIOD);
         assertThatReplicasTakeTurns();
+    }
+
+    @Test
+    void slowCommandsCauseSnapshotsOfAShortLog() throws IOException {
+        nodes.raft = nodes.raft.with(o -> o.snapshotThresholdBytes = 1 << 30);
+        startAll();
+        write(PERIOD);
+        assertThat(taken.values()).allSatisfy(indexes -> assertThat(indexes).isEmpty());
+
+        applyMs = 50;
+        write(350);
+
+        // The limits of the three turns are 5 s, 6.25 s and 8.125 s.
+        assertThat(taken.values()).map(List::size).containsExactly(3, 2, 2);
+        assertThat(taken.values().stream().flatMap(List::stream)).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void aSlowReplayEndsBeforeItsSnapshot() throws IOException {
+        nodes.raft = nodes.raft.with(o -> {
+            o.snapshotThresholdBytes = 1 << 30;
+            o.applyBudgetBytes = 1;
+        });
+        startAll();
+        write(PERIOD);
+        stop(1);
+
+        applyMs = 50;
+        start(1);
+        nodes.until("it has taken a snapshot", () -> !taken.get(1L).isEmpty());
+
+        assertThat(taken.get(1L).get(0)).isGreaterThan(PERIOD);
     }
 }
