@@ -38,6 +38,8 @@ import io.raftkv.raft.transport.netty.NettyLoop;
 import io.raftkv.raft.transport.netty.NettyTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -48,6 +50,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,6 +66,9 @@ final class ReplicaManager implements ShardOpener {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaManager.class);
 
     private static final int DRAIN_MS = 3_000;
+
+    /** More threads would wait for the disk and for the collector. */
+    private static final int MAX_LOADING_THREADS = 8;
 
     private final ServerConfig config;
     private final @Nullable PeerKey peerKey;
@@ -181,6 +187,7 @@ final class ReplicaManager implements ShardOpener {
      */
     void openAdded() throws IOException {
         RaftNode node = node();
+        List<Opening> added = new ArrayList<>();
         for (long groupId : node.groupsOnDisk()) {
             int shard = ShardIds.shardOf(groupId);
             long incarnation = node.incarnationOnDisk(groupId);
@@ -190,27 +197,33 @@ final class ReplicaManager implements ShardOpener {
                 incarnation = placement.voters().getOrDefault(table.serverId(), 0L);
             }
             if (incarnation > Genesis.FIRST && shard < table.shards()) {
-                open(groupId, incarnation, null);
+                added.add(new Opening(groupId, incarnation, null));
             }
         }
+        openAll(added);
     }
 
     @Override
-    public void open(Genesis genesis) throws IOException {
+    public void open(List<Genesis> shards) throws IOException {
+        openAll(shards.stream().flatMap(this::firstVoter).toList());
+    }
+
+    /** Returns the replica that {@code genesis} assigns to this server, unless the replica has left the group. */
+    private Stream<Opening> firstVoter(Genesis genesis) {
         List<ReplicaId> voters = genesis.voters().stream()
                 .map(voter -> new ReplicaId(voter.server(), voter.incarnation()))
                 .toList();
         long groupId = ShardIds.groupId(genesis.generation(), genesis.shard());
+        // Must precede droppedIncarnation(), which changes only when the deletion is complete.
         if (changing.contains(groupId)) {
-            return; // Must precede droppedIncarnation(), which changes only when the deletion is complete.
+            return Stream.empty();
         }
-        for (ReplicaId voter : voters) {
-            if (voter.server() == table.serverId()
-                    && node().droppedIncarnation(groupId) < voter.incarnation()
-                    && node().incarnationOnDisk(groupId) <= voter.incarnation()) {
-                open(groupId, voter.incarnation(), Configuration.of(voters).withLease(genesis.leaseMs()));
-            }
-        }
+        return voters.stream()
+                .filter(voter -> voter.server() == table.serverId()
+                        && node().droppedIncarnation(groupId) < voter.incarnation()
+                        && node().incarnationOnDisk(groupId) <= voter.incarnation())
+                .map(voter -> new Opening(
+                        groupId, voter.incarnation(), Configuration.of(voters).withLease(genesis.leaseMs())));
     }
 
     /** Returns what the Raft node has done. Threads: any. */
@@ -233,12 +246,41 @@ final class ReplicaManager implements ShardOpener {
         return server().node();
     }
 
-    /** @param initial the first configuration of the group; null if this replica was added later */
-    private synchronized void open(long groupId, long incarnation, @Nullable Configuration initial) throws IOException {
-        if (table.group(ShardIds.shardOf(groupId)) != null || changing.contains(groupId)) {
+    /**
+     * A replica that is to be opened.
+     *
+     * @param initial the first configuration of the group; null if this replica was added later
+     */
+    private record Opening(
+            long groupId, long incarnation, @Nullable Configuration initial) {}
+
+    private synchronized void openAll(List<Opening> replicas) throws IOException {
+        Map<Integer, SideBySide.Task> byShard = new LinkedHashMap<>();
+        replicas.forEach(replica -> byShard.putIfAbsent(ShardIds.shardOf(replica.groupId()), () -> open(replica)));
+        int threads = Math.min(Runtime.getRuntime().availableProcessors(), MAX_LOADING_THREADS);
+        SideBySide.run(byShard.values(), byShard.size() > 1 && mayLoadSideBySide(replicas) ? threads : 1);
+    }
+
+    /**
+     * Returns whether all replicas are in the data folder, and fit the heap with a wide margin. Otherwise a replica that does not fit could
+     * take the room of those that are loaded beside it.
+     */
+    private boolean mayLoadSideBySide(List<Opening> replicas) throws IOException {
+        long bytes = 0;
+        for (Opening replica : replicas) {
+            if (node().incarnationOnDisk(replica.groupId()) == 0) {
+                return false;
+            }
+            bytes += node().snapshotBytesOnDisk(replica.groupId());
+        }
+        return 2 * bytes <= memory.bytesUntilClosing();
+    }
+
+    private void open(Opening replica) throws IOException {
+        if (table.group(ShardIds.shardOf(replica.groupId())) != null || changing.contains(replica.groupId())) {
             return;
         }
-        ShardGroup opened = load(groupId, incarnation, initial);
+        ShardGroup opened = load(replica.groupId(), replica.incarnation(), replica.initial());
         table.add(opened);
         opened.start();
     }
@@ -318,7 +360,7 @@ final class ReplicaManager implements ShardOpener {
         switch (Invitation.judge(added, status, node().droppedIncarnation(groupId))) {
             case OPEN -> {
                 LOG.info("shard {}: creating a replica here", shard);
-                open(groupId, added.incarnation(), null);
+                openAll(List.of(new Opening(groupId, added.incarnation(), null)));
             }
             case REPLACE -> drop(Objects.requireNonNull(earlier));
             case IGNORE -> {}

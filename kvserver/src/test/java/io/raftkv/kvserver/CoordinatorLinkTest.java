@@ -151,7 +151,7 @@ class CoordinatorLinkTest {
             }
 
             @Override
-            public void open(Genesis genesis) {}
+            public void open(List<Genesis> shards) {}
         };
         Path folder = Files.createDirectory(root.resolve("retries"));
         ClientConfig config = ClientConfig.of(List.of(coordinator.address())).withService("kv");

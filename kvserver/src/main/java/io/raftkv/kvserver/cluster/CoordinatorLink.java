@@ -380,13 +380,12 @@ public final class CoordinatorLink implements AutoCloseable {
 
     /** Opens the shards that have an initial configuration with this server. Threads: the control thread, or before {@link #start}. */
     public void openKnown() throws IOException {
-        for (Genesis genesis : table.state().genesis().values()) {
-            boolean mine = genesis.voters().stream().anyMatch(voter -> voter.server() == table.serverId());
-            if (mine && table.group(genesis.shard()) == null) {
-                opener.open(genesis);
-                balancer.opened(genesis.shard());
-            }
-        }
+        List<Genesis> missing = table.state().genesis().values().stream()
+                .filter(genesis -> genesis.voters().stream().anyMatch(voter -> voter.server() == table.serverId()))
+                .filter(genesis -> table.group(genesis.shard()) == null)
+                .toList();
+        opener.open(missing);
+        missing.forEach(genesis -> balancer.opened(genesis.shard()));
         balancer.round();
     }
 

@@ -2,6 +2,7 @@ package io.raftkv.kvserver.cluster;
 
 import io.raftkv.protocol.Genesis;
 import java.io.IOException;
+import java.util.List;
 
 /**
  * Opens this server's replicas.
@@ -16,6 +17,6 @@ public interface ShardOpener {
      */
     void start(String clusterKey) throws IOException;
 
-    /** Opens the replica that {@code genesis} assigns to this server, unless the replica has left the group since. */
-    void open(Genesis genesis) throws IOException;
+    /** Opens the replicas that these configurations assign to this server, except those that have left their groups since. */
+    void open(List<Genesis> shards) throws IOException;
 }

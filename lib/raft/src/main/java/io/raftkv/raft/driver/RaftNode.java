@@ -197,6 +197,11 @@ public final class RaftNode implements AutoCloseable {
         return resources.folder().groups();
     }
 
+    /** Returns the size of the snapshot that {@link #openGroup} would load, or 0. The group must not be open. */
+    public long snapshotBytesOnDisk(long groupId) throws IOException {
+        return resources.folder().snapshots().uncheckedBytes(groupId);
+    }
+
     /**
      * Starts this server's replica of a group. Reads its newest snapshot on the calling thread.
      *

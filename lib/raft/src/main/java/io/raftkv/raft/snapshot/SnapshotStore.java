@@ -152,6 +152,17 @@ public final class SnapshotStore {
         return newest == null ? 0 : newest.totalBytes();
     }
 
+    /** Returns the size of the newest file of a group that is not open, or 0. Does not check the file. */
+    public long uncheckedBytes(long groupId) throws IOException {
+        List<Long> indexes = complete(groupId);
+        if (indexes.isEmpty()) {
+            return 0;
+        }
+        try (DiskFile file = disk.open(path(groupId, indexes.get(0)))) {
+            return file.size();
+        }
+    }
+
     /** Returns the size of the newest snapshots of all open groups. */
     public long newestBytes() {
         return known.values().stream().mapToLong(StoredSnapshot::totalBytes).sum();
@@ -176,8 +187,10 @@ public final class SnapshotStore {
      * finds the file in the cache of the system, and must not rely on it before this call.
      */
     public void syncFound(long groupId) throws IOException {
-        if (!areFoldersSynced.getAndSet(true)) {
+        // Groups may be opened side by side, so the flag is set only after the sync.
+        if (!areFoldersSynced.get()) {
             disk.forceDirectory(directory);
+            areFoldersSynced.set(true);
         }
         disk.forceDirectory(folder(groupId));
     }

@@ -59,12 +59,14 @@ class SnapshotStoreTest {
     @Test
     void readsWrittenSnapshots() throws IOException {
         assertThat(store.newest(GROUP)).isEmpty();
+        assertThat(store.uncheckedBytes(GROUP)).isZero();
         for (int bytes : new int[] {0, 1, SnapshotFormat.BLOCK_BYTES, 3 * SnapshotFormat.BLOCK_BYTES + 5}) {
             write(meta(bytes + 1, 3), state(bytes, 1));
             restart(SimDisk.Survival.NOTHING);
             StoredSnapshot found = store.newest(GROUP).orElseThrow();
             assertThat(found.meta()).isEqualTo(meta(bytes + 1, 3));
             assertThat(read(found)).isEqualTo(state(bytes, 1));
+            assertThat(store.uncheckedBytes(GROUP)).isEqualTo(found.totalBytes());
         }
         assertThat(store.groups()).containsExactly(GROUP);
     }
