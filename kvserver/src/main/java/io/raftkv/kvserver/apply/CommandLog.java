@@ -24,6 +24,7 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -159,6 +160,7 @@ public final class CommandLog {
     final ChangedKeys changes = new ChangedKeys();
     final EntryGrowth growth = new EntryGrowth();
     final CallCounts counts = new CallCounts();
+    final KeyPreview preview = new KeyPreview();
     final WriteAttempts writes;
 
     /** The steps of all commands until now. */
@@ -258,6 +260,11 @@ public final class CommandLog {
     /** Returns the index of the last entry, also while it is executed. */
     public long lastIndex() {
         return lastIndex;
+    }
+
+    /** Lets the engine load the data of some commands that are executed next. */
+    public void lookAhead(List<Bytes> commands, Engine engine) {
+        preview.ofWrites(commands, engine);
     }
 
     /**

@@ -24,6 +24,7 @@ import io.raftkv.kvserver.engine.LimitException;
 import io.raftkv.kvserver.engine.Meter;
 import io.raftkv.kvserver.engine.TooManyStepsException;
 import io.raftkv.kvserver.engine.Tx;
+import io.raftkv.kvserver.engine.View;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.SlotRange;
@@ -330,6 +331,9 @@ sealed class Execution permits EarlyExecution {
         long before = log.steps;
         long replyBytes = 0;
         while (replies.size() < count) {
+            if (count > 1 && replies.size() % View.KEYS_AHEAD == 0) {
+                log.preview.ofPipeline(in.rest(), engine);
+            }
             boolean isFirst = replies.isEmpty();
             LoggedCommand.Reader part = in.nested();
             int length = part.left();

@@ -6,65 +6,71 @@ import io.raftkv.kvserver.engine.Position;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.raft.Bytes;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the engine the first key of each command that is executed next, see {@link View#lookAhead}. It changes nothing.
+ * Tells the engine the first key of each command that is executed next, see {@link View#lookAhead}. It changes nothing, and leaves bytes that
+ * it cannot read to their execution: they have another format, or are damaged.
  *
  * <p>Threads: the loop of the shard.
  */
-public final class KeyPreview {
-    /** The later commands of a long pipeline would push the data of the first ones out of the processor's cache. */
-    private static final int MAX_KEYS = 8 * View.KEYS_AHEAD;
-
+final class KeyPreview {
     private static final int MAX_KEPT_BYTES = 256;
 
     private final long[] positions = new long[View.KEYS_AHEAD];
     private int count;
     private int database;
-    private int left;
 
     /** The last key. The next one often has the same length. */
     private byte[] key = {};
 
-    /** Announces the keys of some writes of the log. */
-    public void announce(List<Bytes> writes, Engine engine) {
+    /** Announces one key of each write. */
+    void ofWrites(List<Bytes> writes, Engine engine) {
         count = 0;
-        left = MAX_KEYS;
         try {
             for (Bytes write : writes) {
                 add(new LoggedCommand.Reader(write), engine);
             }
         } catch (IllegalStateException unreadable) {
-            return; // Its execution decides: it has another format, or is damaged.
+            return;
         }
         flush(engine);
     }
 
-    private void add(LoggedCommand.Reader in, Engine engine) {
-        in.u8(); // The level.
-        int number = in.varint();
-        int ofCommand = in.varint();
-        if (number == LoggedCommand.ALLOWANCE) {
-            Allowance.skip(in);
-            in.u8();
-            number = in.varint();
-            ofCommand = in.varint();
-        }
-        if (number != LoggedCommand.PIPELINE) {
-            addKey(number, ofCommand, in, engine);
+    /** Announces the keys of the next commands of a pipeline. */
+    void ofPipeline(Bytes rest, Engine engine) {
+        count = 0;
+        LoggedCommand.Reader in = new LoggedCommand.Reader(rest);
+        try {
+            for (int i = 0; i < View.KEYS_AHEAD && in.left() > 0; i++) {
+                add(in.nested(), engine);
+            }
+        } catch (IllegalStateException unreadable) {
             return;
         }
-        for (int commands = Math.min(in.length(), left); commands > 0; commands--) {
-            LoggedCommand.Reader part = in.nested();
-            part.u8();
-            addKey(part.varint(), part.varint(), part, engine);
+        flush(engine);
+    }
+
+    private void add(LoggedCommand.Reader write, Engine engine) {
+        LoggedCommand.Reader in = write;
+        while (true) {
+            in.u8(); // The level.
+            int number = in.varint();
+            int ofCommand = in.varint();
+            if (number == LoggedCommand.ALLOWANCE) {
+                Allowance.skip(in);
+            } else if (number == LoggedCommand.PIPELINE && in.length() > 0) {
+                in = in.nested();
+            } else {
+                addKey(DataCommands.find(number), ofCommand, in, engine);
+                return;
+            }
         }
     }
 
-    private void addKey(int number, int ofCommand, LoggedCommand.Reader in, Engine engine) {
-        Command command = DataCommands.find(number);
-        boolean isKnown = command != null && ofCommand >= 0 && ofCommand < Engine.FIRST_SYSTEM_DATABASE;
-        if (left == 0 || !isKnown || command.spec().firstKey() != 1 || in.length() == 0) {
+    private void addKey(@Nullable Command command, int ofCommand, LoggedCommand.Reader in, Engine engine) {
+        boolean isKnown = ofCommand >= 0 && ofCommand < Engine.FIRST_SYSTEM_DATABASE;
+        if (command == null || !isKnown || command.spec().firstKey() != 1 || in.length() == 0) {
             return;
         } else if (count == positions.length || ofCommand != database) {
             flush(engine);
@@ -73,7 +79,6 @@ public final class KeyPreview {
         byte[] read = in.field(key);
         key = read.length <= MAX_KEPT_BYTES ? read : key;
         positions[count++] = Position.of(read);
-        left--;
     }
 
     private void flush(Engine engine) {

@@ -59,7 +59,7 @@ public final class StoredCommands {
         private static Decoded read(LoggedCommand.Reader in) {
             in.u8(); // The level.
             int number = in.varint();
-            int database = in.varint();
+            in.varint(); // The database.
             if (number == LoggedCommand.ALLOWANCE) {
                 Allowance.skip(in);
                 return read(in);

@@ -52,12 +52,12 @@ class KeyPreviewTest {
     }
 
     @Test
-    void announcesSingleWritesAndThoseOfAPipeline() throws CommandException {
+    void announcesSingleWritesAndTheFirstOfAPipeline() throws CommandException {
         long before = engine.searches();
 
-        preview.announce(writes(), engine);
+        preview.ofWrites(writes(), engine);
 
-        for (int i = 0; i < 3; i++) {
+        for (int i = 0; i < 2; i++) {
             assertThat(engine.read(0, 0).get(Key.of("key " + i))).hasSize(100);
         }
         assertThat(engine.searches()).isEqualTo(before);
@@ -73,7 +73,8 @@ class KeyPreviewTest {
                 damaged[random.nextInt(damaged.length)] = (byte) random.nextInt();
             }
             int length = random.nextBoolean() ? damaged.length : random.nextInt(damaged.length);
-            preview.announce(List.of(writes.get(0), Bytes.wrap(damaged, 0, length)), engine);
+            preview.ofWrites(List.of(writes.get(0), Bytes.wrap(damaged, 0, length)), engine);
+            preview.ofPipeline(Bytes.wrap(damaged, length, damaged.length - length), engine);
         }
         assertThat(engine.size()).isEqualTo(1_000);
     }

@@ -1,7 +1,6 @@
 package io.raftkv.kvserver.shard.state;
 
 import io.raftkv.kvserver.apply.CommandLog;
-import io.raftkv.kvserver.apply.KeyPreview;
 import io.raftkv.kvserver.apply.LongWork;
 import io.raftkv.kvserver.apply.Observers;
 import io.raftkv.kvserver.apply.Ownership;
@@ -43,7 +42,6 @@ public final class ShardStateMachine implements StateMachine {
 
     private final CommandLog log;
     private final Observers observers;
-    private final KeyPreview preview = new KeyPreview();
 
     /** Null if all writes run on the event loop. */
     private final @Nullable LongWriteThread longWrites;
@@ -261,7 +259,7 @@ public final class ShardStateMachine implements StateMachine {
     @Override
     public void lookAhead(List<Bytes> commands) {
         if (stored == null) {
-            preview.announce(commands, engine);
+            log.lookAhead(commands, engine);
         }
     }
 
