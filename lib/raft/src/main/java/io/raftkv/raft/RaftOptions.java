@@ -106,7 +106,8 @@ public final class RaftOptions implements Cloneable {
 
     /**
      * A group takes a snapshot when its new entries are larger than this, and larger than the last snapshot. The replicas
-     * of a group take turns, so the first snapshot of a replica may come earlier.
+     * of a group take turns, so the first snapshot of a replica may come earlier. A state in memory also gets one when the entries have taken
+     * some seconds to apply. That time grows with this value.
      *
      * <p>The log keeps these entries. With the default, 16 busy groups fill about half of {@link #maxSegments} files. If
      * they filled all of them, the groups would take snapshots out of turn to shorten the log.

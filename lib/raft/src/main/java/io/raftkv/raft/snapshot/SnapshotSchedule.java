@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *       snapshot shows in which part the cycle was, also after a restart, and if the snapshot came from the leader.
  *   <li>A replica that was late takes its next snapshot earlier, so that it returns to its turn.
  *   <li>The time for applying differs between replicas, so it has no common cycle. A later turn has a longer limit.
+ * Such a snapshot keeps the place in the cycle of the log.
  * </ul>
  *
  * <p>Threads: the group's event loop, except {@link #spent}.
@@ -28,8 +29,10 @@ import java.util.concurrent.atomic.AtomicLong;
 final class SnapshotSchedule {
     private static final int TURNS = 8;
 
-    /** The time that entries may take since the last snapshot, however small the state is. */
+    /** The time that entries may take since the last snapshot, however small the state is. It grows with a threshold above the usual one. */
     private static final long APPLY_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+private static final double USUAL_THRESHOLD_BYTES = 32 << 20;
 
     /** The same for each byte of a large state: several times what the byte takes to load, because each snapshot must be written too. */
     private static final long APPLY_NANOS_PER_BYTE = 10;
@@ -44,6 +47,9 @@ final class SnapshotSchedule {
 
     /** The part of {@link #bytesSince} that the snapshot covers which was begun last. */
     private long bytesCovered;
+
+/** The bytes of the present part, if a snapshot is due within it. They count for the next one too. */
+private long bytesOfPart;
 
     /** The time for which the state machine has applied entries since the last snapshot was complete. */
     private final AtomicLong nanosSince = new AtomicLong();
@@ -66,8 +72,9 @@ final class SnapshotSchedule {
 
     /** A snapshot of the present state begins. */
     void begun() {
-        bytesCovered = bytesSince;
-    }
+        bytesCovered = bytesSince - bytesOfPart;
+ bytesOfPart = 0;
+ }
 
     /** The snapshot is durable. The time until now does not count, because commands may have waited for the snapshot. */
     void stored() {
@@ -77,6 +84,7 @@ final class SnapshotSchedule {
 
     /** A snapshot from the leader replaced the state. */
     void installed() {
+ bytesOfPart = 0;
         bytesSince = 0;
         nanosSince.set(0);
     }
@@ -89,22 +97,41 @@ final class SnapshotSchedule {
             return hasGrown(node.thresholdBytes(), voters.size(), turn, lastApplied);
         }
         long newestBytes = node.store().newestBytes(groupId);
-        long limitNanos = Math.max(APPLY_NANOS, newestBytes * APPLY_NANOS_PER_BYTE);
+        long cycleBytes = Math.max(node.thresholdBytes(), newestBytes);
+        bytesOfPart = 0;
+        if (hasGrown(cycleBytes, voters.size(), turn, lastApplied)) {
+            return true;
+        }
+        double limits = nanosSince.get() / limitNanos(newestBytes, turn);
         // A snapshot would delay a replica that applies its log from the disk after a start.
         boolean isReplaying = lastApplied < core.commitIndex() && !core.isInMemory(lastApplied + 1);
-        return (!isReplaying && nanosSince.get() >= limitNanos + limitNanos / TURNS * turn)
-                || hasGrown(Math.max(node.thresholdBytes(), newestBytes), voters.size(), turn, lastApplied);
+        // The second limit is for a group whose next entries do not come, or skip the indexes that show the part.
+        boolean isSlow = !isReplaying
+                && (limits >= 2 || limits >= 1 && (voters.size() == 1 || showsPart(cycleBytes, lastApplied)));
+        bytesOfPart = isSlow && voters.size() > 1 ? bytesSince % partBytes(cycleBytes) : 0;
+        return isSlow;
+    }
+
+    private double limitNanos(long newestBytes, int turn) {
+        double least = APPLY_NANOS * Math.max(1, node.thresholdBytes() / USUAL_THRESHOLD_BYTES);
+        return Math.max(least, (double) newestBytes * APPLY_NANOS_PER_BYTE) * (TURNS + turn) / TURNS;
+    }
+
+    private static long partBytes(long cycleBytes) {
+        return Math.max(1, cycleBytes / TURNS);
+    }
+
+    private boolean showsPart(long cycleBytes, long lastApplied) {
+        return (core.snapshot().index() + bytesSince / partBytes(cycleBytes) - lastApplied) % TURNS == 0;
     }
 
     private boolean hasGrown(long cycleBytes, int voters, int turn, long lastApplied) {
         if (voters == 1) {
             return bytesSince >= cycleBytes;
         }
-        long newest = core.snapshot().index();
-        int partsUntilTurn = TURNS - Math.floorMod(newest - turn, TURNS);
-        long parts = bytesSince / Math.max(1, cycleBytes / TURNS);
-        boolean showsPart = (newest + parts - lastApplied) % TURNS == 0;
+        int partsUntilTurn = TURNS - Math.floorMod(core.snapshot().index() - turn, TURNS);
+        long parts = bytesSince / partBytes(cycleBytes);
         // The second limit bounds the log, because large entries can skip the indexes that show the part.
-        return (parts >= partsUntilTurn && showsPart) || parts >= 2 * TURNS;
+        return (parts >= partsUntilTurn && showsPart(cycleBytes, lastApplied)) || parts >= 2 * TURNS;
     }
 }

@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** The replicas of a group take their snapshots at different moments, see {@code SnapshotTaker}. */
+/** The replicas of a group take their snapshots at different moments, see {@code SnapshotSchedule}. */
 class SnapshotTurnsTest {
     private static final long GROUP = 1;
     private static final int COMMAND_BYTES = 100;
@@ -162,7 +162,7 @@ class SnapshotTurnsTest {
 
     @Test
     void slowCommandsCauseSnapshotsOfAShortLog() throws IOException {
-        nodes.raft = nodes.raft.with(o -> o.snapshotThresholdBytes = 1 << 30);
+        nodes.raft = nodes.raft.with(o -> o.snapshotThresholdBytes = 32 << 20);
         startAll();
         write(PERIOD);
         assertThat(taken.values()).allSatisfy(indexes -> assertThat(indexes).isEmpty());
@@ -176,9 +176,33 @@ class SnapshotTurnsTest {
     }
 
     @Test
+    void replicasTakeTurnsAfterSlowCommands() throws IOException {
+        startAll();
+        for (int round = 0; round < 3; round++) {
+            write(PERIOD + 7);
+            applyMs = 120;
+            write(PERIOD / 2);
+            applyMs = 0;
+        }
+        write(PERIOD);
+
+        assertThatReplicasTakeTurns();
+    }
+
+    @Test
+    void aHigherThresholdAllowsMoreTime() throws IOException {
+        nodes.raft = nodes.raft.with(o -> o.snapshotThresholdBytes = 1 << 30);
+        startAll();
+        applyMs = 50;
+        write(350);
+
+        assertThat(taken.values()).allSatisfy(indexes -> assertThat(indexes).isEmpty());
+    }
+
+    @Test
     void aSlowReplayEndsBeforeItsSnapshot() throws IOException {
         nodes.raft = nodes.raft.with(o -> {
-            o.snapshotThresholdBytes = 1 << 30;
+            o.snapshotThresholdBytes = 32 << 20;
             o.applyBudgetBytes = 1;
         });
         startAll();
