@@ -111,7 +111,7 @@ public final class KvServer implements AutoCloseable {
         this.settings = new ClusterSettings(table, file, changes, this::fail);
         this.access = security.control(users);
         this.reporter = new ServerReporter(table, config.placement(), changes);
-        Migrator.start(table, memory, Migrator.Sizes.DEFAULT);
+        Migrator.start(table, memory, shards::pacer, Migrator.Sizes.DEFAULT);
         this.link = new CoordinatorLink(
                 coordinator,
                 table,

@@ -30,6 +30,7 @@ import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.RaftOptions;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.driver.Invitation;
+import io.raftkv.raft.driver.NodePacer;
 import io.raftkv.raft.driver.RaftNode;
 import io.raftkv.raft.server.RaftServer;
 import io.raftkv.raft.server.ServerFolder;
@@ -74,6 +75,7 @@ final class ReplicaManager implements ShardOpener {
     private final @Nullable PeerKey peerKey;
     private final RaftOptions options;
     private final ServerFolder folder;
+    private final LocalShards local;
     private final ShardTable table;
     private final ServerMemory memory;
     private final LedgerLender lender;
@@ -110,9 +112,10 @@ final class ReplicaManager implements ShardOpener {
         this.peerKey = peerKey;
         this.options = raftOptions(config);
         this.folder = folder;
+        this.local = local;
         this.table = local.table;
         this.memory = local.memory;
-        this.lender = new LedgerLender(memory.ledger(), memory::pausesWrites);
+        this.lender = new LedgerLender(memory.ledger(), memory::pausesWrites, memory::pressure);
         this.disk = local.disk;
         this.loops = loops;
         this.control = control;
@@ -148,6 +151,7 @@ final class ReplicaManager implements ShardOpener {
                 .start();
         transport = links;
         disk.followLog(node().log()::isDiskNearlyFull);
+        local.setPacer(NodePacer.of(node()));
         states.deleteLeftovers(node());
     }
 

@@ -5,8 +5,10 @@ import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.Migration;
+import io.raftkv.raft.pace.Pacer;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,24 +26,31 @@ public final class Migrator {
      */
     public record Sizes(long batchBytes, int batchKeys, long slotBytes, int slotKeys) {
         public static final Sizes DEFAULT = new Sizes(2 << 20, 4_096, 64 << 20, 100_000);
+
+        /** Returns the limits while there are clients, which wait for a whole batch. */
+        Sizes besideClients() {
+            return new Sizes(Math.max(1, batchBytes / 8), Math.max(1, batchKeys / 8), slotBytes, slotKeys);
+        }
     }
 
     private record Steps(SlotSender sender, SlotReceiver receiver) {}
 
     private final ShardTable table;
     private final ServerMemory memory;
+    private final Supplier<Pacer> pacer;
     private final Sizes sizes;
     private final Map<ShardGroup, Steps> steps = new ConcurrentHashMap<>();
 
-    private Migrator(ShardTable table, ServerMemory memory, Sizes sizes) {
+    private Migrator(ShardTable table, ServerMemory memory, Supplier<Pacer> pacer, Sizes sizes) {
         this.table = table;
         this.memory = memory;
+        this.pacer = pacer;
         this.sizes = sizes;
     }
 
     /** Follows the shard map and the replicas of a table from now on. */
-    public static void start(ShardTable table, ServerMemory memory, Sizes sizes) {
-        Migrator migrator = new Migrator(table, memory, sizes);
+    public static void start(ShardTable table, ServerMemory memory, Supplier<Pacer> pacer, Sizes sizes) {
+        Migrator migrator = new Migrator(table, memory, pacer, sizes);
         table.onMapChange(() -> table.led().forEach(migrator::wake));
         table.onLeaderChange(migrator::changed);
         table.onSlotsChange(migrator::changed);
@@ -66,7 +75,8 @@ public final class Migrator {
             Steps own = steps.computeIfAbsent(
                     group,
                     added -> new Steps(
-                            new SlotSender(table, memory, added, sizes), new SlotReceiver(table, added, sizes)));
+                            new SlotSender(table, memory, pacer.get(), added, sizes),
+                            new SlotReceiver(table, added, sizes)));
             own.sender.wake();
             own.receiver.wake();
         }

@@ -11,6 +11,7 @@ import io.raftkv.protocol.ShardMap;
 import io.raftkv.protocol.SlotOwners;
 import io.raftkv.protocol.SlotRange;
 import io.raftkv.raft.MemoryState;
+import io.raftkv.raft.pace.Pacer;
 import java.util.BitSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -25,16 +26,12 @@ import org.slf4j.LoggerFactory;
 final class SlotSender extends Stepper {
     private static final Logger LOG = LoggerFactory.getLogger(SlotSender.class);
 
-    /** Leaves clients about two thirds of their rate on two cores (docs/benchmarks.md). */
-    private static final int PAUSE_FACTOR = 3;
-    /** A batch that has taken longer has waited for something, and has not used the processor meanwhile. */
-    private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-
     private static final long SLOW_BATCH_MS = 1_000;
     /** A split without space ends after this time, so that a move can make some. */
     private static final long SPACE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final ServerMemory memory;
+    private final Pacer pacer;
     private final Migrator.Sizes sizes;
 
     /** The migration for which {@link #nextSlot} counts. */
@@ -46,15 +43,19 @@ final class SlotSender extends Stepper {
     private long begunNanos;
 
     private long requestsBefore = -1;
+    /** Whether a client has sent a request during the last batch. */
+    private boolean hasClients = true;
+
     private long pauseEndNanos;
     /** When the servers were last seen with space for a batch. */
     private long spaceNanos;
 
     private @Nullable SlotOwners compared;
 
-    SlotSender(ShardTable table, ServerMemory memory, ShardGroup shard, Migrator.Sizes sizes) {
+    SlotSender(ShardTable table, ServerMemory memory, Pacer pacer, ShardGroup shard, Migrator.Sizes sizes) {
         super(table, shard);
         this.memory = memory;
+        this.pacer = pacer;
         this.sizes = sizes;
         this.pauseEndNanos = now();
     }
@@ -126,7 +127,8 @@ final class SlotSender extends Stepper {
             String obstacle = shortage.isEmpty() ? obstacle(migration.target()) : shortage;
             shard.setMigrationNote(obstacle);
             if (obstacle.isEmpty()) {
-                detach(migration, Batches.next(shard.engine(), first, left.nextClearBit(first), sizes));
+                Migrator.Sizes limits = hasClients ? sizes.besideClients() : sizes;
+                detach(migration, Batches.next(shard.engine(), first, left.nextClearBit(first), limits));
             } else {
                 stepAfter(RETRY_NANOS);
             }
@@ -158,13 +160,13 @@ final class SlotSender extends Stepper {
     /** While there are clients, a pause follows each batch. */
     private long pauseLeft() {
         if (requestsBefore >= 0) {
-            long pause = shard.requests() == requestsBefore
-                    ? 0
-                    : Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * (now() - begunNanos));
-            pauseEndNanos = now() + pause;
+            hasClients = shard.requests() != requestsBefore;
+            pauseEndNanos = now() + (hasClients ? pacer.pauseAfter(now() - begunNanos) : 0);
             requestsBefore = -1;
         }
-        return pauseEndNanos - now();
+        long left = pauseEndNanos - now();
+        // The pacer measures until its next call, which must precede the next batch.
+        return left > 0 || !hasClients ? left : pacer.pauseAfter(0);
     }
 
     private void detach(Migration migration, Batches.Choice batch) {

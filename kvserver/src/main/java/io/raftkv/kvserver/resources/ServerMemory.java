@@ -252,6 +252,11 @@ public final class ServerMemory {
         return ledger.freeBytes() < workBytes / 4 && passingBytes() > workBytes / 4;
     }
 
+    /** Returns how urgently frozen states should end: from 0, to 1 when the passing memory is half of the free memory. */
+    public double pressure() {
+        return isShort() ? 1 : Math.min(1, 2.0 * passingBytes() / Math.max(1, ledger.freeBytes()));
+    }
+
     private long passingBytes() {
         return oldPages.usedBytes() + droppedStates.usedBytes() + longWrites.usedBytes();
     }

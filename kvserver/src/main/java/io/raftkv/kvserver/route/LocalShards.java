@@ -15,6 +15,7 @@ import io.raftkv.kvserver.shard.delivery.Delivery;
 import io.raftkv.kvserver.shard.delivery.LargeRequestQueue;
 import io.raftkv.kvserver.shard.delivery.ShardWrite;
 import io.raftkv.kvserver.shard.request.ShardTask;
+import io.raftkv.raft.pace.Pacer;
 import io.raftkv.resp.Reply;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,9 @@ public final class LocalShards {
     public final UpgradeGate levels;
     private final LargeRequestQueue large;
     private volatile @Nullable Topology withMasters;
+
+    /** Lets nothing pause until the Raft server has started. */
+    private volatile Pacer pacer = new Pacer(List.of(), () -> 0, () -> 0, () -> 0);
 
     public LocalShards(ShardTable table, ServerMemory memory, Limits limits) {
         this.memory = memory;
@@ -107,5 +111,15 @@ public final class LocalShards {
     /** See {@link AbsentKeys#versions}. */
     static List<Watched> versions(@Nullable ShardGroup shard, List<Watched> watched) {
         return AbsentKeys.versions(shard == null ? null : shard.absentKeys(), watched);
+    }
+
+    /** Returns the pacer for the background work of this server. */
+    public Pacer pacer() {
+        return pacer;
+    }
+
+    /** Sets the pacer of the Raft server. */
+    public void setPacer(Pacer ofRaft) {
+        pacer = ofRaft;
     }
 }

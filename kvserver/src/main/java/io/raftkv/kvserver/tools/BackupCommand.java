@@ -13,6 +13,8 @@ import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.ledger.Account;
 import io.raftkv.protocol.SlotSets;
 import io.raftkv.raft.RaftOptions;
+import io.raftkv.raft.pace.Pace;
+import io.raftkv.raft.pace.Pacer;
 import io.raftkv.rdb.DumpOutput;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandSpec;
@@ -30,6 +32,7 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -67,6 +70,7 @@ final class BackupCommand implements CommandHandler {
 
     private final ShardTable table;
     private final ServerMemory memory;
+    private final Supplier<Pacer> pacer;
     private final Path folder;
     private final Account account;
     private final BackupRoom room;
@@ -83,9 +87,10 @@ final class BackupCommand implements CommandHandler {
             new DefaultThreadFactory("raftkv-kvserver-backup", true, Thread.MIN_PRIORITY));
 
     /** @param folder the data folder of the server */
-    BackupCommand(ShardTable table, ServerMemory memory, Path folder) {
+    BackupCommand(ShardTable table, ServerMemory memory, Supplier<Pacer> pacer, Path folder) {
         this.table = table;
         this.memory = memory;
+        this.pacer = pacer;
         this.folder = folder;
         this.account = memory.ledger().open("backups", Account.Kind.PASSING, 0);
         this.room = new BackupRoom(memory);
@@ -154,8 +159,8 @@ final class BackupCommand implements CommandHandler {
         }
         streams.values().removeIf(BackupStream::isAbandoned);
         long id = lastId.incrementAndGet();
-        BackupStream stream =
-                new BackupStream(partBytes, account.tab(), () -> new BackupSpill(folder, id, DISK_RESERVE_BYTES));
+        BackupStream stream = new BackupStream(
+                partBytes, new Pace(pacer.get()), account.tab(), () -> new BackupSpill(folder, id, DISK_RESERVE_BYTES));
         try {
             Fields facts = new Fields()
                     .add("backup", id)

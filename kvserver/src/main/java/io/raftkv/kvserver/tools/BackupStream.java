@@ -2,6 +2,7 @@ package io.raftkv.kvserver.tools;
 
 import io.raftkv.kvserver.tools.BackupSpill.Part;
 import io.raftkv.ledger.Tab;
+import io.raftkv.raft.pace.Pace;
 import io.raftkv.rdb.DumpOutput;
 import io.raftkv.resp.RespValue;
 import java.io.IOException;
@@ -34,6 +35,7 @@ final class BackupStream {
     private static final int PARTS_IN_MEMORY = 5;
 
     private final int partBytes;
+    private final Pace pace;
     private final Tab memory;
     private final SpillOpener spills;
     /** Null while the client sets the pace. Only the thread of {@link #write} uses it. */
@@ -91,8 +93,9 @@ final class BackupStream {
         }
     }
 
-    BackupStream(int partBytes, Tab memory, SpillOpener spills) {
+    BackupStream(int partBytes, Pace pace, Tab memory, SpillOpener spills) {
         this.partBytes = partBytes;
+        this.pace = pace;
         this.memory = memory;
         this.spills = spills;
     }
@@ -185,7 +188,9 @@ final class BackupStream {
             @Override
             public void write(byte[] records) {
                 try {
+                    pace.advance(records.length);
                     put(new Part(records, source.encodedKeys()), source);
+                    pace.resume();
                 } catch (IOException e) {
                     failAtFile(e);
                     throw new Ended();

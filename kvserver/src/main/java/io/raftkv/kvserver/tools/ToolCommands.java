@@ -139,7 +139,7 @@ public final class ToolCommands {
             rows.register(new ClusterCommands(shards, statistics).table());
             Handlers.add(rows, "rkv.status", new StatusCommand(shards, zone));
             Handlers.add(rows, "rkv.transfer", new TransferCommand(table));
-            Handlers.add(rows, "rkv.backup", new BackupCommand(table, shards.memory, config.data()));
+            Handlers.add(rows, "rkv.backup", new BackupCommand(table, shards.memory, shards::pacer, config.data()));
             Handlers.add(rows, "rkv.reserve", new ReserveCommand(new ArrivingShards(table, shards.memory, freeDisk())));
             Handlers.add(rows, "rkv.clients", plainClients::forPeer);
             Handlers.add(rows, "rkv.settings", settings::forPeer);

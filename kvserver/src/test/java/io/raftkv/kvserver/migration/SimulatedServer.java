@@ -27,6 +27,7 @@ import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.RaftMetrics;
 import io.raftkv.raft.RaftOptions;
 import io.raftkv.raft.ReplicaId;
+import io.raftkv.raft.driver.NodePacer;
 import io.raftkv.raft.driver.RaftNode;
 import io.raftkv.raft.driver.RaftNodeOptions;
 import io.raftkv.raft.replica.RaftObserver;
@@ -103,7 +104,7 @@ final class SimulatedServer implements ShardGroup.Listener {
         ServerConfig config = ServerConfig.builder().set("ip", table.self()).build();
         handler = new KvHandler(
                 new LocalShards(table, memory, new Limits(1024, 1 << 16)), config, access, new LocalSettings());
-        Migrator.start(table, memory, cluster.sizes);
+        Migrator.start(table, memory, () -> NodePacer.of(node), cluster.sizes);
     }
 
     private RaftNode openNode() throws IOException {

@@ -64,11 +64,13 @@ class ReplicaRoomTest {
         write(KEYS);
         tidy();
         long excess = memory.excessBytes();
+        assertThat(memory.pressure()).isLessThan(1);
         Engine.Frozen frozen = engine.freeze();
 
         CompletableFuture<Void> rewritten = CompletableFuture.runAsync(() -> write(KEYS));
         await().until(() -> memory.ledger().freeBytes() < 0);
         assertThat(memory.pausesWrites()).isTrue();
+        assertThat(memory.pressure()).isOne();
         assertThat(memory.state()).isEqualTo(MemoryState.FREE);
         assertThat(memory.excessBytes()).as("old pages cause no eviction").isLessThan(excess + (256 << 10));
         assertThat(frozen.read(0).size()).isEqualTo(KEYS);

@@ -5,11 +5,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftkv.ledger.Account;
 import io.raftkv.ledger.Ledger;
+import io.raftkv.raft.pace.Pace;
+import io.raftkv.raft.pace.Pacer;
 import io.raftkv.rdb.DumpOutput;
 import io.raftkv.resp.RespValue;
 import io.raftkv.testkit.Patience;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -58,8 +61,11 @@ class BackupStreamTest {
 
     private BackupStream start(long reserveBytes) {
         new Random(1).nextBytes(value);
-        BackupStream stream =
-                new BackupStream(PART_BYTES, account.tab(), () -> new BackupSpill(folder, 1, reserveBytes));
+        BackupStream stream = new BackupStream(
+                PART_BYTES,
+                new Pace(new Pacer(List.of(), () -> 0, () -> 0, () -> 0)),
+                account.tab(),
+                () -> new BackupSpill(folder, 1, reserveBytes));
         new Thread(() -> stream.write(source), "encoder").start();
         return stream;
     }

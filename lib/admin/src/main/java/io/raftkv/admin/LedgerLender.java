@@ -4,6 +4,7 @@ import io.raftkv.ledger.Account;
 import io.raftkv.ledger.Ledger;
 import io.raftkv.raft.MemoryLender;
 import java.util.function.BooleanSupplier;
+import java.util.function.DoubleSupplier;
 
 /**
  * Lends memory of the ledger to the Raft server of a process.
@@ -18,16 +19,21 @@ public final class LedgerLender implements MemoryLender {
     private final Account proposals;
     private final Account entries;
     private final BooleanSupplier isPaused;
+    private final DoubleSupplier pressure;
 
     public LedgerLender(Ledger ledger) {
-        this(ledger, () -> false);
+        this(ledger, () -> false, () -> 0);
     }
 
-    /** @param isPaused see {@link #isPaused} */
-    public LedgerLender(Ledger ledger, BooleanSupplier isPaused) {
+    /**
+     * @param isPaused see {@link #isPaused}
+     * @param pressure see {@link #pressure}
+     */
+    public LedgerLender(Ledger ledger, BooleanSupplier isPaused, DoubleSupplier pressure) {
         this.entries = ledger.open("log-entries", Account.Kind.CACHE, GUARANTEED_BYTES);
         this.proposals = ledger.open("proposals", Account.Kind.PASSING, GUARANTEED_BYTES);
         this.isPaused = isPaused;
+        this.pressure = pressure;
     }
 
     /** The command exists already, and its client has reserved its copies. So one command may pass the guarantee, whatever its size is. */
@@ -64,5 +70,10 @@ public final class LedgerLender implements MemoryLender {
     @Override
     public boolean isPaused() {
         return isPaused.getAsBoolean();
+    }
+
+    @Override
+    public double pressure() {
+        return pressure.getAsDouble();
     }
 }

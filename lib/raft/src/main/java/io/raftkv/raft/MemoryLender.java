@@ -41,4 +41,12 @@ public interface MemoryLender {
     default boolean isPaused() {
         return false;
     }
+
+    /**
+     * Returns how urgently the program needs the memory that frozen states keep, from 0 to 1. Snapshots pause so that requests
+     * do not wait for them, and leave out this part of their pauses.
+     */
+    default double pressure() {
+        return 0;
+    }
 }

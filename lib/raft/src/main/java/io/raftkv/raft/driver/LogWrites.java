@@ -1,5 +1,6 @@
 package io.raftkv.raft.driver;
 
+import io.raftkv.raft.DurationHistogram;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.core.GroupWrite;
 import io.raftkv.raft.log.SharedLog;
@@ -29,13 +30,16 @@ final class LogWrites {
 
     private final SharedLog log;
     private final EventLoop loop;
+    private final DurationHistogram loopDelays;
     private List<GroupWrite> writes = new ArrayList<>();
     private List<Pending> pending = new ArrayList<>();
     private boolean isTidyUpPlanned;
 
-    LogWrites(SharedLog log, EventLoop loop) {
+    /** @param loopDelays receives how long each durable record waits for the loop */
+    LogWrites(SharedLog log, EventLoop loop, DurationHistogram loopDelays) {
         this.log = log;
         this.loop = loop;
+        this.loopDelays = loopDelays;
     }
 
     void add(GroupWrite write, long sequence, Listener listener) {
@@ -50,10 +54,19 @@ final class LogWrites {
         }
         if (!loop.isIdle() || !syncHere()) {
             List<Pending> durable = pending;
-            log.append(writes, () -> loop.execute(() -> persisted(durable)));
+            log.append(writes, () -> handOver(durable));
         }
         writes = new ArrayList<>();
         pending = new ArrayList<>();
+    }
+
+    /** Threads: the log's. */
+    private void handOver(List<Pending> durable) {
+        long syncedNanos = loop.nowNanos();
+        loop.execute(() -> {
+            loopDelays.add(loop.nowNanos() - syncedNanos);
+            persisted(durable);
+        });
     }
 
     private static void persisted(List<Pending> durable) {

@@ -1,12 +1,14 @@
 package io.raftkv.raft.driver;
 
 import io.raftkv.raft.Configuration;
+import io.raftkv.raft.DurationHistogram;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.RaftOptions;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.StateMachine;
 import io.raftkv.raft.log.SharedLog;
+import io.raftkv.raft.pace.Pacer;
 import io.raftkv.raft.replica.ReplicaMetrics.RequestTimes;
 import io.raftkv.raft.replica.UserCode;
 import io.raftkv.raft.rollback.BootEpochTimer;
@@ -97,6 +99,12 @@ public final class RaftNode implements AutoCloseable {
                 options, handshake, server -> replicas.forEachInLoop(replica -> replica.serverLost(server)));
         this.shortages = new ShortageWatch(options, log, replicas, stopped::get);
         RequestTimes requestTimes = new RequestTimes();
+        DurationHistogram loopDelays = new DurationHistogram();
+        Pacer pacer = new Pacer(
+                List.of(requestTimes.writes(), requestTimes.reads(), log.syncTimes(), loopDelays),
+                first::nowNanos,
+                () -> log.stats().bytesWritten(),
+                () -> log.isSpaceShort() ? 1 : options.lender().pressure());
         this.resources = new NodeResources(
                 options,
                 folder,
@@ -104,7 +112,7 @@ public final class RaftNode implements AutoCloseable {
                 SnapshotResources.of(
                         folder.snapshots(),
                         raft,
-                        List.of(requestTimes.writes(), requestTimes.reads(), log.syncTimes()),
+                        pacer,
                         options.backgroundExecutor(),
                         options.readExecutor(),
                         options.fileExecutor()),
@@ -123,7 +131,7 @@ public final class RaftNode implements AutoCloseable {
         for (EventLoop loop : options.loops()) {
             schedulers.add(new LoopScheduler(
                     loop,
-                    new LogWrites(log, loop),
+                    new LogWrites(log, loop, loopDelays),
                     new OutboundMessages(loop, handshake, raft.maxPeerQueueBytes),
                     new EntryCacheEvictor(raft.maxCachedBytes / options.loops().size(), cachedBytes, options.lender()),
                     () -> {
@@ -469,7 +477,7 @@ public final class RaftNode implements AutoCloseable {
                 log.queuedBytes());
     }
 
-    // For tests.
+    // For this package and its tests.
 
     OpenReplicas replicas() {
         return replicas;

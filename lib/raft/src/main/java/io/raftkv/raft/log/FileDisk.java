@@ -4,15 +4,24 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A directory of the file system. Only the owner can read the files that are created in it: they contain the data of users.
@@ -30,7 +39,13 @@ public final class FileDisk implements Disk {
                     }
                     : new FileAttribute<?>[0];
 
+    private static final Set<OpenOption> READ_WRITE = Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE);
+
     private final Path root;
+    /** The present names of the files that are open, and of some closed ones. Its monitor also guards each change of a name. */
+    private final Map<UninterruptibleFile, Path> opened = new HashMap<>();
+
+    private volatile @Nullable DeletedFiles deleted;
 
     /** @param root created if it does not exist */
     public FileDisk(Path root) throws IOException {
@@ -41,6 +56,18 @@ public final class FileDisk implements Disk {
     /** Returns the absolute path of the directory. */
     public Path root() {
         return root;
+    }
+
+    /**
+     * Lets the space of large deleted files return in steps, until the result is closed.
+     *
+     * @param paces returns for each file a function that receives the bytes of each step, and may sleep
+     * @param marginBytes with less free space, files are freed at once
+     */
+    public Closeable freeInSteps(Executor thread, Supplier<LongConsumer> paces, long marginBytes) {
+        DeletedFiles files = new DeletedFiles(thread, paces, root.toFile()::getUsableSpace, marginBytes);
+        deleted = files;
+        return files;
     }
 
     @Override
@@ -88,7 +115,7 @@ public final class FileDisk implements Disk {
 
     @Override
     public DiskFile create(String path) throws IOException {
-        return new UninterruptibleFile(
+        return open(
                 resolve(path),
                 Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE),
                 OWNER_ONLY);
@@ -96,17 +123,82 @@ public final class FileDisk implements Disk {
 
     @Override
     public DiskFile open(String path) throws IOException {
-        return new UninterruptibleFile(resolve(path), Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE));
+        return open(resolve(path), READ_WRITE);
+    }
+
+    private DiskFile open(Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
+            throws IOException {
+        synchronized (opened) {
+            UninterruptibleFile file = new UninterruptibleFile(path, options, attributes);
+            opened.keySet().removeIf(other -> !other.isOpen());
+            opened.put(file, path);
+            return file;
+        }
     }
 
     @Override
     public void rename(String from, String to) throws IOException {
-        Files.move(resolve(from), resolve(to), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        Path source = resolve(from);
+        Path target = resolve(to);
+        if (source.equals(target)) {
+            return; // The file keeps its name, and must not be shortened.
+        }
+        unlink(target, () -> {
+            Files.move(source, target, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+            opened.replaceAll((file, path) -> path.equals(source) ? target : path);
+        });
     }
 
     @Override
     public void delete(String path) throws IOException {
-        Files.deleteIfExists(resolve(path));
+        Path file = resolve(path);
+        unlink(file, () -> Files.deleteIfExists(file));
+    }
+
+    /** Takes its name from a file. */
+    private interface Unlinking {
+        void run() throws IOException;
+    }
+
+    /** Runs {@code unlinking}, and passes the file that had this path to {@link #deleted} if it is large and has no reader. */
+    private void unlink(Path path, Unlinking unlinking) throws IOException {
+        DeletedFiles steps = deleted;
+        UninterruptibleFile file = null;
+        try {
+            synchronized (opened) {
+                if (steps != null && steps.accepts(path.toFile().length()) && !isOpen(path)) {
+                    file = openIfOnlyName(path);
+                }
+                unlinking.run();
+            }
+            if (steps != null && file != null) {
+                // Otherwise a crash could leave a shortened file under its name.
+                force(Objects.requireNonNull(path.getParent()));
+                steps.add(file, file.size());
+                file = null;
+            }
+        } finally {
+            if (file != null) {
+                file.close();
+            }
+        }
+    }
+
+    /** Returns null if the file may have another name, as in a copy of the folder by links, or cannot be written. */
+    private static @Nullable UninterruptibleFile openIfOnlyName(Path path) {
+        try {
+            return Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)
+                            && Files.getAttribute(path, "unix:nlink").equals(1)
+                    ? new UninterruptibleFile(path, READ_WRITE)
+                    : null;
+        } catch (IOException | UnsupportedOperationException unknown) {
+            return null;
+        }
+    }
+
+    private boolean isOpen(Path path) {
+        return opened.entrySet().stream()
+                .anyMatch(file -> file.getValue().equals(path) && file.getKey().isOpen());
     }
 
     @Override
@@ -127,7 +219,8 @@ public final class FileDisk implements Disk {
     @Override
     public long usableBytes() throws IOException {
         // Not Files.getFileStore, which fails in a chroot: it searches the table of mounts.
-        return root.toFile().getUsableSpace();
+        DeletedFiles steps = deleted;
+        return steps == null ? root.toFile().getUsableSpace() : steps.usableBytes();
     }
 
     @Override

@@ -55,7 +55,7 @@ final class FolderLock implements Closeable {
             if (!isLocked || (!recorded.equals(SELF) && hasOpen(recorded, path))) {
                 throw inUse(path, recorded);
             }
-            file.clear();
+            file.truncate(0);
             file.write(StandardCharsets.US_ASCII.encode(SELF), 0);
             FolderLock lock = new FolderLock(keyOf(path), file);
             HELD.put(lock.key, lock);

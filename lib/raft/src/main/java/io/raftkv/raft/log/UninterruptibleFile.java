@@ -106,9 +106,12 @@ final class UninterruptibleFile implements Disk.DiskFile {
         }
     }
 
-    /** Truncates the file to no bytes. */
-    void clear() throws IOException {
-        channel.truncate(0);
+    void truncate(long bytes) throws IOException {
+        channel.truncate(bytes);
+    }
+
+    boolean isOpen() {
+        return channel.isOpen();
     }
 
     @Override

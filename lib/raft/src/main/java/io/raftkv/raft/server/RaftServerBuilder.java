@@ -8,6 +8,7 @@ import io.raftkv.raft.RaftMetrics;
 import io.raftkv.raft.RaftOptions;
 import io.raftkv.raft.ReadMode;
 import io.raftkv.raft.ReplicaId;
+import io.raftkv.raft.driver.NodePacer;
 import io.raftkv.raft.driver.RaftNode;
 import io.raftkv.raft.driver.RaftNodeOptions;
 import io.raftkv.raft.driver.RaftNodeOptions.OnDamage;
@@ -17,6 +18,7 @@ import io.raftkv.raft.log.Disk;
 import io.raftkv.raft.log.FileDisk;
 import io.raftkv.raft.memory.MemoryDisk;
 import io.raftkv.raft.memory.MemoryNetwork;
+import io.raftkv.raft.pace.Pace;
 import io.raftkv.raft.replica.RaftObserver;
 import io.raftkv.raft.replica.UserCode;
 import io.raftkv.raft.transport.Transport;
@@ -44,6 +46,9 @@ import org.slf4j.LoggerFactory;
  * <p>Threads: one at a time.
  */
 public final class RaftServerBuilder {
+    /** Deleted files keep their space only while so much is free beyond the reserve, also for other writers. */
+    private static final long ROOM_FOR_DELETED_BYTES = 1 << 30;
+
     private static final Logger LOG = LoggerFactory.getLogger(RaftServerBuilder.class);
 
     /** The limit of the handshake between peers. */
@@ -377,6 +382,13 @@ public final class RaftServerBuilder {
                 lender,
                 onInvited,
                 onFailure)));
+        if (folder.disk() instanceof FileDisk files) {
+            WorkerThread deletions = resources.add(new WorkerThread("raftkv-raft-deletions"));
+            resources.add(files.freeInSteps(
+                    deletions,
+                    () -> new Pace(NodePacer.of(node))::advance,
+                    options.reserveBytes + ROOM_FOR_DELETED_BYTES));
+        }
         return new RaftServer(id, port, peers, initialConfiguration(id), node, resources);
     }
 

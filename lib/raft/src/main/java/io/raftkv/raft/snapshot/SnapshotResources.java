@@ -1,8 +1,8 @@
 package io.raftkv.raft.snapshot;
 
-import io.raftkv.raft.DurationHistogram;
 import io.raftkv.raft.RaftOptions;
-import java.util.List;
+import io.raftkv.raft.pace.Pacer;
+import io.raftkv.raft.pace.Throttle;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
  * @param taking permits to take a snapshot, by group id
  * @param sending permits to send a snapshot, by group id and receiver
  * @param receiving permits to receive a snapshot, by group id
+ * @param pacer slows down all background work of the node
  * @param sendThrottle delays what the node sends to new replicas, so that requests do not wait for it
  * @param receiveThrottle does the same for the snapshots that the node receives and writes
  * @param backgroundExecutor writes, checks and loads snapshots, which can take minutes
@@ -26,6 +27,7 @@ public record SnapshotResources(
         FairPermits taking,
         FairPermits sending,
         FairPermits receiving,
+        Pacer pacer,
         Throttle sendThrottle,
         Throttle receiveThrottle,
         Executor backgroundExecutor,
@@ -37,11 +39,10 @@ public record SnapshotResources(
     /** A transfer without progress for this long loses its permit to others, and continues when it gets one again. */
     private static final long IDLE_TRANSFER_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** @param waits the durations of everything that a request can wait for */
     public static SnapshotResources of(
             SnapshotStore store,
             RaftOptions options,
-            List<DurationHistogram> waits,
+            Pacer pacer,
             Executor backgroundExecutor,
             Executor readExecutor,
             Executor fileExecutor) {
@@ -53,9 +54,10 @@ public record SnapshotResources(
                 new FairPermits(2, IDLE_TRANSFER_NANOS),
                 // The first snapshot is complete early.
                 new FairPermits(1, IDLE_TRANSFER_NANOS),
-                new Throttle(options.snapshotBytesPerSecond, waits),
-                new Throttle(Long.MAX_VALUE, waits),
-                backgroundExecutor,
+                pacer,
+                new Throttle(options.snapshotBytesPerSecond, pacer),
+                new Throttle(Long.MAX_VALUE, pacer),
+                pacer.watch(backgroundExecutor),
                 readExecutor,
                 fileExecutor,
                 options.snapshotThresholdBytes,

@@ -10,6 +10,7 @@ import io.raftkv.raft.core.Entry;
 import io.raftkv.raft.core.Input;
 import io.raftkv.raft.core.RaftCore;
 import io.raftkv.raft.core.SnapshotMeta;
+import io.raftkv.raft.pace.Pace;
 import io.raftkv.raft.replica.ClosableStreams;
 import io.raftkv.raft.replica.MachineRunner;
 import io.raftkv.raft.replica.Replica;
@@ -311,7 +312,7 @@ public final class SnapshotTaker {
             return node.store().writeWithoutState(replica.groupId(), meta);
         }
         SnapshotStore.StateWriter writer = out -> {
-            frozen.writeTo(ClosableStreams.output(replica, out));
+            frozen.writeTo(ClosableStreams.output(replica, new Pace(node.pacer()).output(out)));
             // A PrintWriter hides the exceptions of its stream.
             ClosableStreams.check(replica);
         };

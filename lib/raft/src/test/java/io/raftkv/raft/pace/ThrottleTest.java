@@ -1,4 +1,4 @@
-package io.raftkv.raft.snapshot;
+package io.raftkv.raft.pace;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -14,8 +14,9 @@ class ThrottleTest {
     private static final double MIB = 1 << 20;
 
     private final DurationHistogram requests = new DurationHistogram();
-    private Throttle throttle = new Throttle(Long.MAX_VALUE, List.of(new DurationHistogram(), requests));
     private long now = -5 * MS;
+    private final Pacer pacer = new Pacer(List.of(new DurationHistogram(), requests), () -> now, () -> 0, () -> 0);
+    private Throttle throttle = new Throttle(Long.MAX_VALUE, pacer);
     private long nextChunk = now;
 
     /**
@@ -73,7 +74,7 @@ class ThrottleTest {
 
     @Test
     void obeysTheLimit() {
-        throttle = new Throttle(1 << 20, List.of(requests));
+        throttle = new Throttle(1 << 20, pacer);
         assertThat(transfer(10_000, rate -> 2)).isBetween(0.9, 1.1);
     }
 
