@@ -29,7 +29,7 @@ public final class Migrator {
 
         /** Returns the limits while there are clients, which wait for a whole batch. */
         Sizes besideClients() {
-            return new Sizes(Math.max(1, batchBytes / 8), Math.max(1, batchKeys / 8), slotBytes, slotKeys);
+            return new Sizes(Math.max(1, batchBytes / 4), Math.max(1, batchKeys / 4), slotBytes, slotKeys);
         }
     }
 

@@ -59,7 +59,7 @@ class SplitPaceTest {
     void besideClientsTheBatchesAreSmallAndPause() {
         split(true);
 
-        assertThat(batches).hasSizeGreaterThan(45);
+        assertThat(batches).hasSizeGreaterThan(22);
         assertThat(millisecondsWithBatch).isLessThan(milliseconds / 2);
     }
 }

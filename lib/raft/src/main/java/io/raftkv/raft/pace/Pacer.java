@@ -107,6 +107,9 @@ public final class Pacer {
     private final AtomicInteger queuedTasks = new AtomicInteger();
     private double factor;
     private boolean isUsed;
+    /** Whether the last step had work and no requests. */
+    private boolean isIdle;
+
     private long usedNanos;
     private int step;
     private boolean hasPaused;
@@ -137,7 +140,7 @@ public final class Pacer {
     }
 
     /**
-     * Returns the nanoseconds until the next piece of work may begin.
+     * Returns the nanoseconds until the next piece of work may begin. Beside requests, that is at least {@code workNanos}.
      *
      * @param workNanos the duration of the piece that has just ended; 0 to ask again after a pause
      */
@@ -145,7 +148,9 @@ public final class Pacer {
         long now = clock.getAsLong();
         advance(now);
         long measurement = isPause() ? stepNanos + STEP_NANOS - now : 0;
-        return Math.max(measurement, Math.min(MAX_PAUSE_NANOS, (long) (factor * workNanos)));
+        // On a busy machine, the requests of a pause are often slow too, and the factor falls by chance.
+        double atLeast = isIdle ? 0 : 1;
+        return Math.max(measurement, Math.min(MAX_PAUSE_NANOS, (long) (Math.max(atLeast, factor) * workNanos)));
     }
 
     /** Returns the factor as of the last {@link #pauseAfter}. */
@@ -182,13 +187,15 @@ public final class Pacer {
     }
 
     private void endStep(long now) {
-        if (isPause()) {
-            waits.forEach(Wait::endPause);
-            hasPaused = true;
-        } else if (waits.stream().allMatch(Wait::isUnused)) {
+        isIdle = !isPause() && waits.stream().allMatch(Wait::isUnused);
+        if (isIdle) {
             factor /= 2;
             beginAgain(now);
             return;
+        }
+        if (isPause()) {
+            waits.forEach(Wait::endPause);
+            hasPaused = true;
         } else if (hasPaused) {
             factor = isSlower() ? Math.min(MAX_FACTOR, Math.max(SLOWED_FACTOR, 2 * factor)) : 0.8 * factor;
         }

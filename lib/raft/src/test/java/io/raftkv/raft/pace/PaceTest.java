@@ -61,8 +61,8 @@ class PaceTest {
     }
 
     @Test
-    void harmlessWorkPausesOnlyForMeasurements() {
-        assertThat(share(1)).isBetween(0.85, 0.91);
+    void harmlessWorkGetsNearlyHalfOfTheTime() {
+        assertThat(share(1)).isBetween(0.43, 0.5);
     }
 
     @Test
