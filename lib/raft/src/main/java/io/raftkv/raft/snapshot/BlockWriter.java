@@ -35,7 +35,7 @@ final class BlockWriter extends OutputStream {
     BlockWriter(DiskFile file, long groupId, SnapshotMeta meta, boolean hasState, int blockBytes, SpaceCheck space)
             throws IOException {
         this.space = space;
-        this.unforcedBytes = (long) blockBytes * SnapshotFormat.UNFORCED_BLOCKS;
+        this.unforcedBytes = SnapshotFormat.unforcedBytes(blockBytes);
         this.block = ByteBuffer.allocate(SnapshotFormat.BLOCK_HEADER_BYTES + blockBytes);
         this.file = file;
         this.groupId = groupId;

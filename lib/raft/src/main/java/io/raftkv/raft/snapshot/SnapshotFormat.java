@@ -24,12 +24,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class SnapshotFormat {
     static final int BLOCK_BYTES = 256 << 10;
-    /**
-     * A file is synced after this many blocks (4 MiB with the largest block size). A single sync at the end would delay
-     * the syncs of the log, and a crash would lose all received bytes.
-     */
-    static final int UNFORCED_BLOCKS = 16;
-
     static final int BLOCK_HEADER_BYTES = 2 * Integer.BYTES;
     static final int FOOTER_BYTES = 32;
     static final int FIXED_HEADER_BYTES = 20;
@@ -39,6 +33,14 @@ final class SnapshotFormat {
     private static final short STATE_IN_FILE = 0;
     private static final short STATE_IN_MACHINE = 1;
     private static final int META_FIXED_BYTES = 5 * Long.BYTES;
+
+    /**
+     * Returns after how many bytes a file is synced: 16 blocks, and at most 1 MiB. The syncs of the log wait for a larger sync, and a crash
+     * loses the received bytes that are not synced.
+     */
+    static long unforcedBytes(int blockBytes) {
+        return Math.min(16L * blockBytes, 1 << 20);
+    }
 
     /** Sums over all blocks: their number, their bytes, and the checksum of their checksums. */
     record Totals(long blocks, long bytes, int crc) {}

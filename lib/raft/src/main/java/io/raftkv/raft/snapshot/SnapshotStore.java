@@ -364,14 +364,7 @@ public final class SnapshotStore {
         try {
             disk.forceDirectory(folder(groupId));
             return new PartialSnapshot(
-                    disk,
-                    path,
-                    file,
-                    groupId,
-                    meta,
-                    totalBytes,
-                    checksum,
-                    (long) blockBytes * SnapshotFormat.UNFORCED_BLOCKS);
+                    disk, path, file, groupId, meta, totalBytes, checksum, SnapshotFormat.unforcedBytes(blockBytes));
         } catch (Throwable e) {
             file.close();
             throw e;

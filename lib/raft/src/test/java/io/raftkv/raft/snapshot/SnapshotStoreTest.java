@@ -72,6 +72,15 @@ class SnapshotStoreTest {
     }
 
     @Test
+    void syncsEachMebibyte() throws IOException {
+        store.write(GROUP, meta(1, 1), out -> {
+            long before = disk.forces();
+            out.write(new byte[(3 << 20) + 1]);
+            assertThat(disk.forces() - before).isEqualTo(3);
+        });
+    }
+
+    @Test
     void writesSingleBytes() throws IOException {
         byte[] state = state(SnapshotFormat.BLOCK_BYTES + 3, 2);
         StoredSnapshot stored = store.write(GROUP, meta(1, 1), out -> {
