@@ -38,7 +38,7 @@ public final class LocalShards {
     private final LargeRequestQueue large;
     private volatile @Nullable Topology withMasters;
 
-    /** Lets nothing pause until the Raft server has started. */
+    /** Until the Raft server has started, a pacer that sees no requests. */
     private volatile Pacer pacer = new Pacer(List.of(), () -> 0, () -> 0, () -> 0);
 
     public LocalShards(ShardTable table, ServerMemory memory, Limits limits) {

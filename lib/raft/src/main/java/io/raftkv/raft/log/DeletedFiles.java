@@ -44,9 +44,13 @@ final class DeletedFiles implements Closeable {
         this.marginBytes = marginBytes;
     }
 
+    static boolean isLarge(long bytes) {
+        return bytes > 2 * STEP_BYTES;
+    }
+
     /** Returns whether a file of this size should be freed in steps. */
     boolean accepts(long bytes) {
-        return !isClosed && bytes > 2 * STEP_BYTES && hasRoom(usableBytes.getAsLong() - bytes);
+        return !isClosed && isLarge(bytes) && hasRoom(usableBytes.getAsLong() - bytes);
     }
 
     /** Takes over a file that has no name and no reader. */

@@ -166,12 +166,13 @@ public final class FileDisk implements Disk {
         UninterruptibleFile file = null;
         try {
             synchronized (opened) {
-                if (steps != null && steps.accepts(path.toFile().length()) && !isOpen(path)) {
+                // The last close frees the blocks. That takes long, and must not happen under this monitor.
+                if (steps != null && DeletedFiles.isLarge(path.toFile().length()) && !isOpen(path)) {
                     file = openIfOnlyName(path);
                 }
                 unlinking.run();
             }
-            if (steps != null && file != null) {
+            if (steps != null && file != null && steps.accepts(file.size())) {
                 // Otherwise a crash could leave a shortened file under its name.
                 force(Objects.requireNonNull(path.getParent()));
                 steps.add(file, file.size());

@@ -105,6 +105,7 @@ public final class Pacer {
     private final LongSupplier logBytes;
     private final DoubleSupplier pressure;
     private final AtomicInteger queuedTasks = new AtomicInteger();
+    private volatile long hurriedUntilNanos;
     private double factor;
     private boolean isUsed;
     /** Whether the last step had work and no requests. */
@@ -126,6 +127,7 @@ public final class Pacer {
         this.clock = clock;
         this.logBytes = logBytes;
         this.pressure = pressure;
+        this.hurriedUntilNanos = clock.getAsLong();
     }
 
     /** Returns an executor for paced work that has one thread. While a task waits for that thread, no {@link Pace} pauses. */
@@ -137,6 +139,11 @@ public final class Pacer {
                 task.run();
             });
         };
+    }
+
+    /** Lets no {@link Pace} pause for a second, because urgent work waits for its turn. */
+    public void hurry() {
+        hurriedUntilNanos = clock.getAsLong() + TimeUnit.SECONDS.toNanos(1);
     }
 
     /**
@@ -168,7 +175,7 @@ public final class Pacer {
 
     /** Returns the part of its pauses that a {@link Pace} leaves out. */
     double urgency() {
-        return queuedTasks.get() > 0 ? 1 : pressure.getAsDouble();
+        return queuedTasks.get() > 0 || hurriedUntilNanos - clock.getAsLong() > 0 ? 1 : pressure.getAsDouble();
     }
 
     private boolean isPause() {

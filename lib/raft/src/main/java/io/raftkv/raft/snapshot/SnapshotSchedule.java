@@ -32,7 +32,7 @@ final class SnapshotSchedule {
     /** The time that entries may take since the last snapshot, however small the state is. It grows with a threshold above the usual one. */
     private static final long APPLY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-private static final double USUAL_THRESHOLD_BYTES = 32 << 20;
+    private static final double USUAL_THRESHOLD_BYTES = 32 << 20;
 
     /** The same for each byte of a large state: several times what the byte takes to load, because each snapshot must be written too. */
     private static final long APPLY_NANOS_PER_BYTE = 10;
@@ -48,8 +48,8 @@ private static final double USUAL_THRESHOLD_BYTES = 32 << 20;
     /** The part of {@link #bytesSince} that the snapshot covers which was begun last. */
     private long bytesCovered;
 
-/** The bytes of the present part, if a snapshot is due within it. They count for the next one too. */
-private long bytesOfPart;
+    /** The bytes of the present part, if a snapshot is due within it. They count for the next one too. */
+    private long bytesOfPart;
 
     /** The time for which the state machine has applied entries since the last snapshot was complete. */
     private final AtomicLong nanosSince = new AtomicLong();
@@ -73,8 +73,8 @@ private long bytesOfPart;
     /** A snapshot of the present state begins. */
     void begun() {
         bytesCovered = bytesSince - bytesOfPart;
- bytesOfPart = 0;
- }
+        bytesOfPart = 0;
+    }
 
     /** The snapshot is durable. The time until now does not count, because commands may have waited for the snapshot. */
     void stored() {
@@ -84,7 +84,7 @@ private long bytesOfPart;
 
     /** A snapshot from the leader replaced the state. */
     void installed() {
- bytesOfPart = 0;
+        bytesOfPart = 0;
         bytesSince = 0;
         nanosSince.set(0);
     }

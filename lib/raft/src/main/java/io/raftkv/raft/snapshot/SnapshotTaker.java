@@ -235,6 +235,9 @@ public final class SnapshotTaker {
         } else if (node.taking().enter(replica.groupId(), now)) {
             take(core.snapshotAt(last));
         } else {
+            if (durable != null || isOtherDue) {
+                node.pacer().hurry(); // A sync is short, and a follower may wait.
+            }
             retryIn(PERMIT_PAUSE_NANOS);
         }
     }
