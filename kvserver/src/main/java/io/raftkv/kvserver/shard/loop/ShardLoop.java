@@ -25,8 +25,6 @@ public final class ShardLoop implements EventLoop {
     /** Then other work of the home gets its turn. */
     private static final int TASKS_AT_ONCE = 1_024;
 
-    private static final Runnable NOTHING = () -> {};
-
     private final EventLoop home;
     private final Executor threads;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
@@ -132,7 +130,7 @@ public final class ShardLoop implements EventLoop {
         }
         for (Executor other : sleepers) {
             try {
-                other.execute(NOTHING);
+                other.execute(() -> {});
             } catch (RejectedExecutionException e) {
                 LOG.debug("a loop has ended before its replies were ready", e);
             }

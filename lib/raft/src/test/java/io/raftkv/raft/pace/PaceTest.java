@@ -107,6 +107,16 @@ class PaceTest {
     }
 
     @Test
+    void hurriesForASecondOnRequest() {
+        pacer.hurry();
+        assertThat(share(50)).isEqualTo(1);
+
+        pass(1_000 * MS, 1);
+        pace.resume();
+        assertThat(share(50)).isLessThan(0.5);
+    }
+
+    @Test
     void pausesNeitherForWaitsNorForLong() {
         pass(60_000 * MS, 1);
         pace.resume();
