@@ -108,12 +108,11 @@ class PaceTest {
 
     @Test
     void hurriesForASecondOnRequest() {
-        pacer.hurry();
-        assertThat(share(50)).isEqualTo(1);
+        assertThat(share(50)).isLessThan(0.14);
 
-        pass(1_000 * MS, 1);
-        pace.resume();
-        assertThat(share(50)).isLessThan(0.5);
+        pacer.hurry();
+        assertThat(work(1_000, 50)).isEqualTo(1);
+        assertThat(share(50)).isLessThan(0.14);
     }
 
     @Test
