@@ -75,9 +75,9 @@ class PaceTest {
         hasRequests = false;
         work(60_000, 1);
         hasRequests = true;
-        work(1_000, 50);
+        work(900, 50);
 
-        assertThat(work(1_000, 50)).isLessThan(0.15);
+        assertThat(work(900, 50)).isLessThan(0.15);
     }
 
     @Test
@@ -111,7 +111,7 @@ class PaceTest {
         assertThat(share(50)).isLessThan(0.14);
 
         pacer.hurry();
-        assertThat(work(1_000, 50)).isEqualTo(1);
+        assertThat(work(900, 50)).isEqualTo(1);
         assertThat(share(50)).isLessThan(0.14);
     }
 
