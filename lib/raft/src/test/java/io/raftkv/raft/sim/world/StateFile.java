@@ -128,7 +128,8 @@ public final class StateFile {
         file.write(out, end);
         end += HEADER_BYTES + length;
         if (end + HEADER_BYTES > file.size()) {
-            // A simulated thread writes only after its last sync has ended. Zeros at the end could replace the batch of another thread by then.
+            // A simulated thread writes only after its last sync has ended. Zeros at the end could replace the batch of
+            // another thread by then.
             file.write(ByteBuffer.allocate(1), end + GROWTH_BYTES - 1);
         }
     }
