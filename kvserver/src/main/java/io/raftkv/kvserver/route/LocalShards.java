@@ -33,6 +33,7 @@ public final class LocalShards {
     public final ServerMemory memory;
     public final ServerDisk disk = new ServerDisk();
     public final RoutingSettings routing = new RoutingSettings();
+    public final BackgroundSave save = new BackgroundSave();
     public final Limits limits;
     public final UpgradeGate levels;
     private final LargeRequestQueue large;

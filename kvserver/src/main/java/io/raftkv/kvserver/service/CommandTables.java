@@ -97,7 +97,7 @@ final class CommandTables {
         Handlers.add(rows, "script", new ScriptCommand(shards.table, all));
         Handlers.add(rows, "function", new FunctionCommand(shards.table, all));
         new ServerCommands(shards.table).register(rows);
-        new DurabilityCommands(shards.table).register(rows);
+        new DurabilityCommands(shards).register(rows);
         tools.register(rows, isCluster, on(route, DataCommands.get("memory")));
         messages.commands().register(rows);
         TransactionCommands transactions = new TransactionCommands(rows, route, shards, statistics);

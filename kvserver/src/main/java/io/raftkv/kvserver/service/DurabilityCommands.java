@@ -5,23 +5,18 @@ import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.key.KeylessCommands;
+import io.raftkv.kvserver.route.BackgroundSave;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.Handlers;
-import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.protocol.FeatureLevel;
-import io.raftkv.raft.Completion;
-import io.raftkv.raft.RaftException;
 import io.raftkv.resp.CommandTable;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.time.Clock;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The commands by which clients of Redis make writes durable, or ask whether they are. Here a write has its reply only when it is on the
@@ -31,15 +26,13 @@ import org.slf4j.LoggerFactory;
  */
 final class DurabilityCommands {
 
-    private static final Logger LOG = LoggerFactory.getLogger(DurabilityCommands.class);
-
     private final ShardTable table;
 
-    /** The snapshots that BGSAVE has requested and that have not ended. */
-    private final AtomicInteger saving = new AtomicInteger();
+    private final BackgroundSave save;
 
-    DurabilityCommands(ShardTable table) {
-        this.table = table;
+    DurabilityCommands(LocalShards shards) {
+        this.table = shards.table;
+        this.save = shards.save;
     }
 
     void register(CommandTable rows) {
@@ -85,27 +78,10 @@ final class DurabilityCommands {
         if (args.length > 2 || args.length == 2 && !Args.is(args[1], "SCHEDULE")) {
             throw new CommandException(Errors.SYNTAX);
         }
-        afterWrites(reply, () -> {
-            List<ShardGroup> shards = List.copyOf(table.groups());
-            if (!saving.compareAndSet(0, shards.size())) {
-                return RespValue.error("ERR Background save already in progress");
-            }
-            shards.forEach(shard -> shard.group().takeSnapshot(new Completion() {
-                @Override
-                public void succeeded(@Nullable Object index) {
-                    saving.decrementAndGet();
-                }
-
-                @Override
-                public void failed(RaftException failure) {
-                    saving.decrementAndGet();
-                    LOG.warn(
-                            "BGSAVE wrote no snapshot of shard {}, whose log still has the data: {}",
-                            shard.shard(),
-                            failure.getMessage());
-                }
-            }));
-            return RespValue.simple("Background saving started");
-        });
+        afterWrites(
+                reply,
+                () -> save.begin(List.copyOf(table.groups()))
+                        ? RespValue.simple("Background saving started")
+                        : RespValue.error("ERR Background save already in progress"));
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftkv.protocol.KeySlot;
+import io.raftkv.raft.RaftException;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import io.raftkv.testkit.Patience;
@@ -47,6 +48,23 @@ class ToolCommandsTest {
                 .map(line -> line.substring(field.length() + 1))
                 .findFirst()
                 .orElse("");
+    }
+
+    @Test
+    void infoShowsTheStateOfBgsave() throws Exception {
+        server.groups.get(0).keepBack();
+        assertThat(call("BGSAVE").asText()).isEqualTo("Background saving started");
+        assertThat(info("persistence", "rdb_bgsave_in_progress")).isEqualTo("1");
+        assertThat(Patience.get(server.plainClient().send("BGSAVE")).errorMessage())
+                .contains("in progress");
+
+        server.groups.get(0).release();
+        await().until(() -> info("persistence", "rdb_bgsave_in_progress").equals("0"));
+        assertThat(info("persistence", "rdb_last_bgsave_status")).isEqualTo("ok");
+
+        server.groups.get(0).failWith(() -> new RaftException.Busy("the disk is full", 0));
+        assertThat(call("BGSAVE").asText()).isEqualTo("Background saving started");
+        await().until(() -> info("persistence", "rdb_last_bgsave_status").equals("err"));
     }
 
     @Test

@@ -53,7 +53,7 @@ public final class FakeGroup implements RaftGroup {
         this.machine = machine;
     }
 
-    /** Delays writes and membership changes until {@link #release}. */
+    /** Delays writes, snapshots and membership changes until {@link #release}. */
     public void keepBack() {
         onLoop(() -> keepsBack = true);
     }
@@ -233,7 +233,7 @@ public final class FakeGroup implements RaftGroup {
 
     @Override
     public void takeSnapshot(Completion completion) {
-        answer(completion, () -> completion.succeeded(null));
+        answer(completion, () -> end(() -> completion.succeeded(null)));
     }
 
     @Override
