@@ -49,14 +49,16 @@ final class Victims {
     private final SplittableRandom random = new SplittableRandom(0);
     private final KeySamples samples = new KeySamples();
     private final ChangeTimes changes = new ChangeTimes();
-    private final long[] scores = new long[DATABASES];
-    private final long[] scoredMs = new long[DATABASES];
+    private final @Nullable Scored[] scores = new Scored[DATABASES];
     /** For each database, the mean logical bytes of a key with a deadline; 0 if that is not known. */
     private final AtomicLongArray expiringBytes = new AtomicLongArray(DATABASES);
 
     private long measuredMs;
 
     private record Candidate(Key key, long worth) {}
+
+    /** The score of a database. It says nothing once the policy is another one. */
+    private record Scored(EvictionPolicy policy, long worth, long timeMs) {}
 
     /**
      * @param victims empty if other shards have worse keys
@@ -145,13 +147,16 @@ final class Victims {
             View view = engine.readAll(database, nowMs);
             List<Candidate> worst = sampled.get(database);
             if (worst != null) {
-                return new Choice(database, take(view, worst, bytes, bar.applyAsLong(scale)), scale, scores[database]);
+                return new Choice(database, take(view, worst, bytes, bar.applyAsLong(scale)), scale, best(worst));
             }
             worst = worstOf(view, usage, count);
             sampled.put(database, worst);
-            scores[database] = worst.isEmpty() ? Long.MAX_VALUE : worst.get(worst.size() - 1).worth;
-            scoredMs[database] = nowMs;
+            scores[database] = new Scored(budget.policyOf(database), best(worst), nowMs);
         }
+    }
+
+    private static long best(List<Candidate> worst) {
+        return worst.isEmpty() ? Long.MAX_VALUE : worst.get(worst.size() - 1).worth;
     }
 
     /** Returns a random database, each by its number of candidates; -1 if there are none. */
@@ -179,7 +184,10 @@ final class Victims {
     }
 
     private long scoreOf(int database, long nowMs) {
-        return Math.abs(nowMs - scoredMs[database]) < SCORE_MS ? scores[database] : Long.MIN_VALUE;
+        Scored score = scores[database];
+        return score != null && score.policy == budget.policyOf(database) && Math.abs(nowMs - score.timeMs) < SCORE_MS
+                ? score.worth
+                : Long.MIN_VALUE;
     }
 
     /** Returns the worst eighth of a sample, from the worst key on. */
