@@ -1,5 +1,7 @@
 package io.raftkv.callback;
 
+import io.raftkv.config.Internal;
+import io.raftkv.protocol.ClusterNode;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import io.netty.util.concurrent.Future;
@@ -401,12 +403,46 @@ public final class CoordinatorClient implements AutoCloseable {
      *     cluster has a higher level
      */
     public String bind(HostPort address, long serverId) {
+        return bind("SERVER.BIND", address, serverId);
+    }
+
+    /** Like {@link #bind}, for a node. It gives up its earlier address. Needs feature level 5. */
+    @Internal
+    public String bindNode(HostPort address, long serverId) {
+        return bind("NODE.BIND", address, serverId);
+    }
+
+    private String bind(String command, HostPort address, long serverId) {
         return ask(
                 RespValue::asText,
-                "SERVER.BIND",
+                command,
                 address.toString(),
                 String.format("%016x", serverId),
                 Integer.toString(FeatureLevel.own()));
+    }
+
+    /** Returns the processes of {@code raftkv node}, ordered by address. */
+    public List<ClusterNode> clusterNodes() {
+        return ask(reply -> reply.asList(ClusterNode::of), "NODE.LIST");
+    }
+
+    /**
+     * Begins to move the shards and the coordinator away from a node. {@link #clusterNodes} shows the end. Needs feature level 5.
+     *
+     * @param force whether to accept that fewer than three nodes remain
+     * @throws CoordinatorException with the code REFUSED if too few nodes would remain
+     */
+    public void retire(HostPort node, boolean force) {
+        if (force) {
+            execute("NODE.RETIRE", node.toString(), "FORCE");
+        } else {
+            execute("NODE.RETIRE", node.toString());
+        }
+    }
+
+    /** Lets a node that retires, or has retired, take part again. */
+    public void cancelRetirement(HostPort node) {
+        execute("NODE.RETIRE", node.toString(), "CANCEL");
     }
 
     /** Stores the zone of a bound server, and whether it is a spare server. For KV servers; needs feature level 4. */

@@ -36,7 +36,7 @@ public final class ClusterOptions {
             paramLabel = "ip:port,...",
             description =
                     "Nodes of the coordinator. To read and write keys, KV servers are enough. Default: the addresses in"
-                            + " --config, else $" + VARIABLE + ", else those in " + DEFAULT_FILE + ", else " + DEFAULT
+                            + " --config, else $" + VARIABLE + ", else those of a running node with its data in ./" + LocalNode.FOLDER + " or of the package, else those in " + DEFAULT_FILE + ", else " + DEFAULT
                             + ".")
     private @Nullable String coordinators;
 
@@ -58,7 +58,7 @@ public final class ClusterOptions {
 
     /** Returns the configuration from the options, the file, the environment and the defaults, in this order. */
     public ClientConfig resolve(Console console) {
-        return resolve(console, Path.of(DEFAULT_FILE));
+        return resolve(console, LocalNode.clientConfig(LocalNode.FOLDERS).orElse(Path.of(DEFAULT_FILE)));
     }
 
     ClientConfig resolve(Console console, Path defaultFile) {

@@ -1,5 +1,6 @@
 package io.raftkv.cli;
 
+import org.slf4j.LoggerFactory;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
@@ -57,12 +58,19 @@ public final class Logging extends ContextAwareBase implements Configurator {
     }
 
     /** Sets the level and the format. Must be called before the first logger is created. */
-    static void configure(boolean node, Format format) {
+    static void configure(boolean node, String level, Format format) {
         System.setProperty(JSON, Boolean.toString(format == Format.JSON));
         String wanted = System.getenv("RAFTKV_LOG_LEVEL");
-        System.setProperty(LEVEL, wanted != null ? wanted : node ? "INFO" : "ERROR");
+        System.setProperty(LEVEL, wanted != null ? wanted : level);
         System.setProperty(NODE, Boolean.toString(node));
         System.setProperty(LEVEL + ".pattern", node ? NODE_PATTERN : COMMAND_PATTERN);
+    }
+
+    /** Changes the level of RaftKV's own loggers, unless the environment or a file of Logback has set it. */
+    public static void setLevel(String level) {
+        if (System.getenv("RAFTKV_LOG_LEVEL") == null && System.getProperty("logback.configurationFile") == null) {
+            ((LoggerContext) LoggerFactory.getILoggerFactory()).getLogger("io.raftkv").setLevel(Level.toLevel(level));
+        }
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.raftkv.cli;
 
+import io.raftkv.cli.combined.CombinedCommand;
 import io.raftkv.admin.BuildInfo;
 import io.raftkv.cli.backup.BackupCommand;
 import io.raftkv.cli.backup.ExportCommand;
@@ -40,8 +41,8 @@ import picocli.CommandLine.Command;
         description = "A sharded key-value store that never loses an acknowledged write and speaks the Redis protocol.",
         footer = {"", "Help on a command: raftkv help COMMAND"})
 public final class Main {
-    // Nodes log from level INFO on.
-    private static final Set<String> NODES = Set.of("coordinator", "server", "dev");
+    // These log from level INFO on. But a node says itself how it is, so its log begins at WARN.
+    private static final Set<String> NODES = Set.of("node", "coordinator", "server", "dev");
     private static final Set<String> SHELLS = Set.of("shell", "ctl");
     private static final Set<String> RUNNERS = Set.of("elect", "lock");
     private static final Set<String> VERSION = Set.of("--version", "-v", "-V");
@@ -64,7 +65,7 @@ public final class Main {
         HostLookup.shortenCache();
         boolean isNode = args.length > 0 && NODES.contains(args[0]);
         Logging.Format format = isNode ? Logging.format(args, System.getenv("RAFTKV_LOG_FORMAT")) : Logging.Format.TEXT;
-        Logging.configure(isNode, format);
+        Logging.configure(isNode, !isNode ? "ERROR" : args[0].equals("node") ? "WARN" : "INFO", format);
         PrintStream out = stream(FileDescriptor.out);
         PrintStream text = stream(FileDescriptor.err);
         PrintStream err = format == Logging.Format.JSON ? JsonLog.messages(text) : text;
@@ -111,8 +112,8 @@ public final class Main {
         }
         CommandLine line = commands.under(main, args);
         prepare(line, console);
-        // An argument such as @body.json belongs to the program that these commands run.
-        line.setExpandAtFiles(!runsProgram);
+        // An argument such as @body.json belongs to the program that these commands run, or is the password of a node.
+        line.setExpandAtFiles(!runsProgram && (args.length == 0 || !args[0].equalsIgnoreCase("node")));
         line.getCommandSpec()
                 .addOption(CommandLine.Model.OptionSpec.builder("-v", "--version")
                         .type(boolean.class)
@@ -127,6 +128,7 @@ public final class Main {
 
     CommandSet commands() {
         return new CommandSet()
+                .add("node", () -> new CombinedCommand(console).spec())
                 .add("coordinator", () -> new CoordinatorCommand(console).spec())
                 .add("server", () -> new ServerCommand(console).spec())
                 .add("shell", () -> new ShellCommand(console))

@@ -1,5 +1,9 @@
 package io.raftkv.coordinator;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import io.raftkv.config.Internal;
 import io.raftkv.access.PageGate;
 import io.raftkv.access.ProcessSecurity;
 import io.raftkv.admin.AdminServer;
@@ -60,11 +64,29 @@ public final class Coordinator implements AutoCloseable {
     /** The heap of an idle node: classes, threads, the channel and the buffers of the log. */
     private static final long BASE_BYTES = 16 << 20;
 
+    /** The same beside a KV server, which counts all that both share. */
+    private static final long BASE_BYTES_IN_NODE = 4 << 20;
+
     private final CloseStack resources;
     private final HostPort address;
     private final CoordinatorNode node;
+    private final NodePages reports;
 
-    private Coordinator(CloseStack resources, HostPort address, CoordinatorNode node) {
+    /**
+     * How the coordinator node in a process of {@code raftkv node} finds its cluster.
+     *
+     * @param mayFound whether it may found a cluster with the configured members. Otherwise it only joins
+     * @param seeds the addresses of further coordinator nodes
+     */
+    @Internal
+    public record InNode(boolean mayFound, List<HostPort> seeds) {
+        public InNode {
+            seeds = List.copyOf(seeds);
+        }
+    }
+
+    private Coordinator(CloseStack resources, HostPort address, CoordinatorNode node, NodePages reports) {
+        this.reports = reports;
         this.resources = resources;
         this.address = address;
         this.node = node;
@@ -81,18 +103,24 @@ public final class Coordinator implements AutoCloseable {
 
     /** Like {@link #start(CoordinatorConfig)}, with the ledger of a process that runs only this node. */
     public static Coordinator start(CoordinatorConfig config, Ledger ledger) throws IOException {
+        return start(config, ledger, null);
+    }
+
+    /** @param inNode null for a process that runs only this node */
+    @Internal
+    public static Coordinator start(CoordinatorConfig config, Ledger ledger, @Nullable InNode inNode) throws IOException {
         config.checkExposure(); // The port for the other nodes is on the same host.
         FeatureLevel.own(); // Reports an invalid level.
         CloseStack resources = new CloseStack();
         try {
-            return start(config, ledger, resources);
+            return start(config, ledger, inNode, resources);
         } catch (IOException | RuntimeException e) {
             resources.close();
             throw e;
         }
     }
 
-    private static Coordinator start(CoordinatorConfig config, Ledger ledger, CloseStack resources) throws IOException {
+    private static Coordinator start(CoordinatorConfig config, Ledger ledger, @Nullable InNode inNode, CloseStack resources) throws IOException {
         ProcessSecurity security = ProcessSecurity.open(config.tls(), config.password(), config.insecure());
         OldCoordinator.convert(new FileDisk(config.data()), PROGRAM);
         ServerFolder folder = resources.add("the data folder", ServerFolder.open(config.data(), PROGRAM));
@@ -101,7 +129,7 @@ public final class Coordinator implements AutoCloseable {
         NodeUsers users = new NodeUsers(files, security.users());
         Threads threads =
                 resources.add("the threads", new Threads(config.listen().port()));
-        ledger.open("base", Account.Kind.LASTING, 0).add(BASE_BYTES);
+        ledger.open("base", Account.Kind.LASTING, 0).add(inNode == null ? BASE_BYTES : BASE_BYTES_IN_NODE);
         StartupHandler startup = new StartupHandler();
         RespServer server = resources.add(
                 "the port for clients",
@@ -116,9 +144,9 @@ public final class Coordinator implements AutoCloseable {
                         .start());
         HostPort address = config.listen().withPort(server.port());
         Node self = new Node(folder.serverId(), Node.normalAddress(address.toString()), config.jgroupsPort());
-        Bootstrap bootstrap = bootstrap(config, self, files);
+        Bootstrap bootstrap = bootstrap(config, inNode, self, files);
         NodeChannel channel =
-                resources.add("the channel to the other nodes", channel(config, security.peerKey(), self, bootstrap));
+                resources.add("the channel to the other nodes", channel(config, inNode, security.peerKey(), self, bootstrap));
         CoordinatorNode node = resources.add(
                 "the node", new CoordinatorNode(config, folder, files, users, bootstrap, threads, channel, ledger));
         NodePages reports = new NodePages(node, security.tls());
@@ -127,7 +155,7 @@ public final class Coordinator implements AutoCloseable {
             PageGate gate = security.pageGate();
             RespClient.Options toMembers = RespClient.Options.DEFAULT.withTls(security.toMembers());
             Dashboard dashboard =
-                    resources.add("the dashboard", new Dashboard(address.toString(), threads.group(), toMembers));
+                    resources.add("the dashboard", new Dashboard(address::toString, threads.group(), toMembers));
             Map<String, Page> pages = new HashMap<>(dashboard.pages(new DashboardGuard(gate), config.dashboardKeys()));
             pages.putAll(reports.byPath(threads.group(), gate));
             resources.add("the port for operators", AdminServer.start(operators.host(), operators.port(), pages));
@@ -136,11 +164,11 @@ public final class Coordinator implements AutoCloseable {
         channel.connect(node);
         LOG.info("coordinator listening on {}, {}", address, expectation(config, bootstrap));
         node.start();
-        return new Coordinator(resources, address, node);
+        return new Coordinator(resources, address, node, reports);
     }
 
     private static NodeChannel channel(
-            CoordinatorConfig config, @Nullable PeerKey peerKey, Node self, Bootstrap bootstrap) throws IOException {
+            CoordinatorConfig config, @Nullable InNode inNode, @Nullable PeerKey peerKey, Node self, Bootstrap bootstrap) throws IOException {
         List<InetSocketAddress> known = PeerDiscovery.peerAddresses(bootstrap.members(), self.id()).stream()
                 .map(HostPort::socketAddress)
                 .toList();
@@ -149,7 +177,7 @@ public final class Coordinator implements AutoCloseable {
                 self.id(),
                 config.listen().host(),
                 config.jgroupsPort(),
-                peers(config),
+                peers(config, inNode == null ? List.of() : inNode.seeds()),
                 known,
                 peerKey));
     }
@@ -157,17 +185,19 @@ public final class Coordinator implements AutoCloseable {
     private static String expectation(CoordinatorConfig config, Bootstrap bootstrap) {
         Cluster cluster = bootstrap.cluster();
         return cluster == null
-                ? "waiting for " + config.clusterSize() + " nodes to found a cluster"
+                ? bootstrap.isPlaced() ? "in no cluster yet" : "waiting for " + config.clusterSize() + " nodes to found a cluster"
                 : "member of cluster " + cluster.publicId() + " of "
                         + bootstrap.members().nodes().size() + " nodes";
     }
 
-    private static Bootstrap bootstrap(CoordinatorConfig config, Node self, NodeFiles files) throws IOException {
+    private static Bootstrap bootstrap(CoordinatorConfig config, @Nullable InNode inNode, Node self, NodeFiles files) throws IOException {
         List<String> members = config.members().stream()
                 .map(member -> Node.normalAddress(member.toString()))
                 .toList();
         int size = members.isEmpty() ? config.clusterSize() : members.size();
-        Bootstrap.Settings settings = new Bootstrap.Settings(config.clusterName(), size, planOf(config), members);
+        Bootstrap.Settings settings = inNode == null || inNode.mayFound()
+                ? new Bootstrap.Settings(config.clusterName(), size, planOf(config), members, inNode != null)
+                : new Bootstrap.Settings(config.clusterName(), 0, planOf(config), List.of(), true);
         return new Bootstrap(self, settings, files, UUID::randomUUID);
     }
 
@@ -177,8 +207,8 @@ public final class Coordinator implements AutoCloseable {
     }
 
     /** Returns where the configured members listen for each other. The default port follows from the port for clients. */
-    private static List<InetSocketAddress> peers(CoordinatorConfig config) {
-        return config.members().stream()
+    private static List<InetSocketAddress> peers(CoordinatorConfig config, List<HostPort> seeds) {
+        return Stream.concat(config.members().stream(), seeds.stream()).distinct()
                 .map(member -> member.equals(config.listen())
                         ? member.withPort(config.jgroupsPort())
                         : member.withPort(CoordinatorConfig.jgroupsPortOf(member.port())))
@@ -199,6 +229,30 @@ public final class Coordinator implements AutoCloseable {
         List<Long> nodes =
                 recovery.after().members().stream().map(ReplicaId::server).toList();
         return SessionCommand.plain(CommandCodec.encode(new Command.RecoverNodes(nodes)));
+    }
+
+    /** Returns whether a cluster has removed the node with this data folder. It cannot start then. */
+    @Internal
+    public static boolean isRemoved(Path data) throws IOException {
+        return Files.isDirectory(data) && NodeFiles.isRemoved(new FileDisk(data));
+    }
+
+    /** Returns the id of this node. */
+    @Internal
+    public long id() {
+        return node.id();
+    }
+
+    /** Returns the addresses of the nodes without which this one cannot found its cluster. */
+    @Internal
+    public List<String> missingFounders() {
+        return node.missingFounders();
+    }
+
+    /** Returns the page of the metrics, which checks no rights. */
+    @Internal
+    public Page metricsPage() {
+        return reports.metricsPage();
     }
 
     /** Returns the address for clients. */

@@ -76,6 +76,7 @@ final class CoordinatorNode implements NodeChannel.Listener, AutoCloseable {
     private volatile @Nullable RaftGroup group;
     private @Nullable CoordinatorState state;
     private volatile boolean removed;
+    private volatile List<String> missingFounders = List.of();
     private boolean closed;
 
     CoordinatorNode(
@@ -144,6 +145,16 @@ final class CoordinatorNode implements NodeChannel.Listener, AutoCloseable {
         return removed;
     }
 
+    /** See {@link Bootstrap#missingFounders}. Threads: any. */
+    List<String> missingFounders() {
+        return missingFounders;
+    }
+
+    /** Threads: any. */
+    long id() {
+        return self.id();
+    }
+
     /** Begins to announce this node; the channel is connected. Threads: the one that starts the node. */
     void start() {
         loop.execute(() -> {
@@ -159,7 +170,7 @@ final class CoordinatorNode implements NodeChannel.Listener, AutoCloseable {
         }
         guarded(this::announce);
         guarded(peers::searchForMissing);
-        loop.schedule(group == null ? FOUNDING_INTERVAL_NANOS : MEMBER_INTERVAL_NANOS, () -> {
+        loop.schedule(bootstrap.members().nodes().isEmpty() ? FOUNDING_INTERVAL_NANOS : MEMBER_INTERVAL_NANOS, () -> {
             advance();
             announceRepeatedly();
         });
@@ -190,6 +201,7 @@ final class CoordinatorNode implements NodeChannel.Listener, AutoCloseable {
 
     /** Sends clients to the existing cluster with this name, if this node does not belong to it. */
     private void redirectClients() {
+        missingFounders = bootstrap.missingFounders();
         if (bootstrap.cluster() == null) {
             MemberList members = bootstrap.members();
             service.updateNodes(members.addressList());
@@ -385,6 +397,10 @@ final class CoordinatorNode implements NodeChannel.Listener, AutoCloseable {
                             .toList());
             updateMembers(others);
             stopServing(others);
+            if (bootstrap.isPlaced()) {
+                LOG.info("coordinator {} is no member any more", config.listen());
+                return;
+            }
             LOG.warn(
                     "coordinator {} was removed from its cluster, and now only redirects clients; to add this machine again,"
                             + " start it with an empty folder in place of {}, and run: raftkv ctl coordinator add {}",

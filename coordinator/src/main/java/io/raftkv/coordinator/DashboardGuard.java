@@ -1,5 +1,6 @@
 package io.raftkv.coordinator;
 
+import io.raftkv.config.Internal;
 import io.raftkv.access.PageGate;
 import io.raftkv.admin.Page;
 import io.raftkv.overview.dashboard.Dashboard;
@@ -12,7 +13,8 @@ import io.raftkv.resp.CommandSpec;
  *
  * <p>Threads: any.
  */
-record DashboardGuard(PageGate gate) implements Dashboard.Guard {
+@Internal
+public record DashboardGuard(PageGate gate) implements Dashboard.Guard {
     @Override
     public Page guard(String command, Page page) {
         return gate.guard(commandOf(command), page);

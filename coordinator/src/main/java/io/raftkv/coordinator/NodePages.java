@@ -47,6 +47,10 @@ final class NodePages implements NodeReports {
                 "/metrics", gate.guard(METRICS, metrics));
     }
 
+    Page metricsPage() {
+        return metrics;
+    }
+
     private void readiness(Health health) {
         GroupStatus status = node.status();
         if (node.isRemoved()) {

@@ -1,5 +1,13 @@
 package io.raftkv.kvserver;
 
+import java.net.InetAddress;
+import java.util.function.Predicate;
+import io.raftkv.access.Users;
+import io.raftkv.admin.Page;
+import java.util.Objects;
+import java.util.HashMap;
+import java.util.Map;
+import io.raftkv.config.Internal;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.access.AccessControl;
@@ -66,6 +74,7 @@ public final class KvServer implements AutoCloseable {
     private static final int PLAIN_GRACE_MS = 4_000;
 
     private final ServerConfig config;
+    private final @Nullable InNode inNode;
     private final ProcessSecurity security;
     private final ServerFolder folder;
     private final ShardTable table;
@@ -85,13 +94,22 @@ public final class KvServer implements AutoCloseable {
     private @Nullable AdminServer admin;
     private @Nullable RespServer server;
 
+    /** The process of {@code raftkv node} around a server. The coordinator places such a server, and its plain port opens by {@link #listenPlain}. */
+    @Internal
+    public interface InNode {
+        /** Returns further pages for the port for operators. */
+        Map<String, Page> pages(ProcessSecurity security, EventLoopGroup loops);
+    }
+
     private KvServer(
             ServerConfig config,
+            @Nullable InNode inNode,
             ClientConfig coordinator,
             ProcessSecurity security,
             ServerFolder folder,
             Ledger ledger) {
         this.config = config;
+        this.inNode = inNode;
         this.security = security;
         this.folder = folder;
         long heapBytes = ledger.heapBytes();
@@ -110,7 +128,7 @@ public final class KvServer implements AutoCloseable {
         this.users = new ClusterUsers(security.users(), table, file, changes, this::fail);
         this.settings = new ClusterSettings(table, file, changes, this::fail);
         this.access = security.control(users);
-        this.reporter = new ServerReporter(table, config.placement(), changes);
+        this.reporter = new ServerReporter(table, config.placement(), inNode != null, changes);
         Migrator.start(table, memory, shards::pacer, Migrator.Sizes.DEFAULT);
         this.link = new CoordinatorLink(
                 coordinator,
@@ -154,6 +172,12 @@ public final class KvServer implements AutoCloseable {
 
     /** Like {@link #start(ServerConfig)}, for a process with a ledger. All servers of one process must share it. */
     public static KvServer start(ServerConfig config, Ledger ledger) throws IOException {
+        return start(config, ledger, null);
+    }
+
+    /** @param inNode null for a process that runs only KV servers */
+    @Internal
+    public static KvServer start(ServerConfig config, Ledger ledger, @Nullable InNode inNode) throws IOException {
         config.checkExposure(); // Wrong settings must be reported before the data folder is touched.
         FeatureLevel.own();
         ReplicaManager.raftOptions(config);
@@ -161,7 +185,7 @@ public final class KvServer implements AutoCloseable {
         ProcessSecurity security = ProcessSecurity.open(config.tls(), config.password(), config.insecure());
         OldKvServer.convert(new FileDisk(config.data()), PROGRAM);
         ServerFolder folder = ServerFolder.open(config.data(), PROGRAM);
-        KvServer server = new KvServer(config, coordinator, security, folder, ledger);
+        KvServer server = new KvServer(config, inNode, coordinator, security, folder, ledger);
         try {
             server.open();
             return server;
@@ -185,7 +209,9 @@ public final class KvServer implements AutoCloseable {
         selectEvents(handler);
         HostPort operators = config.admin().listen();
         if (operators != null) { // First, because it takes a while to open many shards.
-            admin = AdminServer.start(operators.host(), operators.port(), pages.byPath(loops, security.pageGate()));
+            Map<String, Page> all = new HashMap<>(pages.byPath(loops, security.pageGate()));
+            all.putAll(inNode == null ? Map.of() : inNode.pages(security, loops));
+            admin = AdminServer.start(operators.host(), operators.port(), all);
         }
         ClusterState known = link.load();
         if (known.level() > FeatureLevel.own()) {
@@ -238,12 +264,37 @@ public final class KvServer implements AutoCloseable {
             // CLIENT LIST at the plain port shows the clients of all servers, so their ids must differ. They still fit
             // a double.
             long firstId = Math.floorMod(table.serverId(), 900_000) * 10_000_000_000L + 1;
-            builder.secondPort(config.plain()).closeGraceMs(PLAIN_GRACE_MS).firstConnectionId(firstId);
+            builder.secondPortLater().closeGraceMs(PLAIN_GRACE_MS).firstConnectionId(firstId);
+        }
+        if (config.plain() != 0 && inNode == null) {
+            builder.secondPort(config.plain());
         }
         if (config.operation().sentinelPort() != 0) {
             builder.furtherPort(config.operation().sentinelPort());
         }
         return builder.start();
+    }
+
+    /**
+     * Serves clients without cluster support at an address. Must not run beside {@link #close}.
+     * @param needsTls whether clients without TLS are refused there
+     * @param isAllowed see {@link RespServer#listenAlso}
+     */
+    @Internal
+    public void listenPlain(HostPort address, boolean needsTls, Predicate<InetAddress> isAllowed) throws BindException {
+        Objects.requireNonNull(server).listenAlso(address.host(), address.port(), needsTls, isAllowed);
+    }
+
+    /** Returns the users whom this server accepts. */
+    @Internal
+    public Users users() {
+        return security.users();
+    }
+
+    /** Returns whether the address of this server belongs to another one, which has lost its data folder. */
+    @Internal
+    public boolean isAddressTaken() {
+        return table.isAddressTaken();
     }
 
     /** Returns the address that clients and other servers use. */

@@ -166,7 +166,7 @@ class CoordinatorLinkTest {
                 file,
                 users,
                 settings,
-                new ServerReporter(table, PlacementSettings.NONE, client),
+                new ServerReporter(table, PlacementSettings.NONE, false, client),
                 opener,
                 (server, command) -> new CompletableFuture<>(),
                 control,

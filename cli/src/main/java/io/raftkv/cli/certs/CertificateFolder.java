@@ -1,5 +1,8 @@
 package io.raftkv.cli.certs;
 
+import java.util.TreeMap;
+import java.util.SortedMap;
+import java.util.Map;
 import io.raftkv.cli.transfer.WholeFile;
 import io.raftkv.net.OwnerOnly;
 import io.raftkv.net.tls.CertificateBuilder;
@@ -23,6 +26,10 @@ public final class CertificateFolder {
     /** The peer key and the CA are valid for ten years, because the cluster stops when they have expired. */
     private static final int LONG_DAYS = 3650;
 
+    private static final String PEERS = "peers.pem";
+    private static final String AUTHORITY = "ca.pem";
+    private static final String AUTHORITY_KEY = "ca.key";
+
     private final Path folder;
     private final int days;
 
@@ -34,17 +41,17 @@ public final class CertificateFolder {
 
     /** Returns the file by which the members of the cluster recognise each other. */
     public Path peers() {
-        return folder.resolve("peers.pem");
+        return folder.resolve(PEERS);
     }
 
     /** Returns the certificate of the CA, with which clients check the servers. */
     public Path authority() {
-        return folder.resolve("ca.pem");
+        return folder.resolve(AUTHORITY);
     }
 
     /** Returns the private key of the CA. Only this command needs it. */
     public Path authorityKey() {
-        return folder.resolve("ca.key");
+        return folder.resolve(AUTHORITY_KEY);
     }
 
     /** Returns the certificate and the private key of the servers. */
@@ -63,17 +70,18 @@ public final class CertificateFolder {
         if (Files.exists(peers()) || Files.exists(authority())) {
             return List.of();
         }
-        create(
-                peers(),
-                CertificateBuilder.named("RaftKV members").validDays(LONG_DAYS).selfSigned());
-        IssuedCertificate authority = CertificateBuilder.named("RaftKV CA")
-                .authority()
-                .validDays(LONG_DAYS)
-                .selfSigned();
-        create(authorityKey(), authority.keyPem());
-        create(authority(), authority.certificatePem());
+        for (Map.Entry<String, String> file : newShared().entrySet()) {
+            create(folder.resolve(file.getKey()), file.getValue());
+        }
         setPublic(authority());
         return List.of(peers(), authority(), authorityKey());
+    }
+
+    /** Returns a new peer key and a new CA, by the names of their files. */
+    public static SortedMap<String, String> newShared() {
+        IssuedCertificate peers = CertificateBuilder.named("RaftKV members").validDays(LONG_DAYS).selfSigned();
+        IssuedCertificate authority = CertificateBuilder.named("RaftKV CA").authority().validDays(LONG_DAYS).selfSigned();
+        return new TreeMap<>(Map.of(PEERS, peers.pem(), AUTHORITY_KEY, authority.keyPem(), AUTHORITY, authority.certificatePem()));
     }
 
     /** Creates a certificate with which servers can use these host names and IP addresses. */
@@ -130,10 +138,6 @@ public final class CertificateFolder {
             }
         }
         return IssuedCertificate.read(authority(), authorityKey());
-    }
-
-    private static void create(Path file, IssuedCertificate made) throws IOException {
-        create(file, made.pem());
     }
 
     /**

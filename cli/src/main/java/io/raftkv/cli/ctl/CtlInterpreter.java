@@ -40,6 +40,7 @@ final class CtlInterpreter implements LineLoop.Interpreter {
                 .addMethod("merge", migrations)
                 .addMethod("cancel", migrations)
                 .addMethod("replace", map)
+                .add("retire", () -> new RetireCommand(session))
                 .add("plan", () -> new PlanCommand(session))
                 .add("services", () -> new ServicesCommand(session))
                 .add("watch", () -> new WatchCommand(session))

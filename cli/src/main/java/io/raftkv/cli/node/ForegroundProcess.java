@@ -11,7 +11,7 @@ import java.util.concurrent.ExecutionException;
  *
  * <p>Threads: after a signal the node is closed on the JVM's shutdown thread, while the main thread waits.
  */
-final class ForegroundProcess {
+public final class ForegroundProcess {
     private ForegroundProcess() {}
 
     /**
@@ -20,7 +20,7 @@ final class ForegroundProcess {
      *
      * @param failure completes with the reason if the node cannot continue
      */
-    static int run(Console console, String name, AutoCloseable node, CompletableFuture<? extends Throwable> failure)
+    public static int run(Console console, String name, AutoCloseable node, CompletableFuture<? extends Throwable> failure)
             throws InterruptedException, ExecutionException {
         Thread closer = new Thread(() -> close(console, name, node), "raftkv-cli-close-0");
         Runtime.getRuntime().addShutdownHook(closer);

@@ -1,5 +1,6 @@
 package io.raftkv.cli.redis;
 
+import io.raftkv.callback.ClientConfig;
 import io.raftkv.cli.ClusterOptions;
 import io.raftkv.cli.Console;
 import io.raftkv.cli.ExitCode;
@@ -94,12 +95,18 @@ public final class ImportCommand implements Callable<Integer> {
         }
         SavedFiles saved = file == null ? null : SavedFiles.of(file);
         try (ClusterServers cluster = new ClusterServers(options.resolve(console))) {
-            return (saved != null ? importFiles(saved, cluster) : importFrom(cluster)) ? ExitCode.OK : ExitCode.FAILED;
+            return (saved != null ? importFiles(saved, databases.in(cluster, false)) : importFrom(cluster)) ? ExitCode.OK : ExitCode.FAILED;
         }
     }
 
-    private boolean importFiles(SavedFiles saved, ClusterServers cluster) throws IOException {
-        Keyspace target = databases.in(cluster, false);
+    /** Does the same as {@code raftkv import --plain FILE}. Returns whether each key has arrived. */
+    public boolean importIntoPlain(Path source, ClientConfig config) throws IOException {
+        try (ClusterServers cluster = new ClusterServers(config)) {
+            return importFiles(SavedFiles.of(source), databases.in(cluster, true));
+        }
+    }
+
+    private boolean importFiles(SavedFiles saved, Keyspace target) throws IOException {
         try (Transfer transfer = new Transfer(console, saved.snapshot(), target)) {
             Set<Integer> used =
                     transfer.check(saved.commands().isEmpty() ? Transfer.Change.NONE : ShiftedDeadlines::shifted);
@@ -108,7 +115,7 @@ public final class ImportCommand implements Callable<Integer> {
                 return true;
             }
             transfer.writeScripts();
-            return writeKeys(transfer, cluster);
+            return writeKeys(transfer, target.cluster());
         }
     }
 

@@ -2,7 +2,6 @@ package io.raftkv.cli.shell;
 
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -14,9 +13,11 @@ import java.util.List;
  */
 public final class ArgumentSplitter {
     private final byte[] line;
+    private final boolean quotesAnywhere;
     private int at;
 
-    private ArgumentSplitter(byte[] line) {
+    private ArgumentSplitter(byte[] line, boolean quotesAnywhere) {
+        this.quotesAnywhere = quotesAnywhere;
         this.line = line;
     }
 
@@ -27,7 +28,12 @@ public final class ArgumentSplitter {
      * @throws IllegalArgumentException if a closing quote is not followed by a blank
      */
     public static List<byte[]> split(byte[] line) {
-        return new ArgumentSplitter(line).all();
+        return new ArgumentSplitter(line, false).all();
+    }
+
+    /** Like {@link #split}, as Redis reads its configuration: quotes may begin within an argument, as in {@code >"a password"}. */
+    public static List<byte[]> splitDirective(byte[] line) {
+        return new ArgumentSplitter(line, true).all();
     }
 
     private List<byte[]> all() {
@@ -39,24 +45,22 @@ public final class ArgumentSplitter {
             if (at == line.length) {
                 return words;
             }
-            switch (line[at]) {
-                case '"' -> words.add(quoted((byte) '"'));
-                case '\'' -> words.add(quoted((byte) '\''));
-                default -> words.add(plain());
-            }
+            words.add(word());
         }
     }
 
-    private byte[] plain() {
-        int from = at;
-        while (at < line.length && !blank(line[at])) {
-            at++;
-        }
-        return Arrays.copyOfRange(line, from, at);
-    }
-
-    private byte[] quoted(byte quote) {
+    private byte[] word() {
         ByteArrayOutputStream word = new ByteArrayOutputStream();
+        for (; at < line.length && !blank(line[at]); at++) {
+            if ((line[at] == '"' || line[at] == '\'') && (quotesAnywhere || word.size() == 0)) {
+                return quoted(line[at], word);
+            }
+            word.write(line[at]);
+        }
+        return word.toByteArray();
+    }
+
+    private byte[] quoted(byte quote, ByteArrayOutputStream word) {
         for (at++; at < line.length; at++) {
             byte b = line[at];
             if (b == quote) {

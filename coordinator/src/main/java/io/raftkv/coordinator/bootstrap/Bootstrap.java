@@ -58,10 +58,11 @@ public final class Bootstrap {
 
     /**
      * The cluster that this node is configured to found.
-     *
+     * @param clusterSize 0 if this node only joins
      * @param members the addresses of all members; empty for any {@code clusterSize} nodes
+     * @param isPlaced whether this is a part of {@code raftkv node}, so that the planner adds members, and no operator
      */
-    public record Settings(String clusterName, int clusterSize, ClusterPlan plan, List<String> members) {
+    public record Settings(String clusterName, int clusterSize, ClusterPlan plan, List<String> members, boolean isPlaced) {
         public Settings {
             members = List.copyOf(members);
         }
@@ -81,7 +82,7 @@ public final class Bootstrap {
         MemberList stored = files.members();
         members = stored != null ? stored : cluster != null ? new MemberList(0, cluster.nodes()) : MemberList.NONE;
         promised = cluster == null ? files.promise() : cluster;
-        if (cluster != null) {
+        if (cluster != null && !settings.isPlaced()) {
             logIneffectiveSettings(cluster);
         }
     }
@@ -99,6 +100,11 @@ public final class Bootstrap {
                     joined.plan(),
                     settings.plan());
         }
+    }
+
+    /** See {@link Settings#isPlaced}. */
+    public boolean isPlaced() {
+        return settings.isPlaced();
     }
 
     /** Returns the cluster that this node belongs to; null before that. */
@@ -195,7 +201,7 @@ public final class Bootstrap {
         }
         received.values().removeIf(peer -> nowNanos - peer.atNanos > FORGET_NANOS);
         Stage before = announcement().stage();
-        if (promised == null) {
+        if (promised == null && settings.clusterSize() > 0) {
             promise();
         }
         if (promised != null) {
@@ -258,11 +264,16 @@ public final class Bootstrap {
         candidates.put(self.id(), self);
         for (NodeAnnouncement peer : peers()) {
             if (peer.stage() == Stage.MEMBER) {
-                warnOnce("this " + notAMember(self, peer));
+                if (!settings.isPlaced()) {
+                    warnOnce("this " + notAMember(self, peer));
+                }
                 return null;
             }
             if (peer.stage() != Stage.NEW) {
                 return null; // Other nodes found a cluster; this node waits for their list.
+            }
+            if (peer.clusterSize() == 0) {
+                continue;
             }
             if (peer.clusterSize() != settings.clusterSize() || !peer.plan().equals(settings.plan())) {
                 warnOnce(peer.node().address() + " is configured for " + peer.clusterSize() + " nodes, " + peer.plan()
@@ -318,7 +329,7 @@ public final class Bootstrap {
         if (theirs != null && !theirs.id().equals(mine.id())) {
             warnOnce("refused " + describe(peer.node()) + ", because it belongs to another cluster with the name "
                     + mine.name() + ", " + theirs.publicId());
-        } else if (theirs == null && !members.names(peer.id())) {
+        } else if (theirs == null && !members.names(peer.id()) && !settings.isPlaced()) {
             warnOnce(notAMember(peer.node(), announcement()));
         }
     }
@@ -345,6 +356,20 @@ public final class Bootstrap {
         return "node " + Long.toHexString(node.id()) + " at " + node.address();
     }
 
+    /** Returns the addresses of the founders that this node waits for. Empty if it founds no cluster now. */
+    public List<String> missingFounders() {
+        if (cluster != null || !members().nodes().isEmpty()) {
+            return List.of();
+        }
+        Set<String> present = peers().stream()
+                .filter(peer -> peer.clusterSize() > 0 && (promised == null || promised.equals(peer.cluster())))
+                .map(peer -> peer.node().address())
+                .collect(Collectors.toSet());
+        return settings.members().stream()
+                .filter(address -> !address.equals(self.address()) && !present.contains(address))
+                .toList();
+    }
+
     /** Describes what this node waits for; empty if it belongs to a cluster. */
     public String waitingFor() {
         if (cluster != null) {
@@ -352,7 +377,9 @@ public final class Bootstrap {
         }
         for (NodeAnnouncement peer : peers()) {
             if (peer.stage() == Stage.MEMBER && !Objects.equals(peer.cluster(), promised)) {
-                return "this " + notAMember(self, peer);
+                return settings.isPlaced()
+                        ? "a place among the coordinator's nodes, which are " + peer.members().addresses()
+                        : "this " + notAMember(self, peer);
             }
         }
         Cluster list = promised;
@@ -365,6 +392,9 @@ public final class Bootstrap {
                     })
                     .toList();
             return "the promise of " + addresses(missing) + " to found cluster " + list.publicId();
+        }
+        if (settings.clusterSize() == 0) {
+            return "a member of its cluster";
         }
         int present = 1 + received.size();
         return present > settings.clusterSize()

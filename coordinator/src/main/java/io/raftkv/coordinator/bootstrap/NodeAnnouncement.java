@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a node repeatedly announces to all others.
  *
- * @param clusterSize the configured number of nodes of a new cluster
+ * @param clusterSize the configured number of nodes of a new cluster; 0 if the node only joins
  * @param plan the configured settings of a new cluster
  * @param cluster the cluster that the node has promised to found, or belongs to; null if it is new
  * @param members the members of the cluster that the node belongs to; else {@link MemberList#NONE}

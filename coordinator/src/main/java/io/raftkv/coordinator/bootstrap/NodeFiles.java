@@ -45,6 +45,11 @@ public final class NodeFiles {
         return disk.exists(GROUP);
     }
 
+    /** Returns whether this is the data folder of a node that its cluster has removed. */
+    public static boolean isRemoved(Disk disk) throws IOException {
+        return disk.exists(REMOVED);
+    }
+
     @Nullable
     Cluster promise() throws IOException {
         return read(PROMISE, Cluster::read);
@@ -90,7 +95,7 @@ public final class NodeFiles {
      * @throws IOException if the node was removed; the text says how to add its machine again
      */
     public void checkNotRemoved(long nodeId, String address) throws IOException {
-        if (disk.exists(REMOVED)) {
+        if (isRemoved(disk)) {
             throw new IOException("node " + Long.toHexString(nodeId)
                     + " was removed from its cluster, and its id cannot"
                     + " be used again; to add its machine again, start it with an empty folder in place of " + disk

@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -55,7 +54,7 @@ public final class Planner {
 
     public static Decision plan(Inventory cluster, Evidence evidence, Room room) {
         Planner planner = new Planner(cluster, evidence, room);
-        planner.down.forEach(planner::replace);
+        planner.down.stream().filter(server -> !server.isRetiring()).forEach(planner::replace);
         cluster.map().groups().keySet().forEach(planner::showMoves);
         cluster.map().layout().migrations().forEach(planner::showMigration);
         cluster.map().groups().keySet().forEach(planner::checkZones);
@@ -80,11 +79,16 @@ public final class Planner {
         spares.remove(successor);
         Command.ReplaceDead command =
                 new Command.ReplaceDead(cluster.map().version(), server.address(), successor.address(), reason);
-        long dueInMs = Math.max(0, cluster.replaceAfterMs() - deadMs);
+        long dueInMs = hasLostFolder(server) ? 0 : Math.max(0, cluster.replaceAfterMs() - deadMs);
         steps.add(new Plan.Step(dueInMs, command.action(), reason));
         if (dueInMs == 0 && action == null) {
             action = command;
         }
+    }
+
+    /** Returns whether a node runs again with an empty data folder. To wait would not bring its data back. */
+    private boolean hasLostFolder(Server dead) {
+        return dead.isNode() && evidence.claimed().containsKey(dead.address());
     }
 
     private void leave(String what, String reason) {
@@ -106,18 +110,12 @@ public final class Planner {
                 .count();
         if (cluster.replaceAfterMs() == 0) {
             return "replacements are off; see: ctl help plan";
-        } else if (down.size() > 1 && 4L * down.size() > servers) {
+        } else if (down.size() > 1 && 4L * down.size() > servers && !hasLostFolder(dead)) {
             // Copies would load the remaining servers, and use up the spare ones.
             return down.size() + " of " + servers
                     + " servers are down, which looks like an outage; if they are lost, use: ctl join";
         }
-        return movesWithout(dead) ? "a move of group " + dead.gid() + " must end first" : null;
-    }
-
-    /** Returns whether a move is in progress that a new map would abort, and no move waits for the dead server. */
-    private boolean movesWithout(Server dead) {
-        List<Set<Long>> moving = cluster.movingTo(dead.gid());
-        return !moving.isEmpty() && moving.stream().allMatch(voters -> voters.contains(dead.id()));
+        return cluster.movesWithout(dead) ? "a move of group " + dead.gid() + " must end first" : null;
     }
 
     private void showMoves(int gid) {
@@ -137,7 +135,7 @@ public final class Planner {
     /** Returns the servers that the zones allow in the place of a dead one. */
     private Stream<Server> candidates(Server dead) {
         Stream<Server> empty = Stream.ofNullable(evidence.claimed().get(dead.address()))
-                .map(zone -> new Server(dead.address(), 0, 0, zone, true, false));
+                .map(zone -> new Server(dead.address(), 0, 0, zone, true, false, false, null));
         boolean dependsOnZone = vitalZone(cluster.group(dead.gid()).stream()).isPresent();
         return Stream.concat(empty, spares.stream())
                 .filter(spare -> dependsOnZone || vitalZone(with(spare, dead)).isEmpty());
@@ -176,7 +174,7 @@ public final class Planner {
         if (tooSmall.isPresent()) {
             return "no spare server has room: " + tooSmall.get();
         }
-        String remedy = "; start a server with --spare" + (dead.zone().isEmpty() ? "" : " --zone " + dead.zone());
+        String remedy = (dead.isNode() ? "; start a node with --join" : "; start a server with --spare") + (dead.zone().isEmpty() ? "" : " --zone " + dead.zone());
         return spares.isEmpty() && !evidence.claimed().containsKey(dead.address())
                 ? "there is no spare server" + remedy
                 : "with any spare server, group " + dead.gid() + " would depend on one zone" + remedy;

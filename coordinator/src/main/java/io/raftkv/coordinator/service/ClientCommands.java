@@ -196,16 +196,10 @@ public final class ClientCommands implements RespHandler {
     }
 
     private void servers(NodeReports reports) {
-        add("server.bind", (connection, args) -> {
-            Command bind = new Command.BindServer(args.text(1), args.hex(2), args.integer(3));
-            return (id, done) -> service.requests.write(
-                    id,
-                    bind,
-                    result -> done.accept(
-                            result.isError()
-                                    ? result
-                                    : RespValue.bulk(reports.info().clusterKey())));
-        });
+        bind("server.bind", Parsers::bindServer, reports);
+        bind("node.bind", args -> new Command.BindNode(Parsers.bindServer(args)), reports);
+        write("node.retire", Parsers::retire);
+        read("node.list", args -> CoordinatorState::nodes);
         read("server.list", args -> CoordinatorState::servers);
         read("genesis", Parsers::genesis);
         write("activate", args -> new Command.Activate(args.integer(1)));
@@ -215,6 +209,17 @@ public final class ClientCommands implements RespHandler {
         read("level", args -> state -> RespValue.integer(state.level()));
         read("upgrade", args -> state -> state.levels().toReply());
         write("upgrade.finish", args -> new Command.RaiseLevel());
+    }
+
+    /** Adds a write whose reply is the key of the cluster. */
+    private void bind(String name, Function<Args, Command> parser, NodeReports reports) {
+        add(name, (connection, args) -> {
+            Command bind = parser.apply(args);
+            return (id, done) -> service.requests.write(
+                    id,
+                    bind,
+                    result -> done.accept(result.isError() ? result : RespValue.bulk(reports.info().clusterKey())));
+        });
     }
 
     private void planner() {

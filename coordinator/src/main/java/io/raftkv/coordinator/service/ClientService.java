@@ -106,7 +106,7 @@ public final class ClientService implements AutoCloseable {
         SessionExpirer sessions = new SessionExpirer(group, state);
         MembersReconciler members = new MembersReconciler(group, state, peers);
         UpgradeFinisher upgrades = new UpgradeFinisher(group, state);
-        PlanExecutor planner = new PlanExecutor(group, state);
+        PlanExecutor planner = new PlanExecutor(group, state, peers);
         LeaderRequests leaderRequests = new LeaderRequests(
                 group,
                 sender,

@@ -1,5 +1,7 @@
 package io.raftkv.coordinator.service;
 
+import io.raftkv.coordinator.state.NodeGoal;
+import java.util.Map;
 import io.raftkv.coordinator.state.Command;
 import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.coordinator.state.Limits;
@@ -265,5 +267,18 @@ final class Parsers {
             throw new Refusal("ERR syntax: " + args.word(0) + " takes at most " + (size - 1)
                     + (size == 2 ? " argument" : " arguments"));
         }
+    }
+
+    static Command.BindServer bindServer(Args args) {
+        return new Command.BindServer(args.text(1), args.hex(2), args.integer(3));
+    }
+
+    static Command retire(Args args) {
+        String option = args.size() > 2 ? args.word(2) : "";
+        NodeGoal goal = Map.of("", NodeGoal.RETIRE, "FORCE", NodeGoal.RETIRE_BY_FORCE, "CANCEL", NodeGoal.SERVE).get(option);
+        if (goal == null || args.size() > 3) {
+            throw new Refusal("ERR syntax: NODE.RETIRE address [FORCE|CANCEL]");
+        }
+        return new Command.SetNodeGoal(args.text(1), goal);
     }
 }

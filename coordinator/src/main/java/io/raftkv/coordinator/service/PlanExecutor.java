@@ -1,5 +1,10 @@
 package io.raftkv.coordinator.service;
 
+import io.raftkv.coordinator.bootstrap.NodeAnnouncement;
+import io.raftkv.coordinator.state.Node;
+import io.raftkv.coordinator.plan.MemberPlanner;
+import io.raftkv.coordinator.plan.GroupPlanner;
+import java.util.Optional;
 import io.raftkv.coordinator.plan.Balancer;
 import io.raftkv.coordinator.plan.GroupUse;
 import io.raftkv.coordinator.plan.LoadWatch;
@@ -26,7 +31,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Collects the reports of the KV servers, asks the {@link Planner} and the {@link Balancer} each second, and proposes one action. A
+ * Collects the reports of the KV servers, asks the planners and the {@link Balancer} each second, and proposes one action. A
  * replacement comes first. Acts on the leader. A new leader begins without reports, so the time until a replacement starts again.
  *
  * <p>Threads: the group's loop.
@@ -37,6 +42,7 @@ final class PlanExecutor {
 
     private final RaftGroup group;
     private final CoordinatorState state;
+    private final DiscoveredPeers peers;
 
     private ServerWatch watch = new ServerWatch();
     private LoadWatch loads = new LoadWatch();
@@ -54,7 +60,8 @@ final class PlanExecutor {
         static final Figures NONE = new Figures(0, 0);
     }
 
-    PlanExecutor(RaftGroup group, CoordinatorState state) {
+    PlanExecutor(RaftGroup group, CoordinatorState state, DiscoveredPeers peers) {
+        this.peers = peers;
         this.group = group;
         this.state = state;
         this.lastCheckMs = nowMs();
@@ -86,6 +93,7 @@ final class PlanExecutor {
         List<GroupUse> groups = loads.update(cluster, nowMs());
         Balancer.Decision balance = Balancer.plan(cluster, groups, group.clusterTimeMs());
         List<Plan.Step> steps = new ArrayList<>(replacements(cluster).steps());
+        steps.addAll(groups(cluster).steps());
         steps.addAll(balance.steps());
         return new Plan(
                 cluster.replaceAfterMs(),
@@ -109,17 +117,32 @@ final class PlanExecutor {
 
     /** Returns OK, or the refusal of a command that would send shards to a server without room for them. */
     RespValue fit(Command command) {
-        Inventory now = state.inventory();
-        String shortage = room(now).shortage(now, state.inventoryAfter(command));
+        String shortage = shortage(state.inventory(), command);
         return shortage == null ? RespValue.ok() : RespValue.error("REFUSED " + shortage);
     }
 
-    private Command.@Nullable Planned decide(Inventory cluster) {
+    private @Nullable String shortage(Inventory cluster, Command command) {
+        return room(cluster).shortage(cluster, state.inventoryAfter(command));
+    }
+
+    private GroupPlanner.Decision groups(Inventory cluster) {
+        return GroupPlanner.plan(cluster, state.coordinatorMembers().members(), command -> shortage(cluster, command));
+    }
+
+    private MemberPlanner members(Inventory cluster) {
+        List<Node> waiting = peers.announcements().stream()
+                .filter(peer -> peer.stage() == NodeAnnouncement.Stage.NEW)
+                .map(NodeAnnouncement::node)
+                .toList();
+        return new MemberPlanner(cluster, state.coordinatorMembers(), peers.reachable(), waiting);
+    }
+
+    private @Nullable Command decide(Inventory cluster) {
         List<GroupUse> groups = loads.update(cluster, nowMs());
-        Command.Planned replacement = replacements(cluster).action();
-        return replacement != null
-                ? replacement
-                : Balancer.plan(cluster, groups, group.clusterTimeMs()).action();
+        return Optional.<Command>ofNullable(replacements(cluster).action())
+                .or(() -> Optional.ofNullable(groups(cluster).action()))
+                .or(() -> Optional.ofNullable(members(cluster).plan()))
+                .orElseGet(() -> Balancer.plan(cluster, groups, group.clusterTimeMs()).action());
     }
 
     /** Threads: any. */
@@ -129,37 +152,48 @@ final class PlanExecutor {
 
     /** To be called often. */
     void tick() {
-        if (!Feature.ZONES.isIn(state.level()) || nowMs() - lastCheckMs < INTERVAL_MS) {
+        // A new cluster of nodes serves only when it has its first group.
+        boolean isDue = nowMs() - lastCheckMs >= INTERVAL_MS || state.awaitsFirstGroup();
+        if (!Feature.ZONES.isIn(state.level()) || !isDue) {
             return;
         }
         lastCheckMs = nowMs();
         Inventory cluster = state.inventory();
         figures = new Figures(cluster.spares().size(), state.lastReplacementMs());
-        Command.Planned action = leading ? decide(cluster) : null;
+        Command action = leading ? decide(cluster) : null;
         if (action != null && !isProposing) {
             propose(action);
         }
     }
 
-    private void propose(Command.Planned action) {
+    private static String describe(Command.ChangeNodes change) {
+        String leaves = "node " + Long.toHexString(change.leaves());
+        return change.joins() == null
+                ? "remove " + leaves + " from the coordinator"
+                : "add " + change.joins() + " to the coordinator" + (change.leaves() == 0 ? "" : " in place of " + leaves);
+    }
+
+    private void propose(Command action) {
+        String what = action instanceof Command.Planned planned ? planned.action() : describe((Command.ChangeNodes) action);
+        String why = action instanceof Command.Planned planned ? planned.reason() : "it follows the groups";
         isProposing = true;
         group.propose(SessionCommand.plain(CommandCodec.encode(action)), new Completion() {
             @Override
             public void succeeded(@Nullable Object result) {
                 isProposing = false;
                 if (result instanceof RespValue.Error refusal) {
-                    LOG.info("did not {}: {}", action.action(), refusal.message());
+                    LOG.info("did not {}: {}", what, refusal.message());
                 } else if (action instanceof Command.ReplaceDead) {
-                    LOG.warn("decided to {}: {}; its shards move now", action.action(), action.reason());
+                    LOG.warn("decided to {}: {}; its shards move now", what, why);
                 } else {
-                    LOG.info("decided to {}: {}", action.action(), action.reason());
+                    LOG.info("decided to {}: {}", what, why);
                 }
             }
 
             @Override
             public void failed(RaftException failure) {
                 isProposing = false;
-                LOG.info("could not {} ({}); the leader decides again", action.action(), failure.getMessage());
+                LOG.info("could not {} ({}); the leader decides again", what, failure.getMessage());
             }
         });
     }

@@ -1,5 +1,7 @@
 package io.raftkv.coordinator.state;
 
+import io.raftkv.config.HostPort;
+import io.raftkv.config.NodeAddress;
 import io.raftkv.config.PlacementSettings;
 import io.raftkv.protocol.BalanceSettings;
 import io.raftkv.protocol.Feature;
@@ -122,6 +124,12 @@ public sealed interface Command {
         T plannedSplit(PlannedSplit command);
 
         T plannedMove(PlannedMove command);
+
+        T bindNode(BindNode command);
+
+        T setNodeGoal(SetNodeGoal command);
+
+        T placeNodes(PlaceNodes command);
     }
 
     /** Opens a session. The result is the session's id and the number of the last event before it. */
@@ -826,6 +834,59 @@ public sealed interface Command {
         @Override
         public <T> T dispatch(Handler<T> handler) {
             return handler.plannedMove(this);
+        }
+    }
+
+    sealed interface OfNodes extends Command {
+        @Override
+        default Feature feature() {
+            return Feature.NODES;
+        }
+    }
+
+    /**
+     * Like {@link BindServer}, for a process of {@code raftkv node}. The node keeps its id and its place if its address is new. It may take
+     * an address whose server is in no group and holds no shard.
+     */
+    record BindNode(BindServer bind) implements OfNodes {
+        public BindNode {
+            if (HostPort.parse(bind.address()).port() > NodeAddress.MAX_PORT) {
+                throw Refusal.error("the port of a node is at most " + NodeAddress.MAX_PORT);
+            }
+        }
+
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.bindNode(this);
+        }
+    }
+
+    /** Lets a node retire, or serve again. */
+    record SetNodeGoal(String address, NodeGoal goal) implements OfNodes {
+        public SetNodeGoal {
+            address = Names.normalAddress(address);
+        }
+
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.setNodeGoal(this);
+        }
+    }
+
+    /**
+     * Adds a group of nodes, or changes its members.
+     *
+     * @param addresses empty removes the group
+     */
+    record PlaceNodes(long mapVersion, int gid, List<String> addresses, String action, String reason)
+            implements Planned, OfNodes {
+        public PlaceNodes {
+            addresses = List.copyOf(addresses);
+        }
+
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.placeNodes(this);
         }
     }
 }

@@ -421,6 +421,33 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         return RespValue.ok();
     }
 
+    @Override
+    public RespValue bindNode(Command.BindNode command) {
+        Command.BindServer bind = command.bind();
+        refuseBelowLevel(bind.address(), bind.featureLevel());
+        if (data.shards.prepareAddress(bind, data::isUp)) {
+            mapChanged();
+        }
+        bindServer(bind);
+        data.nodes.add(bind.server(), data.shards.ids().values());
+        return RespValue.ok();
+    }
+
+    @Override
+    public RespValue setNodeGoal(Command.SetNodeGoal command) {
+        data.nodes.set(command, data.inventory());
+        return RespValue.ok();
+    }
+
+    @Override
+    public RespValue placeNodes(Command.PlaceNodes command) {
+        if (data.shards.current().version() != command.mapVersion()) {
+            throw Refusal.refused("the shard map has changed");
+        }
+        data.shards.regroup(command.gid(), command.addresses());
+        return done(command);
+    }
+
     private void refuseBelowLevel(String process, int level) {
         if (level < data.level) {
             throw Refusal.refused(FeatureLevel.tooLow(process, level, data.level));
@@ -479,7 +506,7 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         } else if (successor == null || !successor.isSpare()) {
             throw Refusal.refused(command.successor() + " is no spare server that is up");
         } else {
-            data.shards.substitute(dead.gid(), dead.address(), successor.address());
+            data.shards.substitute(dead.address(), successor.address());
         }
         data.planner.lastReplacementMs = timeMs;
         return done(command);

@@ -63,6 +63,9 @@ public final class CommandCodec {
     private static final int SHARE_LOCK = 62;
     private static final int JOIN_WITH_DATA = 63;
     private static final int BEGIN_PERIOD = 64;
+    private static final int BIND_NODE = 65;
+    private static final int SET_NODE_GOAL = 66;
+    private static final int PLACE_NODES = 67;
 
     private CommandCodec() {}
 
@@ -128,7 +131,10 @@ public final class CommandCodec {
             case JOIN_GROUPS -> new Command.JoinGroups(RecordCodec.groups(in));
             case LEAVE_GROUPS -> new Command.LeaveGroups(in.list(WireReader::i32));
             case MOVE_SHARD -> new Command.MoveShard(in.i32(), in.i32());
-            case BIND_SERVER -> new Command.BindServer(in.text(), in.i64(), in.u8());
+            case BIND_SERVER -> bindServer(in);
+            case BIND_NODE -> new Command.BindNode(bindServer(in));
+            case SET_NODE_GOAL -> new Command.SetNodeGoal(in.text(), NodeGoal.read(in));
+            case PLACE_NODES -> new Command.PlaceNodes(in.i64(), in.i32(), in.list(WireReader::text), in.text(), in.text());
             case ACTIVATE -> new Command.Activate(in.i32());
             case PLACE_SHARD -> new Command.PlaceShard(RecordCodec.placement(in));
             case REPLACE_SERVER -> new Command.ReplaceServer(in.text());
@@ -146,6 +152,10 @@ public final class CommandCodec {
 
     private static Command.OpenSession openSession(WireReader in) {
         return new Command.OpenSession(in.text(), in.i32());
+    }
+
+    private static Command.BindServer bindServer(WireReader in) {
+        return new Command.BindServer(in.text(), in.i64(), in.u8());
     }
 
     private static Command.JoinMember joinMember(WireReader in) {
@@ -300,10 +310,31 @@ public final class CommandCodec {
 
         @Override
         public WireWriter bindServer(Command.BindServer command) {
-            return out.u8(BIND_SERVER)
-                    .text(command.address())
-                    .i64(command.server())
-                    .u8(command.featureLevel());
+            return fields(out.u8(BIND_SERVER), command);
+        }
+
+        @Override
+        public WireWriter bindNode(Command.BindNode command) {
+            return fields(out.u8(BIND_NODE), command.bind());
+        }
+
+        private static WireWriter fields(WireWriter begun, Command.BindServer command) {
+            return begun.text(command.address()).i64(command.server()).u8(command.featureLevel());
+        }
+
+        @Override
+        public WireWriter setNodeGoal(Command.SetNodeGoal command) {
+            return out.u8(SET_NODE_GOAL).text(command.address()).u8(command.goal().ordinal());
+        }
+
+        @Override
+        public WireWriter placeNodes(Command.PlaceNodes command) {
+            return out.u8(PLACE_NODES)
+                    .i64(command.mapVersion())
+                    .i32(command.gid())
+                    .list(command.addresses(), WireWriter::text)
+                    .text(command.action())
+                    .text(command.reason());
         }
 
         @Override

@@ -180,6 +180,16 @@ public final class CoordinatorState implements StateMachine {
         return data.inventory();
     }
 
+    /** Returns whether there are processes of {@code raftkv node}, and no group. */
+    public boolean awaitsFirstGroup() {
+        return !data.nodes.isEmpty() && data.shards.current().groups().isEmpty();
+    }
+
+    /** Returns the processes of {@code raftkv node}. */
+    public RespValue nodes() {
+        return NodeRegistry.list(inventory(), data.members);
+    }
+
     /** Returns the KV servers and their shards as a command would leave them, with no server up. Changes nothing. */
     public Inventory inventoryAfter(Command command) {
         StateData trial = data.copy();

@@ -1,5 +1,7 @@
 package io.raftkv.coordinator.state;
 
+import io.raftkv.config.NodeAddress;
+import org.jspecify.annotations.Nullable;
 import io.raftkv.protocol.ShardMap;
 import java.util.Collections;
 import java.util.List;
@@ -26,6 +28,9 @@ public record Inventory(
         SortedMap<Integer, Set<Long>> voters,
         long replaceAfterMs,
         Balancing balancing) {
+    /** The size to which the planner fills groups of nodes, and their coordinator. */
+    public static final int GROUP_SIZE = 3;
+
     /**
      * A KV server.
      *
@@ -34,8 +39,23 @@ public record Inventory(
      * @param zone empty without a zone
      * @param isSpare whether the server can take the place of another one now
      * @param isUp whether the server has a session with the coordinator
+     * @param staysSpare whether the server is only meant to take the place of another one
+     * @param goal null unless the server is a process of {@code raftkv node}
      */
-    public record Server(String address, long id, int gid, String zone, boolean isSpare, boolean isUp) {
+    public record Server(String address, long id, int gid, String zone, boolean isSpare, boolean isUp, boolean staysSpare, @Nullable NodeGoal goal) {
+        public boolean isNode() {
+            return goal != null;
+        }
+
+        public boolean isRetiring() {
+            return goal != null && goal != NodeGoal.SERVE;
+        }
+
+        /** Returns whether a coordinator node has its address in the process of this server. */
+        public boolean runs(Node coordinator) {
+            return isNode() && NodeAddress.parse(address).coordinator().toString().equals(coordinator.address());
+        }
+
         /** Returns whether this server of a group has no session, and is not among the servers that reply to leaders. */
         public boolean isMissing(Set<Long> replying) {
             return gid != 0 && !isUp && !replying.contains(id);
@@ -66,6 +86,12 @@ public record Inventory(
                 .map(shard -> voters.getOrDefault(shard, wanted))
                 .filter(present -> !present.equals(wanted))
                 .toList();
+    }
+
+    /** Returns whether a move is in progress that a new map without this server would abort, and no move waits for the server. */
+    public boolean movesWithout(Server server) {
+        List<Set<Long>> moving = movingTo(server.gid());
+        return !moving.isEmpty() && moving.stream().allMatch(present -> present.contains(server.id()));
     }
 
     /** Returns a zone without which servers with these zones have no majority. Servers without a zone count as being apart. */

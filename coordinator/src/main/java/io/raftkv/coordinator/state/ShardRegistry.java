@@ -149,13 +149,25 @@ final class ShardRegistry {
         change(1, current().gids(), current().groups());
     }
 
-    /** Puts a server in the place of another one in a group. */
-    void substitute(int gid, String address, String successor) {
+    /** Puts a server in the place of another one in its group. */
+    void substitute(String address, String successor) {
         SortedMap<Integer, List<String>> groups = new TreeMap<>(current().groups());
-        groups.computeIfPresent(gid, (same, group) -> group.stream()
+        groups.replaceAll((gid, group) -> group.stream()
                 .map(given -> Names.normalAddress(given).equals(address) ? successor : given)
                 .toList());
         change(1, current().gids(), groups);
+    }
+
+    /** Adds a group, changes its servers, or removes it if there are none. Shards change their group only in the first and the last case. */
+    void regroup(int gid, List<String> addresses) {
+        SortedMap<Integer, List<String>> groups = new TreeMap<>(current().groups());
+        if (addresses.isEmpty()) {
+            leave(new Command.LeaveGroups(List.of(gid)));
+        } else if (groups.put(gid, addresses) == null) {
+            join(new Command.JoinGroups(new TreeMap<>(Map.of(gid, addresses))));
+        } else {
+            change(1, current().gids(), groups);
+        }
     }
 
     /** Skips versions of the map, because lost nodes may have issued them. */
@@ -284,6 +296,37 @@ final class ShardRegistry {
             servers.remove(earlier);
         }
         servers.put(command.address(), command.server());
+    }
+
+    /**
+     * Prepares the {@link #bind} of a node: drops an unused server at its address, and gives the new address the place of the earlier one.
+     *
+     * @return whether the map has changed
+     */
+    boolean prepareAddress(Command.BindServer command, Predicate<String> isUp) {
+        String address = command.address();
+        String earlier = addressOf(command.server());
+        if (address.equals(earlier) || earlier == null && isInUse(address)) {
+            return false;
+        } else if (isInUse(address)) {
+            throw Refusal.refused(address + " belongs to another server; start this node at " + earlier + ", or at a free address");
+        } else if (earlier != null && isUp.test(earlier)) {
+            // Otherwise a copy of a data folder would take the place of the original.
+            throw Refusal.notReady("this node still has a session at " + earlier + "; if it runs there, this data folder is a copy");
+        }
+        if (servers.containsKey(address)) {
+            levels.remove(servers.remove(address));
+        }
+        if (earlier == null) {
+            return false;
+        }
+        servers.put(address, servers.remove(earlier));
+        Integer formerGroup = draining.remove(earlier);
+        if (formerGroup != null) {
+            draining.put(address, formerGroup);
+        }
+        substitute(earlier, address);
+        return true;
     }
 
     /** Stores the level of a bound server. Returns whether the server had reported another level, or none. */

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * u32 magic "RKCS" | u8 version | u8 level | i64 level changed | i64 next session
  * | from version 2 on: i64 last token, i64 last event of removed services, i64 last backup, i64 version of the settings, settings, planner
  * | sessions | services | shard registry | from version 3 on: the slot layout of each map, balancing
- * | in version 4: periods
+ * | in version 4: periods, nodes
  * | members | users, if they were ever changed
  * </pre>
  *
@@ -52,6 +52,7 @@ final class StateData {
     SettingValues settings = SettingValues.NONE;
     PlannerState planner = new PlannerState();
     Periods periods = new Periods();
+    NodeRegistry nodes = new NodeRegistry();
     long nextSession = 1;
     /** The last fencing token of any election or lock. */
     long lastToken;
@@ -111,6 +112,11 @@ final class StateData {
         return new FeatureLevels(level, nodes, shards.levels(connected), levelChangedMs);
     }
 
+    /** Returns whether the KV server at an address has a session. */
+    boolean isUp(String address) {
+        return addresses.containsKey(new MemberAddress(ShardRouting.SERVICE, Bytes.utf8(address)));
+    }
+
     Inventory inventory() {
         SortedMap<String, Integer> gids = new TreeMap<>();
         shards.ids().keySet().forEach(address -> gids.put(address, 0));
@@ -122,10 +128,12 @@ final class StateData {
         gids.forEach((address, gid) -> {
             Long id = shards.ids().get(address);
             PlacementSettings placement = planner.of(id);
-            boolean isUp = addresses.containsKey(new MemberAddress(ShardRouting.SERVICE, Bytes.utf8(address)));
-            boolean isSpare = placement.spare() && isUp && gid == 0 && !holders.contains(address);
+            boolean isUp = isUp(address);
+            NodeGoal goal = nodes.goalOf(id);
+            boolean isWilling = goal == null ? placement.spare() : goal == NodeGoal.SERVE;
+            boolean isSpare = isWilling && isUp && gid == 0 && !holders.contains(address);
             servers.put(
-                    address, new Inventory.Server(address, id == null ? 0 : id, gid, placement.zone(), isSpare, isUp));
+                    address, new Inventory.Server(address, id == null ? 0 : id, gid, placement.zone(), isSpare, isUp, placement.spare(), goal));
         });
         return new Inventory(
                 shards.current(),
@@ -145,6 +153,7 @@ final class StateData {
         copy.settings = settings;
         copy.planner = planner.copy();
         copy.periods = periods.copy();
+        copy.nodes = nodes.copy();
         copy.nextSession = nextSession;
         copy.lastToken = lastToken;
         copy.lastRemovedEvent = lastRemovedEvent;
@@ -175,6 +184,7 @@ final class StateData {
         }
         if (version == WITH_PERIODS) {
             periods.write(out);
+            nodes.write(out);
         }
         members.write(out);
         if (users.version() > 0) {
@@ -211,6 +221,7 @@ final class StateData {
             planner.readBalancing(in);
         }
         Periods periods = version == WITH_PERIODS ? Periods.read(in) : new Periods();
+        NodeRegistry nodes = version == WITH_PERIODS ? NodeRegistry.read(in) : new NodeRegistry();
         StateData data = new StateData(shards, CoordinatorMembers.read(in));
         if (in.rest().hasRemaining()) {
             data.users = RecordCodec.users(in);
@@ -219,6 +230,7 @@ final class StateData {
         data.settings = settings;
         data.planner = planner;
         data.periods = periods;
+        data.nodes = nodes;
         data.nextSession = nextSession;
         data.lastToken = lastToken;
         data.lastRemovedEvent = lastRemovedEvent;

@@ -46,7 +46,7 @@ class BootstrapTest {
         try {
             NodeFiles files = new NodeFiles(new FileDisk(folder.resolve("n" + id)));
             ClusterPlan plan = new ClusterPlan(16, reads.leaseMs(), DatabaseLayout.TOGETHER);
-            Bootstrap.Settings settings = new Bootstrap.Settings("c", clusterSize, plan, List.of(members));
+            Bootstrap.Settings settings = new Bootstrap.Settings("c", clusterSize, plan, List.of(members), false);
             Bootstrap node = new Bootstrap(
                     new Node(id, address(id), 60_000 + id, level), settings, files, () -> new UUID(7, ++lastUuid));
             nodes.put(id, node);

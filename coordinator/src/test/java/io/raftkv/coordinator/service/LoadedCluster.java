@@ -74,7 +74,7 @@ final class LoadedCluster {
         random = new SplittableRandom(seed);
         state = new CoordinatorState(
                 shards, 0, List.of(new Node(1, ":1", 0, FeatureLevel.NEWEST)), CoordinatorState.Observer.NONE);
-        planner = new PlanExecutor(new FakeGroup(loop, state), state);
+        planner = new PlanExecutor(new FakeGroup(loop, state), state, new FakePeers());
         planner.leading(true);
     }
 

@@ -60,7 +60,7 @@ final class ModelCluster {
     final CoordinatorState state = new CoordinatorState(
             SHARDS, 0, List.of(new Node(1, ":1", 0, FeatureLevel.NEWEST)), CoordinatorState.Observer.NONE);
     final FakeGroup group = new FakeGroup(loop, state);
-    final PlanExecutor planner = new PlanExecutor(group, state);
+    final PlanExecutor planner = new PlanExecutor(group, state, new FakePeers());
     final List<Server> servers = new ArrayList<>();
     boolean isCoordinatorCutOff;
 

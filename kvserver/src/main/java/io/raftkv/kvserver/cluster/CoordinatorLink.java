@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.cluster;
 
+import org.slf4j.event.Level;
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.callback.CoordinatorException;
@@ -238,10 +239,12 @@ public final class CoordinatorLink implements AutoCloseable {
                 endSession();
             }
             if (!text.equals(lastFailure)) {
-                String what = refusal.is(CoordinatorException.REFUSED) || refusal.is(CoordinatorException.ADDRESS_BOUND)
+                String what = refusal.is(CoordinatorException.REFUSED) || refusal.is(CoordinatorException.ADDRESS_BOUND) || refusal.is(CoordinatorException.NOT_READY)
                         ? "the coordinator refuses this server"
                         : "could not reach the coordinator";
-                LOG.warn("{} ({}); serving the known shards and retrying", what, text);
+                // A node says itself what it waits for.
+                boolean isExpected = reporter.isNode() && !refusal.is(CoordinatorException.REFUSED) && !refusal.is(CoordinatorException.NOT_READY);
+                LOG.atLevel(isExpected ? Level.INFO : Level.WARN).log("{} ({}); serving the known shards and retrying", what, text);
             }
         } else if (!text.equals(lastFailure)) {
             LOG.error("internal error while following the coordinator; serving the known shards and retrying", failure);
@@ -290,10 +293,10 @@ public final class CoordinatorLink implements AutoCloseable {
                     + info.clusterId() + " ('" + info.clusterName()
                     + "'); set the right coordinators, or give this server an empty data folder");
         }
-        String key = session.coordinator().bind(table.self(), table.serverId());
+        String key = reporter.bind(session.coordinator());
         table.update(state -> state.withClusterKey(key).withDatabases(DatabaseLayout.of(info.databases())));
         table.setAddressTaken(false);
-        reporter.bound(session.coordinator());
+        
         session.join(0, table.self().toString());
     }
 
@@ -340,8 +343,7 @@ public final class CoordinatorLink implements AutoCloseable {
         if (servers.containsKey(table.self().toString())) {
             return servers;
         }
-        coordinator.bind(table.self(), table.serverId());
-        reporter.bound(coordinator);
+        reporter.bind(coordinator);
         return coordinator.servers();
     }
 

@@ -34,6 +34,7 @@ public final class ServerReporter {
 
     private final ShardTable table;
     private final PlacementSettings placement;
+    private final boolean isNode;
     private final CoordinatorClient coordinator;
 
     /** Whether the coordinator has received the placement since the address was last bound. */
@@ -41,7 +42,9 @@ public final class ServerReporter {
 
     private @Nullable Survey survey;
 
-    public ServerReporter(ShardTable table, PlacementSettings placement, CoordinatorClient coordinator) {
+    /** @param isNode whether this server is a part of {@code raftkv node} */
+    public ServerReporter(ShardTable table, PlacementSettings placement, boolean isNode, CoordinatorClient coordinator) {
+        this.isNode = isNode;
         this.table = table;
         this.placement = placement;
         this.coordinator = coordinator.withRequestTimeoutMs(ServerReport.INTERVAL_MS);
@@ -53,13 +56,19 @@ public final class ServerReporter {
     }
 
     boolean isSpare() {
-        return placement.spare();
+        return placement.spare() || isNode;
     }
 
-    /** The address of this server was bound. Blocks until the coordinator has its zone, which a later {@code join} checks. */
-    void bound(CoordinatorClient session) {
+    /** Binds the address of this server, and returns the key of the cluster. Blocks until the coordinator has its zone, which a later {@code join} checks. */
+    String bind(CoordinatorClient session) {
+        String key = isNode ? session.bindNode(table.self(), table.serverId()) : session.bind(table.self(), table.serverId());
         isDescribed = false;
         describe(session, session.level());
+        return key;
+    }
+
+    boolean isNode() {
+        return isNode;
     }
 
     /** Sends the zone as soon as the level of the cluster allows it. Blocks. */

@@ -233,7 +233,7 @@ public record Topology(
         } else if (placement != null) {
             addresses = placement.voters().keySet().stream().map(table::addressOf);
         } else if (genesis != null) {
-            addresses = genesis.voters().stream().map(voter -> parser.apply(voter.address()));
+            addresses = genesis.voters().stream().map(voter -> table.addressOf(voter.server()));
         } else {
             addresses = state.map().serversOf(shard).stream().map(parser);
         }

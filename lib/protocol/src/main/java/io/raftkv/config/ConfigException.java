@@ -62,7 +62,8 @@ public final class ConfigException extends RuntimeException {
     }
 
     /** Returns the same fault with its place in a file. */
-    ConfigException at(Path place, int number) {
+    @Internal
+    public ConfigException at(Path place, int number) {
         return new ConfigException(place.toString(), number, key, what);
     }
 

@@ -10,7 +10,8 @@ import java.nio.charset.StandardCharsets;
  *
  * <p>Threads: any; no state.
  */
-final class TextFile {
+@Internal
+public final class TextFile {
     private static final String BYTE_ORDER_MARK = "\ufeff";
 
     private TextFile() {}
@@ -19,7 +20,7 @@ final class TextFile {
      * Returns the text without a byte order mark. It is in UTF-8, unless it begins with the mark of UTF-16, as Windows PowerShell
      * writes it.
      */
-    static String decode(byte[] content) throws CharacterCodingException {
+    public static String decode(byte[] content) throws CharacterCodingException {
         int first = content.length < 2 ? 0 : ByteBuffer.wrap(content).getChar();
         Charset charset = first == 0xfeff || first == 0xfffe ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
         // A decoder reports invalid bytes, which a constructor of String would replace.
@@ -28,12 +29,12 @@ final class TextFile {
     }
 
     /** Returns whether a character looks like a space or like nothing, and is neither a space nor a tab. */
-    static boolean isInvisible(int character) {
+    public static boolean isInvisible(int character) {
         return character != ' ' && Character.isSpaceChar(character) || Character.getType(character) == Character.FORMAT;
     }
 
     /** Returns, for example, {@code U+00A0 (NO-BREAK SPACE)}. */
-    static String describe(int character) {
+    public static String describe(int character) {
         return character == '\t' ? "a tab" : String.format("U+%04X (%s)", character, Character.getName(character));
     }
 }

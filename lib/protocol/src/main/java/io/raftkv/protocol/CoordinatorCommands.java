@@ -91,6 +91,9 @@ public final class CoordinatorCommands {
         cluster("shard.cancel", 2, "shards", "Ends the split or merge of a shard with the slots that have moved.");
         internal("migrated", -3, "shards", "Reports the slots that a split or merge has moved.");
         internal("server.bind", 4, "servers", "Binds an address to a server, and reports its feature level.");
+        internal("node.bind", 4, "servers", "Binds an address to a node, which gives up its earlier address.");
+        cluster("node.retire", -2, "servers", "Moves the shards and the coordinator away from a node.");
+        state("node.list", 1, "servers", "Returns the nodes, and what each does.");
         cluster("server.replace", 2, "servers", "Lets another server take the place of one that lost its data.");
         internal("server.describe", 4, "servers", "Stores the zone of a server, and whether it is a spare server.");
         row("server.report", 2, "servers", "Tells the planner what a server observes.", Set.of(), INTERNAL, ADMIN);

@@ -99,6 +99,11 @@ public record Plan(
         /** The coordinator does not take this action. The reason says why. */
         public static final long NOT_PLANNED = -1;
 
+        /** Returns the action that takes a node out of its group. */
+        public static String retirementOf(String node) {
+            return "retire " + node;
+        }
+
         private static Step of(RespValue reply) {
             List<RespValue> row = reply.asRow(3);
             return new Step(row.get(0).asLong(), row.get(1).asText(), row.get(2).asText());

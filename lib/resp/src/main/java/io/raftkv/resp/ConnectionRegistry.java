@@ -110,7 +110,7 @@ final class ConnectionRegistry implements OpenConnections {
     }
 
     /** Accepts a new channel, on its loop. While it sends nothing, it is closed only to make room for others. */
-    void accept(Channel channel, boolean isAtSecondPort) {
+    void accept(Channel channel, boolean isAtSecondPort, boolean needsTls) {
         SocketAddress from = channel.remoteAddress();
         undecided.add(from, channel);
         if (undecided.size() > Math.max(0, maxConnections - open.size()) + UNDECIDED_RESERVE) {
@@ -130,7 +130,7 @@ final class ConnectionRegistry implements OpenConnections {
                         decided -> install(decided, isAtSecondPort),
                         onDecided,
                         tls,
-                        onlyTls));
+                        onlyTls || needsTls));
         closeIfClosing(channel);
     }
 

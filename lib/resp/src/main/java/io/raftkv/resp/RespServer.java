@@ -1,5 +1,8 @@
 package io.raftkv.resp;
 
+import java.net.InetAddress;
+import java.util.function.Predicate;
+import java.util.concurrent.CopyOnWriteArrayList;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -48,7 +51,7 @@ public final class RespServer implements AutoCloseable {
             @Nullable EventLoopGroup ownGroup,
             int closeGraceMs) {
         this.listener = listener;
-        this.others = List.copyOf(others);
+        this.others = new CopyOnWriteArrayList<>(others);
         this.connections = connections;
         this.ownGroup = ownGroup;
         this.closeGraceMs = closeGraceMs;
@@ -67,6 +70,46 @@ public final class RespServer implements AutoCloseable {
     public int secondPort() {
         return others.isEmpty() ? 0 : ((InetSocketAddress) others.get(0).localAddress()).getPort();
     }
+
+    /**
+     * Listens at a further address, whose clients are like those of {@link Builder#secondPort}. Must not run beside {@link #close}.
+     *
+     * @param needsTls whether clients without TLS receive an error and are closed
+     * @param isAllowed tests the address to which a client has connected; it is closed otherwise. A wildcard listens for IPv4 and IPv6
+     * @throws BindException if the address is not available; the message names it
+     */
+    public void listenAlso(String host, int port, boolean needsTls, Predicate<InetAddress> isAllowed) throws BindException {
+        others.add(listen(listener.eventLoop().parent(), host, port, channel -> {
+            if (isAllowed.test(((InetSocketAddress) channel.localAddress()).getAddress())) {
+                connections.accept(channel, true, needsTls);
+            } else {
+                channel.close();
+            }
+        }));
+    }
+
+        private static Channel listen(EventLoopGroup loops, String host, int number, Consumer<Channel> acceptor)
+                throws BindException {
+            ServerBootstrap bootstrap = new ServerBootstrap()
+                    .group(loops)
+                    .channel(SocketIo.serverChannel(loops))
+                    .option(ChannelOption.SO_REUSEADDR, true)
+                    .option(ChannelOption.SO_BACKLOG, 1024)
+                    .childOption(ChannelOption.TCP_NODELAY, true)
+                    .childOption(ChannelOption.SO_KEEPALIVE, true)
+                    .childHandler(new ChannelInitializer<Channel>() {
+                        @Override
+                        protected void initChannel(Channel channel) {
+                            acceptor.accept(channel);
+                        }
+                    });
+
+            ChannelFuture bound = bootstrap.bind(host, number).awaitUninterruptibly();
+            if (!bound.isSuccess()) {
+                throw SocketIo.bindFailure(host, number, bound.cause());
+            }
+            return bound.channel();
+        }
 
     /** Returns the number of connected clients. */
     public int connectionCount() {
@@ -103,6 +146,7 @@ public final class RespServer implements AutoCloseable {
         private String host = "127.0.0.1";
         private int port;
         private int secondPort = -1;
+        private boolean listensLater;
         private final List<Integer> furtherPorts = new ArrayList<>();
         private long firstId = 1;
         private @Nullable EventLoopGroup group;
@@ -142,6 +186,12 @@ public final class RespServer implements AutoCloseable {
         /** A port beside the second one. Its clients differ from those only in {@link RespConnection#localPort}. */
         public Builder furtherPort(int number) {
             furtherPorts.add(number);
+            return this;
+        }
+
+        /** Reserves the memory of a second port, for {@link RespServer#listenAlso}. */
+        public Builder secondPortLater() {
+            listensLater = true;
             return this;
         }
 
@@ -238,19 +288,23 @@ public final class RespServer implements AutoCloseable {
                     tls,
                     onlyTls,
                     firstId,
-                    secondPort < 0 ? 1 : 2,
+                    secondPort < 0 && !listensLater ? 1 : 2,
                     ledger == null ? Ledger.ofHeap() : ledger);
             commands.opened(connections);
             EventLoopGroup own = group == null ? newGroup() : null;
             EventLoopGroup loops = own != null ? own : Objects.requireNonNull(group);
+            Consumer<Channel> atSecond = channel -> connections.accept(channel, true, false);
             Channel first = null;
             List<Channel> others = new ArrayList<>();
             try {
-                first = listen(loops, connections, port, false);
+                first = listen(loops, host, port, channel -> connections.accept(channel, false, false));
                 if (secondPort >= 0) {
-                    others.add(listen(loops, connections, secondPort, true));
+ others.add(listen(loops, host, secondPort, atSecond));
+}
+ if (secondPort >= 0 || listensLater) {
+                    
                     for (int further : furtherPorts) {
-                        others.add(listen(loops, connections, further, true));
+                        others.add(listen(loops, host, further, atSecond));
                     }
                 }
                 ScheduledFuture<?> relief =
@@ -265,29 +319,6 @@ public final class RespServer implements AutoCloseable {
                 }
                 throw e;
             }
-        }
-
-        private Channel listen(EventLoopGroup loops, ConnectionRegistry connections, int number, boolean isSecond)
-                throws BindException {
-            ServerBootstrap bootstrap = new ServerBootstrap()
-                    .group(loops)
-                    .channel(SocketIo.serverChannel(loops))
-                    .option(ChannelOption.SO_REUSEADDR, true)
-                    .option(ChannelOption.SO_BACKLOG, 1024)
-                    .childOption(ChannelOption.TCP_NODELAY, true)
-                    .childOption(ChannelOption.SO_KEEPALIVE, true)
-                    .childHandler(new ChannelInitializer<Channel>() {
-                        @Override
-                        protected void initChannel(Channel channel) {
-                            connections.accept(channel, isSecond);
-                        }
-                    });
-
-            ChannelFuture bound = bootstrap.bind(host, number).awaitUninterruptibly();
-            if (!bound.isSuccess()) {
-                throw SocketIo.bindFailure(host, number, bound.cause());
-            }
-            return bound.channel();
         }
 
         private static EventLoopGroup newGroup() {

@@ -1,5 +1,6 @@
 package io.raftkv.overview.dashboard;
 
+import java.util.function.Supplier;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.ReplicaReader;
 import io.raftkv.protocol.ClusterInfo;
@@ -14,10 +15,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: any.
  */
 final class ClusterReader {
-    private final String node;
+    private final Supplier<String> node;
     private final ReplicaReader servers;
 
-    ClusterReader(String node, ReplicaReader servers) {
+    ClusterReader(Supplier<String> node, ReplicaReader servers) {
         this.node = node;
         this.servers = servers;
     }
@@ -30,10 +31,10 @@ final class ClusterReader {
                 .thenCompose(reply -> reply == null
                         ? CompletableFuture.completedFuture(null)
                         : ClusterView.read(ShardRouting.of(reply), servers));
-        return info.thenCombine(view, (coordinator, replicas) -> new ClusterState(node, coordinator, replicas));
+        return info.thenCombine(view, (coordinator, replicas) -> new ClusterState(node.get(), coordinator, replicas));
     }
 
     private CompletableFuture<@Nullable RespValue> ask(String... command) {
-        return servers.ask(node, command).handle((reply, failure) -> failure != null || reply.isError() ? null : reply);
+        return servers.ask(node.get(), command).handle((reply, failure) -> failure != null || reply.isError() ? null : reply);
     }
 }

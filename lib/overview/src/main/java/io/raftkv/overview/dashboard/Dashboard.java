@@ -1,5 +1,6 @@
 package io.raftkv.overview.dashboard;
 
+import java.util.function.Supplier;
 import io.netty.channel.EventLoopGroup;
 import io.raftkv.admin.Page;
 import io.raftkv.admin.PageReply;
@@ -16,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pages of the dashboard. The shard map comes from the own coordinator node, which knows it also without a leader. So do the services. Everything else comes
+ * The pages of the dashboard. The shard map comes from one coordinator node, which knows it also without a leader. So do the services. Everything else comes
  * from the KV servers.
  *
  * <p>Threads: any.
@@ -34,11 +35,11 @@ public final class Dashboard implements AutoCloseable {
     private final LiveDocument servicesPage;
 
     /**
-     * @param node the address of the own coordinator node
+     * @param node returns the address of the coordinator node to ask
      * @param loops event loops; the caller keeps ownership
      * @param options for connections to members of the cluster
      */
-    public Dashboard(String node, EventLoopGroup loops, RespClient.Options options) {
+    public Dashboard(Supplier<String> node, EventLoopGroup loops, RespClient.Options options) {
         servers = new ReplicaReader(loops, options);
         cluster = new ClusterReader(node, servers);
         load = new LoadReader(servers);

@@ -1,5 +1,6 @@
 package io.raftkv.overview.dashboard;
 
+import java.util.function.Supplier;
 import io.raftkv.admin.PageReply;
 import io.raftkv.admin.PageRequest;
 import io.raftkv.callback.Holder;
@@ -24,17 +25,17 @@ final class ServicesReader {
     private static final int SHOWN_CHARACTERS = 200;
     private static final String NO_REPLY = "The coordinator does not reply. It may have no leader.";
 
-    private final String node;
+    private final Supplier<String> node;
     private final ReplicaReader servers;
 
-    ServicesReader(String node, ReplicaReader servers) {
+    ServicesReader(Supplier<String> node, ReplicaReader servers) {
         this.node = node;
         this.servers = servers;
     }
 
     /** Returns the document with all services. Never fails. */
     CompletableFuture<String> all() {
-        return servers.ask(node, "SERVICE.LIST")
+        return servers.ask(node.get(), "SERVICE.LIST")
                 .thenApply(reply -> Json.of(Map.of("services", reply.asList(row -> summary(ServiceSummary.of(row))))))
                 .exceptionally(failure -> Json.of(Map.of("error", NO_REPLY)));
     }
@@ -51,9 +52,9 @@ final class ServicesReader {
     /** Shows the members, locks and slots of the service that the parameter {@code name} names. */
     void one(PageRequest request, PageReply reply) {
         String name = Objects.requireNonNullElse(request.get("name"), "");
-        CompletableFuture<RespValue> members = servers.ask(node, "ALIVE", name);
-        CompletableFuture<RespValue> locks = servers.ask(node, "LOCK.LIST", name);
-        CompletableFuture<RespValue> slots = servers.ask(node, "SLOT.LIST", name, Integer.toString(SHOWN));
+        CompletableFuture<RespValue> members = servers.ask(node.get(), "ALIVE", name);
+        CompletableFuture<RespValue> locks = servers.ask(node.get(), "LOCK.LIST", name);
+        CompletableFuture<RespValue> slots = servers.ask(node.get(), "SLOT.LIST", name, Integer.toString(SHOWN));
         CompletableFuture.allOf(members, locks, slots)
                 .thenApply(done -> Json.of(ServiceFields.of(
                         first(members.join().asList()).stream()

@@ -36,7 +36,7 @@ class DashboardRightsTest {
     void aPageNeedsTheRightsToAllCommandsWhoseRepliesItShows() {
         EventLoopGroup loops = SocketIo.newLoops(1, Thread::new);
         Notes notes = new Notes();
-        try (Dashboard dashboard = new Dashboard("127.0.0.1:1", loops, RespClient.Options.DEFAULT)) {
+        try (Dashboard dashboard = new Dashboard(() -> "127.0.0.1:1", loops, RespClient.Options.DEFAULT)) {
             Map<String, Page> pages = dashboard.pages(notes, true);
             assertThat(notes.rights.get(pages.get("/dashboard/slots")))
                     .containsExactly("rkv.bigkeys", "rkv.hotkeys", "slowlog|get");

@@ -1,0 +1,194 @@
+package io.raftkv.cli.combined;
+
+import io.raftkv.cli.Console;
+import io.raftkv.cli.ExitCode;
+import io.raftkv.cli.Logging;
+import io.raftkv.cli.certs.CertificateFolder;
+import io.raftkv.cli.conf.ConfArguments;
+import io.raftkv.cli.node.ForegroundProcess;
+import io.raftkv.config.HostPort;
+import io.raftkv.config.MemoryLimit;
+import io.raftkv.ledger.Ledger;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+
+/** {@code raftkv node}. */
+@Command(
+        name = "node",
+        customSynopsis = {
+            "raftkv node [FILE] [OPTION...]",
+            "       raftkv node init [FILE] [OPTION...]",
+            "       raftkv node key KEY-FILE [FILE] [OPTION...]"
+        },
+        description = {
+            "Run a whole node until SIGTERM: a KV server and a coordinator in one process. Without arguments it serves Redis clients at"
+                + " 127.0.0.1:6379, and keeps its data in ./raftkv-data.",
+            "FILE is a redis.conf, and each option is one more line of it. All settings of raftkv server count too, such as maxmemory,"
+                + " tls-cert-file, zone, admin and insecure.",
+            "init lets a node that other hosts can reach found a cluster alone, at its next start.",
+            "key writes the file that a node needs to join: with the keys of the node in the data folder, or with new ones."
+        },
+        footer = {
+            "",
+            "Examples: raftkv node /etc/redis/redis.conf --port 6380",
+            "          raftkv node key cluster.key",
+            "          raftkv node --peers 10.0.0.1,10.0.0.2,10.0.0.3 --key-file cluster.key",
+            "          raftkv node --join 10.0.0.1 --key-file cluster.key"
+        },
+        sortOptions = false)
+public final class CombinedCommand implements Callable<Integer> {
+    private static final Logger LOG = LoggerFactory.getLogger(CombinedCommand.class);
+    private static final Set<String> HELP = Set.of("-h", "--help");
+
+    /** The default of {@code maxmemory}. The rest of the heap is needed to serve. */
+    private static final int DATA_PERCENT = 70;
+
+    private static final int SHOWN_NAMES = 8;
+
+    private final Console console;
+    private final List<String> arguments = new ArrayList<>();
+
+    public CombinedCommand(Console console) {
+        this.console = console;
+    }
+
+    /** Returns the command. Its options serve only the help, because the arguments follow the rules of redis-server. */
+    public CommandLine.Model.CommandSpec spec() {
+        var spec = CommandLine.Model.CommandSpec.forAnnotatedObject(this);
+        for (NodeOption option : NodeOption.values()) {
+            spec.addOption(CommandLine.Model.OptionSpec.builder("--" + option)
+                    .type(String.class)
+                    .paramLabel(option.label)
+                    .description(option.text)
+                    .build());
+        }
+        return spec.preprocessor((rest, command, argument, info) -> {
+            if (rest.stream().noneMatch(HELP::contains)) {
+                while (!rest.isEmpty()) {
+                    arguments.add(rest.pop());
+                }
+            } else {
+                rest.retainAll(HELP);
+            }
+            return false;
+        });
+    }
+
+    @Override
+    public Integer call() throws Exception {
+        return switch (arguments.isEmpty() ? "" : arguments.get(0)) {
+            case "init" -> init(settings(1));
+            case "key" -> writeKeyFile();
+            case "heap" -> printHeap();
+            default -> run(settings(0));
+        };
+    }
+
+    private NodeSettings settings(int first) {
+        return new NodeSettings(ConfArguments.read(arguments.subList(first, arguments.size())));
+    }
+
+    private int run(NodeSettings settings) throws Exception {
+        settings.find(NodeOption.LOGLEVEL).ifPresent(level -> Logging.setLevel(level.value(CombinedCommand::levelOf)));
+        settings.server(); // A wrong value is reported before a folder is made.
+        settings.coordinator();
+        try (NodeFolder folder = NodeFolder.open(settings.data())) {
+            NodePlan plan = NodePlan.of(settings, folder, console);
+            plan.ports().requireFree();
+            warn(settings, plan);
+            new FirstImport(settings, folder, console).runIfDue(plan);
+            folder.storeClientConfig(plan.founding().coordinators(), plan.peerKey());
+
+            String alone = plan.founding().seeds().isEmpty() ? NodeStatus.ALONE : null;
+            RunningNode node = RunningNode.start(plan, folder, console.err()::println, alone);
+            node.listening().thenRun(() -> greet(plan, folder, alone));
+            return ForegroundProcess.run(console, "node " + plan.founding().address(), node, node.failure());
+        }
+    }
+
+    private static String levelOf(String ofRedis) {
+        return switch (ofRedis.toLowerCase(Locale.ROOT)) {
+            case "debug" -> "DEBUG";
+            case "verbose" -> "INFO";
+            case "notice", "warning" -> "WARN";
+            case "nothing" -> "ERROR";
+            default -> throw new IllegalArgumentException("'" + ofRedis + "' is unknown; allowed: debug, verbose, notice, warning or nothing");
+        };
+    }
+
+    private void warn(NodeSettings settings, NodePlan plan) {
+        Set<String> names = settings.withoutEffect();
+        if (!names.isEmpty()) {
+            // These come first, because the operator would miss their effect.
+            Comparator<String> byNotice = Comparator.comparing(name -> !name.matches("daemonize|supervised|pidfile|logfile|save|appendfsync"));
+            console.err().println("without effect here: "
+                    + names.stream().sorted(byNotice).limit(SHOWN_NAMES).collect(Collectors.joining(", "))
+                    + (names.size() > SHOWN_NAMES ? " and " + (names.size() - SHOWN_NAMES) + " more" : "")
+                    + ". A node stays in the foreground, logs here, and syncs each write");
+            LOG.info("all directives without effect: {}", String.join(", ", names));
+        }
+        long heapBytes = Runtime.getRuntime().maxMemory();
+        MemoryLimit limit = plan.server().maxMemory();
+        if (limit.bytes() > limit.of(heapBytes)) {
+            LOG.warn("the heap allows only {} of maxmemory; raise -Xmx in RAFTKV_JAVA_OPTS, or leave it out", Ledger.text(limit.of(heapBytes)));
+        }
+    }
+
+    private void greet(NodePlan plan, NodeFolder folder, @Nullable String state) {
+        HostPort admin = plan.server().admin().listen();
+        console.err().println("listening on " + plan.ports() + "; nodes and cluster clients use " + plan.founding().address());
+        console.err().println("data in " + folder.path() + (state == null ? "" : " (" + state + ")"));
+        console.err().println(admin == null ? "no dashboard, because admin is off" : "dashboard at http://" + admin + "/");
+    }
+
+    private int init(NodeSettings settings) throws IOException {
+        if (settings.find(NodeOption.JOIN).isPresent()) {
+            throw new IllegalArgumentException("a node with join never founds a cluster; leave it out for this node");
+        }
+        try (NodeFolder folder = NodeFolder.open(settings.data())) {
+            if (folder.state().stage() == NodeFolder.Stage.MEMBER || Files.exists(folder.coordinator().resolve("promise")) && folder.state().stage() == NodeFolder.Stage.NEW) {
+                throw new IllegalStateException(folder.path() + " belongs to a cluster already; start the node without init");
+            } else if (folder.state().stage() == NodeFolder.Stage.NEW) {
+                folder.store(NodeFolder.State.of(NodeFolder.Stage.FOUNDER));
+            }
+            console.out().println("the next start with " + folder.path() + " founds a cluster of one node");
+        }
+        return ExitCode.OK;
+    }
+
+    private int writeKeyFile() throws IOException {
+        if (arguments.size() < 2 || arguments.get(1).startsWith("-")) {
+            throw new IllegalArgumentException("name the file to write, as in: raftkv node key cluster.key");
+        }
+        Path file = Path.of(arguments.get(1));
+        Path data = settings(2).data();
+        NodeKeys keys = NodeKeys.in(data);
+        if (!keys.exist() && !Files.notExists(keys.peerKey())) {
+            throw new IOException("this user may not read " + data + "; run the command as the user of the node");
+        }
+        CertificateFolder.create(file, keys.exist() ? keys.keyFile() : NodeKeys.newKeyFile());
+        console.out().println("created " + file + (keys.exist() ? " with the keys of the node in " : " with keys for a new cluster, because there is no node in ") + data);
+        console.err().println("It gives all rights. Copy it to each new node, and name it there by --key-file.");
+        return ExitCode.OK;
+    }
+
+    /** For the start script: prints the MiB of heap that {@code maxmemory} needs, or 0. */
+    private int printHeap() {
+        long bytes = settings(1).server().get("maxmemory", MemoryLimit.class).bytes() / DATA_PERCENT * 100;
+        console.out().println(bytes == 0 ? 0 : (bytes + NodeCoordinator.bytesOf(bytes) + Ledger.LEAST_HEAP_BYTES / 2) >> 20);
+        return ExitCode.OK;
+    }
+}

@@ -1,0 +1,197 @@
+package io.raftkv.cli.combined;
+
+import io.raftkv.cli.LocalNode;
+import io.raftkv.cli.transfer.WholeFile;
+import io.raftkv.config.HostPort;
+import io.raftkv.config.NodeAddress;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The data folder of a node, locked for this process.
+ *
+ * <pre>
+ * server, coordinator   the data folders of both parts
+ * keys                  see {@link NodeKeys}
+ * node                  the stage, the address, and the last known coordinators
+ * users                 see {@link FileUsers}
+ * client.yaml           the configuration for raftkv ctl and the other commands
+ * </pre>
+ *
+ * <p>Threads: any.
+ */
+final class NodeFolder implements AutoCloseable {
+    static final String DEFAULT_NAME = LocalNode.FOLDER;
+
+    private static final String STATE = "node";
+    private static final Pattern FORM = Pattern.compile("node 1\nstage (\\w+)\naddress (\\S*)\ncoordinators (\\S*)\n");
+    private static final Set<String> HARMLESS = Set.of(LocalNode.LOCK, "keys", "lost+found", STATE + ".tmp");
+
+    /** How far a node has come. */
+    enum Stage {
+        NEW,
+        /** The operator has allowed it to found a cluster at any address. */
+        FOUNDER,
+        /** It founds a cluster, and has a part of the data of Redis. It has served no client. */
+        IMPORTING,
+        /** It belongs to a cluster, and never founds another one. */
+        MEMBER
+    }
+
+    /**
+     * @param address null until the node is a member
+     * @param coordinators where the node searches for its cluster
+     */
+    record State(Stage stage, @Nullable NodeAddress address, List<HostPort> coordinators) {
+        static final State NEW = new State(Stage.NEW, null, List.of());
+
+        static State of(Stage stage) {
+            return new State(stage, null, List.of());
+        }
+    }
+
+    private final Path path;
+    private final FileChannel lock;
+    private State state;
+
+    private NodeFolder(Path path, FileChannel lock) throws IOException {
+        this.path = path;
+        this.lock = lock;
+        this.state = read();
+    }
+
+    /** Opens a folder, or creates it. */
+    static NodeFolder open(Path path) throws IOException {
+        WholeFile.createFolder(path);
+        requireOwn(path);
+        FileChannel lock = FileChannel.open(path.resolve(LocalNode.LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        try {
+            if (lock.tryLock() == null) {
+                throw new IOException("another node uses " + path + "; stop it, or name another folder by --data");
+            }
+            lock.truncate(0).write(StandardCharsets.US_ASCII.encode(ProcessHandle.current().pid() + "\n"));
+            return new NodeFolder(path, lock);
+        } catch (IOException | RuntimeException e) {
+            lock.close();
+            throw e;
+        }
+    }
+
+    private static void requireOwn(Path path) throws IOException {
+        if (Files.exists(path.resolve(STATE))) {
+            return;
+        }
+        try (Stream<Path> files = Files.list(path)) {
+            Optional<Path> foreign = files.map(Path::getFileName)
+                    .filter(name -> !HARMLESS.contains(name.toString()))
+                    .findFirst();
+            if (foreign.isPresent()) {
+                throw new IllegalArgumentException(path + " holds " + foreign.get() + " and no file " + STATE
+                        + ", so it is not the data folder of a node; name an empty folder by --data, or the folder of Redis by --dir");
+            }
+        }
+    }
+
+    private State read() throws IOException {
+        Path file = path.resolve(STATE);
+        if (!Files.exists(file)) {
+            WholeFile.write(file, format(State.NEW));
+        }
+        Matcher fields = FORM.matcher(Files.readString(file, StandardCharsets.ISO_8859_1));
+        try {
+            if (!fields.matches()) {
+                throw new IllegalArgumentException("it has an unknown form");
+            }
+            Stage stage = Stage.valueOf(fields.group(1));
+            // The server stores its cluster before it serves. This file follows.
+            boolean hasJoined = stage != Stage.IMPORTING && Files.exists(server().resolve("cluster"));
+            return new State(
+                    hasJoined ? Stage.MEMBER : stage,
+                    fields.group(2).isEmpty() ? null : NodeAddress.parse(fields.group(2)),
+                    fields.group(3).isEmpty() ? List.of() : HostPort.parseList(fields.group(3)));
+        } catch (IllegalArgumentException e) {
+            throw new IOException(file + " is damaged, or of a newer release: " + e.getMessage(), e);
+        }
+    }
+
+    private static String format(State state) {
+        return "node 1\nstage " + state.stage() + "\naddress " + Objects.toString(state.address(), "") + "\ncoordinators "
+                + state.coordinators().stream().map(HostPort::toString).collect(Collectors.joining(",")) + "\n";
+    }
+
+    synchronized State state() {
+        return state;
+    }
+
+    /** Stores a state durably. */
+    synchronized void store(State next) throws IOException {
+        if (!next.equals(state)) {
+            WholeFile.write(path.resolve(STATE), format(next));
+            state = next;
+        }
+    }
+
+    /** Lets the commands of this machine find the cluster. */
+    void storeClientConfig(List<HostPort> coordinators, @Nullable Path peerKey) throws IOException {
+        String addresses = coordinators.stream().map(address -> "  - '" + address + "'\n").collect(Collectors.joining());
+        String key = peerKey == null ? "" : "peerKey: '" + peerKey.toString().replace("'", "''") + "'\n";
+        WholeFile.write(path.resolve(LocalNode.CLIENT_CONFIG), "# The node writes this file.\nip:\n" + addresses + key);
+    }
+
+    Path path() {
+        return path;
+    }
+
+    Path server() {
+        return path.resolve("server");
+    }
+
+    Path coordinator() {
+        return path.resolve("coordinator");
+    }
+
+    Path users() {
+        return path.resolve("users");
+    }
+
+    /** Deletes a folder within this one. After a crash it is whole or gone. */
+    void delete(Path folder) throws IOException {
+        Path trash = path.resolve("deleted");
+        deleteTree(trash);
+        if (Files.exists(folder)) {
+            Files.move(folder, trash, StandardCopyOption.ATOMIC_MOVE);
+            WholeFile.syncFolderOf(trash);
+            deleteTree(trash);
+        }
+    }
+
+    private static void deleteTree(Path folder) throws IOException {
+        if (Files.exists(folder)) {
+            try (Stream<Path> files = Files.walk(folder)) {
+                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                    Files.delete(file);
+                }
+            }
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        lock.close();
+    }
+}

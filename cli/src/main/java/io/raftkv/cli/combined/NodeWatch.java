@@ -1,0 +1,119 @@
+package io.raftkv.cli.combined;
+
+import io.raftkv.callback.CoordinatorClient;
+import io.raftkv.callback.CoordinatorException;
+import io.raftkv.config.HostPort;
+import io.raftkv.config.NodeAddress;
+import io.raftkv.kvserver.KvServer;
+import io.raftkv.protocol.CoordinatorNodes;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Follows the cluster for one node: remembers the coordinator's members for the next start, and says when the state of the node changes.
+ *
+ * <p>Threads: one at a time, which it blocks; {@link #member} any.
+ */
+final class NodeWatch {
+    private final NodePlan plan;
+    private final NodeFolder folder;
+    private final NodeCoordinator coordinator;
+    private final KvServer server;
+    private final CoordinatorClient client;
+    private final Consumer<String> messages;
+
+    private volatile HostPort member;
+    private @Nullable String said;
+    private boolean hasFailed;
+
+    /** @param said what the node says anyway at its start, or null */
+    NodeWatch(
+            NodePlan plan,
+            NodeFolder folder,
+            NodeCoordinator coordinator,
+            KvServer server,
+            CoordinatorClient client,
+            Consumer<String> messages,
+            @Nullable String said) {
+        this.plan = plan;
+        this.folder = folder;
+        this.coordinator = coordinator;
+        this.server = server;
+        this.client = client;
+        this.messages = messages;
+        this.said = said;
+        this.member = plan.founding().address().coordinator();
+    }
+
+    /** Returns a member of the coordinator that has replied lately: the own one if possible. */
+    HostPort member() {
+        return member;
+    }
+
+    void check() throws IOException {
+        coordinator.count();
+        List<String> missing = coordinator.missingFounders();
+        if (!missing.isEmpty()) {
+            say("waiting for " + String.join(" and ", missing) + " to found the cluster");
+            return;
+        }
+        try {
+            follow(client.nodes());
+            say(server.isAddressTaken()
+                    ? "this node has lost its data; waiting until the others give it its place again. If that lasts, see: raftkv ctl plan"
+                    : NodeStatus.of(plan.founding().address(), client.clusterNodes()));
+            hasFailed = false;
+        } catch (CoordinatorException e) {
+            // One failure is usual during a start or an election.
+            if (hasFailed && !Thread.currentThread().isInterrupted()) {
+                say(waiting(e));
+            }
+            hasFailed = true;
+        }
+    }
+
+    private String waiting(CoordinatorException failure) {
+        String others = nodesOf(plan.founding().seeds());
+        if (failure.is(CoordinatorException.NO_ACCESS) || failure.is("NOAUTH") || failure.is("DENIED")) {
+            return "the cluster of " + others + " refuses this node; it needs their --key-file: " + failure.getMessage();
+        }
+        return folder.state().stage() == NodeFolder.Stage.MEMBER
+                ? "waiting for a majority of the coordinator's nodes, which are " + nodesOf(folder.state().coordinators())
+                : "waiting for the cluster of " + others + "; a majority of it must run, with the same keys as this node";
+    }
+
+    private static String nodesOf(List<HostPort> coordinators) {
+        return coordinators.stream().map(node -> NodeAddress.ofCoordinator(node).toString()).collect(Collectors.joining(", "));
+    }
+
+    private void follow(CoordinatorNodes nodes) throws IOException {
+        NodeAddress self = plan.founding().address();
+        List<HostPort> members = addresses(nodes, row -> row.isVoter() || row.state().equals("unreachable"));
+        List<HostPort> up = addresses(nodes, CoordinatorNodes.Row::isVoter);
+        if (!up.isEmpty()) {
+            member = up.contains(self.coordinator()) ? self.coordinator() : up.get(0);
+        }
+        NodeFolder.State known = new NodeFolder.State(NodeFolder.Stage.MEMBER, self, members);
+        NodeFolder.State before = folder.state();
+        if (before.stage() != NodeFolder.Stage.IMPORTING && server.users().areKnown() && !known.equals(before)) {
+            folder.store(known);
+            folder.storeClientConfig(members, plan.peerKey());
+        }
+        coordinator.renewIfRemoved(nodes, members);
+    }
+
+    private static List<HostPort> addresses(CoordinatorNodes nodes, Predicate<CoordinatorNodes.Row> filter) {
+        return nodes.nodes().stream().filter(filter).map(row -> HostPort.parse(row.address())).distinct().toList();
+    }
+
+    private void say(@Nullable String state) {
+        if (state != null && !state.equals(said)) {
+            said = state;
+            messages.accept(state);
+        }
+    }
+}

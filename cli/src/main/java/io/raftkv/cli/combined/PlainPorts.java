@@ -1,0 +1,104 @@
+package io.raftkv.cli.combined;
+
+import io.raftkv.cli.Console;
+import io.raftkv.cli.conf.Directive;
+import io.raftkv.config.HostPort;
+import io.raftkv.config.NodeAddress;
+import io.raftkv.kvserver.KvServer;
+import io.raftkv.net.SocketIo;
+import java.io.IOException;
+import java.net.BindException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Where a node listens for Redis clients: {@code port} and {@code tls-port}, at the addresses of {@code bind}.
+ *
+ * <p>Threads: immutable.
+ *
+ * @param port 0 for none
+ * @param tlsPort 0 for none
+ */
+record PlainPorts(List<InetAddress> hosts, int port, int tlsPort) {
+    /** The environment variable with the default of {@code bind}. */
+    static final String VARIABLE = "RAFTKV_BIND";
+
+    static PlainPorts of(NodeSettings settings, NodeAddress node, Console console) {
+        String standard = Objects.requireNonNullElse(console.environment().apply(VARIABLE), "").strip();
+        Directive bind = settings.find(NodeOption.BIND)
+                .orElse(new Directive("bind", List.of(standard.isEmpty() ? standardOf(node) : standard), null, 0));
+        List<InetAddress> hosts = bind.items().stream().flatMap(item -> resolve(item, bind)).distinct().toList();
+        if (hosts.isEmpty()) {
+            throw bind.wrong("this machine has none of these addresses");
+        } else if (settings.port() == settings.tlsPort()) {
+            throw settings.find(NodeOption.TLS_PORT).orElseThrow().wrong("is also the port without TLS; add: port 0");
+        }
+        return new PlainPorts(hosts, settings.port(), settings.tlsPort());
+    }
+
+    private static String standardOf(NodeAddress node) {
+        String host = node.server().host();
+        // Nodes at further addresses of loopback share a machine.
+        return Hosts.isLoopback(host) && !host.equals(Hosts.LOOPBACK) ? host : Hosts.LOOPBACK + " -::1 " + host;
+    }
+
+    private static Stream<InetAddress> resolve(String item, Directive bind) {
+        boolean isOptional = item.startsWith("-");
+        String name = item.substring(isOptional ? 1 : 0);
+        String host = name.equals("*") ? "0.0.0.0" : name.equals("::*") ? "::" : name;
+        if (!host.isEmpty() && Hosts.isOwn(host)) {
+            return Stream.of(new InetSocketAddress(host, 0).getAddress());
+        } else if (isOptional) {
+            return Stream.empty();
+        }
+        throw bind.wrong("'" + name + "' is no address of this machine; correct it, or put a - before it");
+    }
+
+    /** Returns whether clients may connect to an address of this machine. */
+    boolean covers(InetAddress own) {
+        return hosts.stream().anyMatch(host -> host.equals(own) || host.isAnyLocalAddress() && host.getClass() == own.getClass());
+    }
+
+    /** A wildcard takes the port at all addresses, of both families. */
+    private List<HostPort> sockets(int number) {
+        Optional<InetAddress> wildcard = hosts.stream().filter(InetAddress::isAnyLocalAddress).findFirst();
+        return number == 0 ? List.of() : at(wildcard.map(List::of).orElse(hosts), number);
+    }
+
+    private static List<HostPort> at(List<InetAddress> hosts, int number) {
+        return hosts.stream().map(host -> new HostPort(host.getHostAddress(), number)).toList();
+    }
+
+    /** Reports a port that is in use, long before the node would open it. */
+    void requireFree() throws IOException {
+        for (HostPort address : Stream.concat(sockets(port).stream(), sockets(tlsPort).stream()).toList()) {
+            try (ServerSocket socket = new ServerSocket()) {
+                socket.bind(address.socketAddress());
+            } catch (BindException e) {
+                throw SocketIo.bindFailure(address.host(), address.port(), e);
+            }
+        }
+    }
+
+    void open(KvServer server) throws BindException {
+        for (HostPort address : sockets(port)) {
+            server.listenPlain(address, false, this::covers);
+        }
+        for (HostPort address : sockets(tlsPort)) {
+            server.listenPlain(address, true, this::covers);
+        }
+    }
+
+    @Override
+    public String toString() {
+        Stream<String> plain = port == 0 ? Stream.empty() : at(hosts, port).stream().map(HostPort::toString);
+        Stream<String> tls = tlsPort == 0 ? Stream.empty() : at(hosts, tlsPort).stream().map(address -> address + " (TLS)");
+        return Stream.concat(plain, tls).collect(Collectors.joining(", "));
+    }
+}

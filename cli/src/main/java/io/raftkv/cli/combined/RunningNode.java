@@ -1,0 +1,199 @@
+package io.raftkv.cli.combined;
+
+import io.netty.channel.EventLoopGroup;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.raftkv.access.ProcessSecurity;
+import io.raftkv.access.Users;
+import io.raftkv.admin.Page;
+import io.raftkv.callback.CoordinatorClient;
+import io.raftkv.callback.CoordinatorException;
+import io.raftkv.cli.Failures;
+import io.raftkv.coordinator.DashboardGuard;
+import io.raftkv.kvserver.KvServer;
+import io.raftkv.ledger.HeapWatch;
+import io.raftkv.ledger.Ledger;
+import io.raftkv.overview.dashboard.Dashboard;
+import io.raftkv.resp.RespClient;
+import java.io.IOException;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A KV server and a coordinator node in this process. The ports for Redis clients open when the server has the users of the configuration.
+ *
+ * <p>Threads: any. One thread of its own opens the ports, and one runs the {@link NodeWatch}.
+ */
+final class RunningNode implements AutoCloseable {
+    private static final long WATCH_MS = 1_000;
+    private static final int REQUEST_MS = 2_000;
+
+    private final NodePlan plan;
+    private final NodeFolder folder;
+    private final Ledger ledger = Ledger.ofHeap();
+    private final NodeCoordinator coordinator;
+    private final ScheduledExecutorService threads =
+            Executors.newScheduledThreadPool(2, new DefaultThreadFactory("raftkv-node", true));
+
+    private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+    private final CompletableFuture<@Nullable Void> listening = new CompletableFuture<>();
+
+    /** In the order in which they are closed. */
+    private final Deque<AutoCloseable> parts = new ConcurrentLinkedDeque<>();
+
+    private volatile @Nullable NodeWatch watch;
+    private volatile boolean isClosed;
+
+    private RunningNode(NodePlan plan, NodeFolder folder) {
+        this.plan = plan;
+        this.folder = folder;
+        this.coordinator = new NodeCoordinator(plan, folder, ledger, failure::complete);
+        parts.push(coordinator);
+    }
+
+    /**
+     * Returns when the server has opened its shards.
+     *
+     * @param messages receives the changes of the node's state
+     * @param said the state that the caller reports itself, or null
+     */
+    static RunningNode start(NodePlan plan, NodeFolder folder, Consumer<String> messages, @Nullable String said) throws IOException {
+        RunningNode node = new RunningNode(plan, folder);
+        try {
+            node.start(messages, said);
+            return node;
+        } catch (IOException | RuntimeException e) {
+            try {
+                node.close();
+            } catch (IOException onTop) {
+                e.addSuppressed(onTop);
+            }
+            throw e;
+        }
+    }
+
+    private void start(Consumer<String> messages, @Nullable String said) throws IOException {
+        // Side by side, because the server may load its shards for long, and others may need this coordinator node for a majority.
+        threads.execute(guarded(coordinator::start));
+        KvServer server = KvServer.start(plan.server(), ledger, this::pages);
+        parts.push(server);
+        server.failure().thenAccept(failure::complete);
+        parts.push(HeapWatch.start(ledger));
+        CoordinatorClient client = CoordinatorClient.open(plan.client().withRequestTimeoutMs(REQUEST_MS));
+        parts.push(client);
+
+        NodeWatch started = new NodeWatch(plan, folder, coordinator, server, client, messages, said);
+        watch = started;
+        threads.execute(guarded(() -> open(server, client)));
+        threads.scheduleWithFixedDelay(guarded(started::check), WATCH_MS, WATCH_MS, TimeUnit.MILLISECONDS);
+    }
+
+    private interface Step {
+        void run() throws IOException, InterruptedException;
+    }
+
+    private Runnable guarded(Step step) {
+        return () -> {
+            try {
+                step.run();
+            } catch (IOException | InterruptedException | RuntimeException e) {
+                if (!isClosed) {
+                    failure.complete(e);
+                }
+            }
+        };
+    }
+
+    private Map<String, Page> pages(ProcessSecurity security, EventLoopGroup loops) {
+        DashboardGuard guard = new DashboardGuard(security.pageGate());
+        Dashboard dashboard = new Dashboard(this::member, loops, RespClient.Options.DEFAULT.withTls(security.toMembers()));
+        Map<String, Page> pages = new HashMap<>(dashboard.pages(guard, plan.dashboardKeys()));
+        pages.put("/metrics/coordinator", guard.guard("coord.metrics", coordinator::sendMetrics));
+        return pages; // The dashboard ends with the loops.
+    }
+
+    private String member() {
+        NodeWatch started = watch;
+        return (started == null ? plan.founding().address().coordinator() : started.member()).toString();
+    }
+
+    private void open(KvServer server, CoordinatorClient client) throws IOException, InterruptedException {
+        awaitUsers(server.users(), 0);
+        FileUsers sent = FileUsers.load(folder.users());
+        if (!plan.users().equals(Objects.requireNonNullElse(sent, FileUsers.NONE))) {
+            awaitUsers(server.users(), sendUsers(client, sent));
+        }
+        if (!plan.users().equals(sent) && folder.state().stage() != NodeFolder.Stage.IMPORTING) {
+            plan.users().store(folder.users());
+        }
+        plan.ports().open(server);
+        listening.complete(null);
+    }
+
+    private static void awaitUsers(Users users, long version) throws InterruptedException {
+        Semaphore changes = new Semaphore(0);
+        users.onChange(changes::release);
+        while (users.version() < version) {
+            changes.acquire();
+        }
+    }
+
+    /** Returns the version of the users that has the changes. Waits for a majority of the coordinator. */
+    private long sendUsers(CoordinatorClient client, @Nullable FileUsers sent) throws InterruptedException {
+        boolean isAlone = plan.founding().seeds().isEmpty();
+        while (true) {
+            try {
+                for (String[] change : plan.users().changes(sent, client.users(-1).orElseThrow().lines(), isAlone)) {
+                    client.call(change).get();
+                }
+                return client.users(-1).orElseThrow().version();
+            } catch (ExecutionException | CoordinatorException e) {
+                Throwable cause = e instanceof ExecutionException ? e.getCause() : e;
+                if (!(cause instanceof CoordinatorException refusal) || refusal.is("ERR") || refusal.is(CoordinatorException.REFUSED)) {
+                    throw new IllegalStateException("the cluster refuses the users of this node: " + Failures.text(e), e);
+                }
+                new CountDownLatch(1).await(WATCH_MS, TimeUnit.MILLISECONDS);
+            }
+        }
+    }
+
+    /** Completes when the ports for Redis clients are open. */
+    CompletableFuture<@Nullable Void> listening() {
+        return listening;
+    }
+
+    /** Completes with the reason if the node cannot continue. */
+    CompletableFuture<Throwable> failure() {
+        return failure;
+    }
+
+    /** Closes the server before the coordinator node, so that it can end its session. */
+    @Override
+    public void close() throws IOException {
+        isClosed = true;
+        threads.shutdownNow();
+        IOException failed = null;
+        parts.push(() -> threads.awaitTermination(10, TimeUnit.SECONDS));
+        for (AutoCloseable part = parts.poll(); part != null; part = parts.poll()) {
+            try {
+                part.close();
+            } catch (Exception e) {
+                failed = failed == null ? new IOException(e) : failed;
+            }
+        }
+        if (failed != null) {
+            throw failed;
+        }
+    }
+}
