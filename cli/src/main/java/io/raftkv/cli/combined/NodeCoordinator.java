@@ -45,10 +45,11 @@ final class NodeCoordinator implements AutoCloseable {
     }
 
     synchronized void start() throws IOException {
-        if (Coordinator.isRemoved(folder.coordinator())) {
+        boolean isRemoved = Coordinator.isRemoved(folder.coordinator());
+        if (isRemoved) {
             folder.delete(folder.coordinator());
         }
-        start(!plan.founding().founders().isEmpty(), plan.founding().seeds());
+        start(!isRemoved && !plan.founding().founders().isEmpty(), plan.founding().seeds());
     }
 
     private void start(boolean mayFound, List<HostPort> seeds) throws IOException {

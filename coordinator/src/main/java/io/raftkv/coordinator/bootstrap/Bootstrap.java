@@ -40,6 +40,9 @@ public final class Bootstrap {
     /** Older announcements do not count, because the node may have stopped. */
     private static final long FORGET_NANOS = 3_000_000_000L;
 
+    /** So long new founders listen for an older cluster, whose other nodes still search at their addresses. */
+    private static final long LISTEN_NANOS = 3_000_000_000L;
+
     private final Node self;
     private final Settings settings;
     private final NodeFiles files;
@@ -53,6 +56,12 @@ public final class Bootstrap {
     private @Nullable Cluster cluster;
 
     private MemberList members;
+
+    /** Whether a placed node has received the announcement of a member. It founds no cluster then, whoever is present later. */
+    private boolean hasSeenCluster;
+
+    /** Since when all founders are present; null while one is missing. */
+    private @Nullable Long completeSinceNanos;
 
     private record Received(NodeAnnouncement announcement, long atNanos) {}
 
@@ -140,9 +149,9 @@ public final class Bootstrap {
         Stage stage = cluster != null ? Stage.MEMBER : promised != null ? Stage.PROMISED : Stage.NEW;
         return new NodeAnnouncement(
                 self,
-                settings.clusterSize(),
-                settings.plan(),
-                stage,
+ foundingSize(),
+ settings.plan(),
+ stage,
                 promised,
                 cluster == null ? MemberList.NONE : members,
                 "");
@@ -158,6 +167,7 @@ public final class Bootstrap {
             return false;
         }
         received.put(peer.id(), new Received(peer, nowNanos));
+        hasSeenCluster |= settings.isPlaced() && peer.stage() == Stage.MEMBER;
         if (cluster != null) {
             warnAboutForeigner(cluster, peer);
             return false;
@@ -201,8 +211,8 @@ public final class Bootstrap {
         }
         received.values().removeIf(peer -> nowNanos - peer.atNanos > FORGET_NANOS);
         Stage before = announcement().stage();
-        if (promised == null && settings.clusterSize() > 0) {
-            promise();
+        if (promised == null && foundingSize() > 0) {
+            promise(nowNanos);
         }
         if (promised != null) {
             found(promised);
@@ -210,14 +220,25 @@ public final class Bootstrap {
         return announcement().stage() != before;
     }
 
-    private void promise() throws IOException {
+    private int foundingSize() {
+        return hasSeenCluster ? 0 : settings.clusterSize();
+    }
+
+    private void promise(long nowNanos) throws IOException {
         Cluster offered = offered();
-        Cluster list = offered != null ? offered : foundingList();
+        Cluster list = offered != null ? offered : afterListening(foundingList(), nowNanos);
         if (list != null) {
             files.promise(list);
             promised = list;
             LOG.info("promised to found cluster {} of {}", list.publicId(), addresses(list.nodes()));
         }
+    }
+
+    private @Nullable Cluster afterListening(@Nullable Cluster list, long nowNanos) {
+        long sinceNanos = Objects.requireNonNullElse(completeSinceNanos, nowNanos);
+        completeSinceNanos = list == null ? null : sinceNanos;
+        boolean listens = settings.isPlaced() && settings.clusterSize() > 1 && nowNanos - sinceNanos < LISTEN_NANOS;
+        return listens ? null : list;
     }
 
     /** Returns the founding list of another node that contains this node; null if there is none, or two different lists. */
@@ -264,9 +285,7 @@ public final class Bootstrap {
         candidates.put(self.id(), self);
         for (NodeAnnouncement peer : peers()) {
             if (peer.stage() == Stage.MEMBER) {
-                if (!settings.isPlaced()) {
-                    warnOnce("this " + notAMember(self, peer));
-                }
+                warnOnce("this " + notAMember(self, peer));
                 return null;
             }
             if (peer.stage() != Stage.NEW) {
@@ -358,7 +377,7 @@ public final class Bootstrap {
 
     /** Returns the addresses of the founders that this node waits for. Empty if it founds no cluster now. */
     public List<String> missingFounders() {
-        if (cluster != null || !members().nodes().isEmpty()) {
+        if (cluster != null || foundingSize() == 0) {
             return List.of();
         }
         Set<String> present = peers().stream()
@@ -393,7 +412,7 @@ public final class Bootstrap {
                     .toList();
             return "the promise of " + addresses(missing) + " to found cluster " + list.publicId();
         }
-        if (settings.clusterSize() == 0) {
+        if (foundingSize() == 0) {
             return "a member of its cluster";
         }
         int present = 1 + received.size();

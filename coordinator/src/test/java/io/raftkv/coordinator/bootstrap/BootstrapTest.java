@@ -357,4 +357,37 @@ class BootstrapTest {
         files.groupOpened();
         assertThatThrownBy(() -> files.checkGroup(false)).hasMessageContaining("the Raft log is missing");
     }
+
+    private void startPlaced(int id) throws IOException {
+        ClusterPlan plan = new ClusterPlan(16, 0, DatabaseLayout.TOGETHER);
+        List<String> founders = List.of(address(1), address(2), address(3));
+        Bootstrap.Settings settings = new Bootstrap.Settings("c", 3, plan, founders, true);
+        NodeFiles files = new NodeFiles(new FileDisk(folder.resolve("n" + id)));
+        nodes.put(id, new Bootstrap(new Node(id, address(id), 0), settings, files, () -> new UUID(7, ++lastUuid)));
+    }
+
+    private void tellFounders(int seconds) {
+        for (int round = 0; round < 9 * seconds; round++) {
+            now += 1_000_000_000L / 9;
+            tell(1 + round % 3, 1 + round / 3 % 3);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void emptiedNodesListenForTheirOldClusterAndRememberIt(boolean exists) throws IOException {
+        start(4, 1).advance(now);
+        for (int id = 1; id <= 3; id++) {
+            startPlaced(id);
+        }
+        assertThat(nodes.get(2).missingFounders()).containsExactly(address(1), address(3));
+        tellFounders(2);
+        if (exists) {
+            tell(4, 3);
+        }
+        nodes.remove(4);
+        tellFounders(20);
+
+        assertThat(clusters()).hasSize(exists ? 0 : 1);
+    }
 }

@@ -27,7 +27,7 @@ public final class RandomCommands {
         String service = "s" + random.nextInt(3);
         long session = base.session + random.nextInt(60);
         int gid = 1 + random.nextInt(5);
-        return switch (random.nextInt(46)) {
+        return switch (random.nextInt(49)) {
             case 0, 1 -> new Command.OpenSession(service, 200 + random.nextInt(1_000));
             case 2 -> new Command.CloseSession(session);
             case 3 -> new Command.ExpireSessions(List.of(session, session + 1));
@@ -87,6 +87,17 @@ public final class RandomCommands {
             case 44 ->
                 new Command.BeginPeriod(
                         service, "j" + random.nextInt(3), 1 + random.nextInt(500_000), random.nextBoolean());
+            case 45 ->
+                new Command.BindNode(new Command.BindServer(
+                        ":" + (1 + random.nextInt(20)), 1L + random.nextInt(20), base.level + random.nextInt(2)));
+            case 46 -> new Command.SetNodeGoal(":" + (1 + random.nextInt(20)), NodeGoal.values()[random.nextInt(3)]);
+            case 47 ->
+                new Command.PlaceNodes(
+                        base.mapVersion + random.nextInt(20),
+                        gid,
+                        random.nextBoolean() ? List.of() : List.of(":" + (1 + random.nextInt(20))),
+                        "place",
+                        "wanted");
             default -> placeShard(random, shards);
         };
     }
