@@ -65,7 +65,7 @@ record Founding(NodeAddress address, List<NodeAddress> founders, List<HostPort> 
         return new Founding(address, founders(address, state.stage(), peers, joined), seeds);
     }
 
-    private static List<NodeAddress> founders(NodeAddress address, NodeFolder.Stage stage, List<NodeAddress> peers, List<NodeAddress> joined) {
+    static List<NodeAddress> founders(NodeAddress address, NodeFolder.Stage stage, List<NodeAddress> peers, List<NodeAddress> joined) {
         if (stage == NodeFolder.Stage.MEMBER || !joined.isEmpty()) {
             return List.of();
         } else if (stage != NodeFolder.Stage.NEW) {

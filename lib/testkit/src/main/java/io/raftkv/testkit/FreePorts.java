@@ -44,6 +44,16 @@ public final class FreePorts {
         }
     }
 
+    /** Returns the first port of a process of {@code raftkv node}. The ports 1,000 and 2,000 above it are free in the same way. */
+    public static int nextNode() {
+        while (true) {
+            int first = FIRST + ThreadLocalRandom.current().nextInt(COUNT - 2_000);
+            if (take(first) && take(first + 1_000) && take(first + 2_000)) {
+                return first;
+            }
+        }
+    }
+
     private static boolean take(int port) {
         try {
             GUARDS.add(listen(port + TO_GUARD));

@@ -1,5 +1,10 @@
 package io.raftkv.cli.it.pressure;
 
+import io.raftkv.protocol.ShardRouting;
+import io.raftkv.protocol.Member;
+import io.raftkv.callback.ClientConfig;
+import io.raftkv.callback.CoordinatorClient;
+import io.raftkv.config.NodeAddress;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -42,7 +47,7 @@ final class Cluster implements AutoCloseable {
     private final Path folder;
     private final int coordinator = FreePorts.next();
     private final List<Integer> group =
-            Stream.generate(FreePorts::next).limit(3).toList();
+            Stream.generate(FreePorts::nextNode).limit(3).toList();
     private final int guest = FreePorts.next();
     private final Map<Integer, Process> running = new ConcurrentHashMap<>();
     /** A long run is often ended by hand. */
@@ -60,27 +65,35 @@ final class Cluster implements AutoCloseable {
 
     /** Starts the coordinator and group 1, and waits until all shards serve. */
     void start() {
+        if (setup.areNodes()) {
+            group.forEach(this::startServer);
+            group.forEach(this::awaitPing);
+            eventually("the nodes have formed a group", () -> require("ctl", "query", 1));
+            awaitShards();
+            return;
+        }
         launch(
                 coordinator,
                 "",
-                "coordinator --cluster-size 1 --cluster-name pressure-%d --shards %d --databases %s"
-                        .formatted(coordinator, setup.shards(), setup.databases()));
+                "coordinator --listen %s --cluster-size 1 --cluster-name pressure-%d --shards %d --databases %s".formatted(address(coordinator), coordinator, setup.shards(), setup.databases()));
         group.forEach(this::startServer);
         eventually("the coordinator has a leader", () -> require("ctl", "query"));
-        require("ctl", "join", 1, group.stream().map(Cluster::address).collect(Collectors.joining(",")));
+        require("ctl", "join", 1, addresses(group));
         awaitShards();
     }
 
     void startServer(int port) {
         int heapMb = port == group.get(2) ? setup.lastHeapMb() : setup.heapMb();
+        String command = setup.areNodes() && group.contains(port)
+                ? "node --insecure --loglevel verbose --peers %s --shards %d --databases %s --address %s --port %d"
+                        .formatted(addresses(group), setup.shards(), setup.databases(), address(port), plainPort(port))
+                : "server --coordinators %s --listen %s --plain %d".formatted(coordinators(), address(port), plainPort(port));
         launch(
                 port,
                 "-Xmx%dm -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=%s %s"
                         .formatted(heapMb, heapDump(port), setup.javaOptions()),
-                "server --coordinators %s --plain %d --engine %s --maxdisk-mb %d --maxmemory-policy %s --maxmemory-policy-overrides %d=noeviction"
+                command + " --engine %s --maxdisk-mb %d --maxmemory-policy %s --maxmemory-policy-overrides %d=noeviction"
                         .formatted(
-                                address(coordinator),
-                                plainPort(port),
                                 setup.engine(),
                                 setup.diskMb(),
                                 setup.policy(),
@@ -90,8 +103,6 @@ final class Cluster implements AutoCloseable {
     private void launch(int port, String javaOptions, String words) {
         List<String> arguments = new ArrayList<>(List.of(words.split(" ", -1)));
         arguments.addAll(List.of(
-                "--listen",
-                address(port),
                 "--data",
                 folder.resolve("data-" + port).toString()));
         running.put(
@@ -129,10 +140,41 @@ final class Cluster implements AutoCloseable {
         return "127.0.0.1:" + port;
     }
 
+    private static String addresses(List<Integer> ports) {
+        return ports.stream().map(Cluster::address).collect(Collectors.joining(","));
+    }
+
+    /** Returns the ports of the coordinator's nodes. */
+    List<Integer> coordinatorPorts() {
+        return setup.areNodes()
+                ? group.stream().map(port -> NodeAddress.parse(address(port)).coordinator().port()).toList()
+                : List.of(coordinator);
+    }
+
+    private String coordinators() {
+        return addresses(coordinatorPorts());
+    }
+
+    /** Returns the term of the coordinator, and the sessions of group 1. An election or a lost session changes that. */
+    String termAndSessions() {
+        try (CoordinatorClient client = CoordinatorClient.open(ClientConfig.of(coordinators()))) {
+            List<Member> members = eventually("each server has one session", () -> {
+                List<Member> found = client.members(ShardRouting.SERVICE).stream()
+                        .filter(member -> !member.address().equals(address(guest)))
+                        .toList();
+                if (found.size() != group.size()) {
+                    throw new IllegalStateException("the sessions are " + found);
+                }
+                return found;
+            });
+            return "term " + client.nodes().term() + ", " + members;
+        }
+    }
+
     /** Runs {@code raftkv <arguments>} for this cluster, in this process. */
     Processes.Result raftkv(Object... arguments) {
         List<String> words = Stream.of(arguments).map(String::valueOf).collect(Collectors.toCollection(ArrayList::new));
-        words.addAll(1, List.of("--coordinators", address(coordinator)));
+        words.addAll(1, List.of("--coordinators", coordinators()));
         return Processes.run("", words.toArray(String[]::new));
     }
 

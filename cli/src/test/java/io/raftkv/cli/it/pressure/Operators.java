@@ -54,6 +54,18 @@ final class Operators {
         assertThat(result.err()).doesNotContain("Exception", "internal", "Usage");
     }
 
+    /** Fills the coordinator with slots, as far as it takes them. */
+    static void slots(Load load) {
+        load.repeat(1, random -> {
+            int port = load.cluster().coordinatorPorts().get(random.nextInt(3));
+            try (Connection connection = new Connection(port).tolerate("NOLEADER|BUSY|TIMEOUT|REFUSED")) {
+                while (load.lasts(Duration.ofMillis(20))) {
+                    connection.call("SETSLOT", "pressure", random.nextInt(10_000), "x".repeat(60_000));
+                }
+            }
+        });
+    }
+
     static void laggingFollower(Load load) {
         load.operate(random -> {
             load.cluster().signal(load.victim(), "STOP");

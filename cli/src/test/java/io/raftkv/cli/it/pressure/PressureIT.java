@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <ul>
  *   <li>{@code -Dpressure.seeds=0..199} selects the seeds.
+ *   <li>{@code -Dpressure.nodeSeeds=0..199} selects those for {@code raftkv node}.
  *   <li>{@code -Dpressure.users=TRACKING,BACKUP} replaces the users of each seed.
  *   <li>{@code -Dpressure.seconds=20} lets the users work longer.
  *   <li>{@code -Dpressure.home=FOLDER} runs another build.
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("full")
 class PressureIT {
     private static final String SEEDS = System.getProperty("pressure.seeds", "0..3");
+    private static final String NODE_SEEDS = System.getProperty("pressure.nodeSeeds", "0..1");
     private static final String USERS = System.getProperty("pressure.users", "");
     private static final Duration TIME = Duration.ofSeconds(Integer.getInteger("pressure.seconds", 4));
 
@@ -37,23 +39,35 @@ class PressureIT {
 
     @Test
     void fullServersSurviveTheirUsers() throws IOException, InterruptedException {
-        String[] bounds = SEEDS.split("\\.\\.", 2);
+        run(SEEDS, false);
+    }
+
+    @Test
+    void nodesKeepTheirCoordinatorBesideFullServers() throws IOException, InterruptedException {
+        run(NODE_SEEDS, true);
+    }
+
+    private void run(String seeds, boolean areNodes) throws IOException, InterruptedException {
+        String[] bounds = seeds.split("\\.\\.", 2);
         int last = Integer.parseInt(bounds[bounds.length - 1]);
         List<String> failures = new ArrayList<>();
         int seed = Integer.parseInt(bounds[0]);
         while (seed <= last) {
             int lastOfCluster = Math.min(last, seed - seed % Setup.SEEDS + Setup.SEEDS - 1);
-            seed = runOnOneCluster(seed, lastOfCluster, failures) + 1;
+            seed = runOnOneCluster(areNodes ? Setup.of(seed).withNodes() : Setup.of(seed), seed, lastOfCluster, failures) + 1;
         }
         assertThat(failures).withFailMessage(() -> String.join("\n", failures)).isEmpty();
     }
 
     /** Runs the seeds until one fails. Returns the last seed that has run. */
-    private int runOnOneCluster(int first, int last, List<String> failures) throws IOException, InterruptedException {
-        Setup setup = Setup.of(first);
+    private int runOnOneCluster(Setup setup, int first, int last, List<String> failures) throws IOException, InterruptedException {
+        
         try (Trial trial = new Trial(setup, folder)) {
             for (int seed = first; seed <= last; seed++) {
                 Set<User> users = usersOf(seed);
+                if (setup.areNodes()) {
+ users.add(User.SLOTS);
+}
                 String title = "seed " + seed + " (" + setup + ") " + users;
                 try {
                     Trial.Outcome outcome = trial.press(users, seed, TIME);
@@ -67,8 +81,7 @@ class PressureIT {
                     System.out.println(failure);
                     System.out.printf(
                             "repeat: ./mvnw -pl cli -am verify -Dtest=none -Dsurefire.failIfNoSpecifiedTests=false"
-                                    + " -Dit.test='PressureIT#full*' -Dpressure.seeds=%d..%d%n%s%n",
-                            first, seed, trial.cluster().describe());
+                                    + " -Dit.test='PressureIT#%s=%d..%d%n%s%n", setup.areNodes() ? "nodes*' -Dpressure.nodeSeeds" : "full*' -Dpressure.seeds", first, seed, trial.cluster().describe());
                     return seed;
                 }
             }

@@ -11,9 +11,9 @@ import java.util.SplittableRandom;
  * @param policy of all keys outside {@link Place#PROTECTED}
  * @param databases {@code together} or {@code spread}
  * @param javaOptions of the servers, besides the heap
+ * @param areNodes whether the servers of group 1 are processes of {@code raftkv node}, which are also the coordinator
  */
-record Setup(
-        int heapMb, int lastHeapMb, String engine, String policy, int shards, String databases, String javaOptions) {
+record Setup(int heapMb, int lastHeapMb, String engine, String policy, int shards, String databases, String javaOptions, boolean areNodes) {
     /** So many consecutive seeds share one cluster, because its start and its fill take longer than a seed. */
     static final int SEEDS = 10;
 
@@ -33,12 +33,16 @@ record Setup(
                 number % 2 == 0 ? POLICIES.get(random.nextInt(POLICIES.size())) : "noeviction",
                 2 << random.nextInt(3),
                 random.nextBoolean() ? "together" : "spread",
-                "");
+ "", false);
     }
 
     /** Returns a cache in memory, with the smallest heap that is supported. */
     static Setup smallCache(String javaOptions) {
-        return new Setup(128, 128, "memory", "allkeys-lru", 4, "together", javaOptions);
+        return new Setup(128, 128, "memory", "allkeys-lru", 4, "together", javaOptions, false);
+    }
+
+    Setup withNodes() {
+        return new Setup(heapMb, lastHeapMb, engine, policy, shards, databases, javaOptions, true);
     }
 
     boolean isCache() {
@@ -60,7 +64,6 @@ record Setup(
 
     @Override
     public String toString() {
-        return "%d/%d/%d MB, %s, %s, %d shards, databases %s"
-                .formatted(heapMb, heapMb, lastHeapMb, engine, policy, shards, databases);
+        return "%d/%d/%d MB, %s, %s, %d shards, databases %s%s".formatted(heapMb, heapMb, lastHeapMb, engine, policy, shards, databases, areNodes ? ", nodes" : "");
     }
 }

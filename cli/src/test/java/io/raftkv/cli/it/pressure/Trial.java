@@ -1,5 +1,6 @@
 package io.raftkv.cli.it.pressure;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -48,6 +49,7 @@ final class Trial implements AutoCloseable {
         try (Load load = new Load(cluster, new SplittableRandom(seed))) {
             jobs.addProducer(load, PAUSE);
             users.forEach(user -> user.addTo(load));
+            String before = cluster.termAndSessions();
             fill.complete();
             phases.end("fill");
 
@@ -61,6 +63,9 @@ final class Trial implements AutoCloseable {
             load.lasts(time);
             load.stop();
             cluster.servers().forEach(cluster::awaitPing);
+            if (cluster.setup().areNodes() && !hasVictim) {
+                assertThat(cluster.termAndSessions()).as("the coordinator beside full servers").isEqualTo(before);
+            }
             phases.end("load");
 
             List<String> differences = new ArrayList<>();

@@ -38,7 +38,9 @@ enum User {
     SPLIT(Operators::split, "data proposals free-slots"),
     MOVE(Operators::move, "data old-pages"),
     LAGGING_FOLLOWER(Operators::laggingFollower, "log-entries old-pages"),
-    RESTART(Operators::restart, "data log-entries old-pages");
+    RESTART(Operators::restart, "data log-entries old-pages"),
+    /** Only for nodes. */
+    SLOTS(Operators::slots, "coordinator");
 
     private final Consumer<Load> work;
     private final String accounts;
@@ -68,6 +70,7 @@ enum User {
     static Set<User> of(int seed) {
         SplittableRandom random = new SplittableRandom(seed);
         List<User> rest = new ArrayList<>(List.of(values()));
+        rest.remove(SLOTS);
         Set<User> users = EnumSet.of(
                 rest.get(seed % rest.size()),
                 List.of(PIPELINES, PIPELINES, TINY_VALUES, LARGE_WRITES).get(random.nextInt(4)));

@@ -1,0 +1,209 @@
+package io.raftkv.cli.combined;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftkv.cli.Console;
+import io.raftkv.cli.Run;
+import io.raftkv.cli.conf.ConfArguments;
+import io.raftkv.config.NodeAddress;
+import io.raftkv.config.ServerConfig;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** From a command line and a data folder to the plan of a node. Starts nothing. */
+class NodePlanTest {
+    private static final Console CONSOLE = Console.of(InputStream.nullInputStream(), System.out, System.err);
+
+    /** An address for documents, which no machine has. Nothing is sent to it. */
+    private static final String FOREIGN = "192.0.2.77";
+
+    @TempDir
+    Path dir;
+
+    private NodeSettings settings(String line) {
+        return new NodeSettings(ConfArguments.read(
+                Stream.concat(Stream.of("--dir", dir.toString()), Stream.of(line.split(" ")).filter(word -> !word.isEmpty()))
+                        .map(word -> word.equals("''") ? "" : word)
+                        .toList()));
+    }
+
+    private NodePlan plan(String line) throws IOException {
+        NodeSettings settings = settings(line);
+        try (NodeFolder folder = NodeFolder.open(settings.data())) {
+            return NodePlan.of(settings, folder, CONSOLE);
+        }
+    }
+
+    private Founding founding(String line, NodeFolder.State state) {
+        return Founding.of(settings(line), state);
+    }
+
+    @Test
+    void withoutArgumentsANodeFoundsAClusterOnLoopback() throws IOException {
+        NodePlan plan = plan("");
+
+        assertThat(plan.founding().foundsAlone()).isTrue();
+        assertThat(plan.server().listen()).hasToString("127.0.0.1:7379");
+        assertThat(plan.coordinator().listen()).hasToString("127.0.0.1:8379");
+        assertThat(plan.server().admin()).hasToString("127.0.0.1:9379");
+        assertThat(plan.ports().hosts()).allMatch(InetAddress::isLoopbackAddress);
+        assertThat(plan.peerKey()).exists();
+    }
+
+    @Test
+    void theSettingsOfRedisReachTheServer() throws IOException {
+        ServerConfig server = plan("--maxmemory 1mb --MaxMemory 1GB --maxmemory-policy ALLKEYS-LRU --maxclients 7 --timeout 5"
+                        + " --notify-keyspace-events '' --proto-max-bulk-len 2gb --availability-zone a --databases 4 --replicaof NO ONE")
+                .server();
+
+        assertThat(ServerConfig.SETTINGS.values(server))
+                .containsEntry("maxmemory", Long.toString(1 << 30))
+                .containsEntry("maxmemory-policy", "allkeys-lru")
+                .containsEntry("maxConnections", "7")
+                .containsEntry("timeout", "5")
+                .containsEntry("maxValueBytes", Long.toString(512 << 20))
+                .containsEntry("zone", "a");
+        assertThat(plan("--maxmemory 0").server().maxMemory()).hasToString("70%");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            textBlock = """
+            --rename-command FLUSHALL ''         | --rename-command: RaftKV renames no command
+            --replicaof 127.0.0.1 6379           | --replicaof: a node is no replica
+            --loadmodule a.so                    | --loadmodule: RaftKV has no modules
+            --cluster-enabled yes                | --cluster-enabled: cluster clients
+            --unixsocket /a                      | --unixsocket: RaftKV has no Unix socket
+            --tls-ciphers HIGH                   | --tls-ciphers: RaftKV has no choice
+            --databases 17                       | --databases: RaftKV has 16
+            --requirepas x                       | --requirepas: is unknown; did you mean 'requirepass'
+            --requirepass a b                    | --requirepass: has 2 values
+            --port 70000                         | --port: '70000' is not a port
+            --port 0                             | --port: is 0, and there is no tls-port
+            --tls-port 6379                      | --tls-port: is also the port without TLS
+            --maxmemory much                     | --maxmemory:
+            --bind 192.0.2.77                    | --bind: '192.0.2.77' is no address of this machine
+            --listen :7001                       | --listen: belongs to raftkv server
+            --user a on +nothing                 | --user: Error in ACL SETUSER modifier '+nothing'
+            --user a on --user a off             | --user: a is named twice
+            --address 0.0.0.0                    | --address: other nodes cannot connect
+            --peers :7379,:7380                  | --peers: needs 3
+            --join :7380                         | the nodes of a cluster need the same keys
+            --key-file none                      | key-file: there is no file
+            """)
+    void aDirectiveIsRefusedWithItsReason(String line, String message) {
+        assertThatThrownBy(() -> plan(line)).hasMessageStartingWith(message);
+    }
+
+    @Test
+    void aWildcardCoversOnlyItsOwnFamily() throws IOException {
+        PlainPorts ports = plan("--bind * -" + FOREIGN).ports();
+
+        assertThat(ports.covers(InetAddress.getByName(FOREIGN))).isTrue();
+        assertThat(ports.covers(InetAddress.getByName("::1"))).isFalse();
+    }
+
+    @Test
+    void onlyTheFirstThreePeersFound() {
+        String peers = "--peers :7379,:7380,:7381,:7382 --port ";
+
+        assertThat(founding(peers + 6381, NodeFolder.State.NEW).founders()).hasSize(3);
+        assertThat(founding(peers + 6382, NodeFolder.State.NEW).founders()).isEmpty();
+        assertThat(founding(peers + 6383, NodeFolder.State.NEW).seeds()).hasSize(4);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "--peers :7379,:7380,:7381", "--address 127.0.0.1"})
+    void aMemberNeverFounds(String line) {
+        assertThat(founding(line, NodeFolder.State.of(NodeFolder.Stage.MEMBER)).founders()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource(NodeFolder.Stage.class)
+    void aNodeWithJoinNeverFounds(NodeFolder.Stage stage) {
+        assertThat(founding("--join :7380", NodeFolder.State.of(stage)).founders()).isEmpty();
+    }
+
+    @Test
+    void aNodeThatOthersCanReachFoundsOnlyAfterInit() {
+        NodeAddress reachable = NodeAddress.parse(FOREIGN + ":7379");
+
+        assertThatThrownBy(() -> Founding.founders(reachable, NodeFolder.Stage.NEW, List.of(), List.of()))
+                .hasMessageContainingAll("--join", "raftkv node init");
+        assertThat(Founding.founders(reachable, NodeFolder.Stage.FOUNDER, List.of(), List.of())).containsExactly(reachable);
+        assertThatThrownBy(() -> founding("", new NodeFolder.State(NodeFolder.Stage.MEMBER, reachable, List.of())))
+                .hasMessageEndingWith("add: --address " + reachable);
+    }
+
+    @Test
+    void aKeyFileBringsTheKeysToAnotherNode() throws IOException {
+        String key = Files.readString(plan("").peerKey());
+        Path file = dir.resolve("cluster.key");
+        assertThat(Run.with("", "node", "key", file.toString(), "--dir", dir.toString()).code()).isZero();
+        assertThat(Files.getPosixFilePermissions(file)).allMatch(right -> right.name().startsWith("OWNER"));
+        Files.writeString(file, "\ufeff" + Files.readString(file).replace("\n", " \r\n") + "\r\n");
+
+        assertThat(plan("--data other --join :7380 --key-file cluster.key").peerKey()).hasContent(key);
+
+        Files.writeString(file, Files.readString(file).substring(0, 1_000));
+        assertThatThrownBy(() -> plan("--key-file cluster.key")).hasMessageContaining("is incomplete");
+    }
+
+    @Test
+    void aFolderOfAnotherProgramIsRefused() throws IOException {
+        Files.writeString(dir.resolve("dump.rdb"), "");
+        assertThatThrownBy(() -> plan("--data .")).hasMessageContaining("not the data folder of a node");
+    }
+
+    private FileUsers users(String line) {
+        NodeSettings settings = settings(line);
+        return FileUsers.of(settings, settings.password(CONSOLE));
+    }
+
+    private static List<String> names(List<String[]> changes) {
+        return changes.stream().map(command -> command[0] + " " + command[1]).toList();
+    }
+
+    @Test
+    void onlyChangedUsersGoToTheCluster() {
+        FileUsers before = users("--requirepass x --user a on >1 --user b on --user c on");
+        FileUsers now = users("--user a on >2 --user b on --user d on");
+
+        assertThat(names(now.changes(before, Map.of(), false))).containsExactly("USER.SET a", "USER.SET d", "USER.DELETE c");
+        assertThat(names(now.changes(before, Map.of(), true))).contains("USER.SET default");
+        assertThat(now.changes(now, Map.of(), true)).isEmpty();
+    }
+
+    @Test
+    void aNewNodeOverwritesNoUserButAnOpenDefault() {
+        FileUsers users = users("--requirepass x --user a on --user b on");
+
+        assertThat(names(users.changes(null, Map.of("default", "default off", "a", "a off"), false))).containsExactly("USER.SET b");
+        assertThat(names(users.changes(null, Map.of("default", "default on nopass"), false))).contains("USER.SET default");
+    }
+
+    @Test
+    void requirepassCountsBesideADefaultUserWithoutPassword() throws IOException {
+        FileUsers users = users("--user default on nopass +get --requirepass secret");
+
+        assertThat(users.protectsDefault()).isTrue();
+        users.store(dir.resolve("users"));
+        assertThat(dir.resolve("users")).content().doesNotContain("secret");
+        assertThat(FileUsers.load(dir.resolve("users"))).isEqualTo(users);
+    }
+}
