@@ -103,11 +103,10 @@ public final class CombinedCommand implements Callable<Integer> {
 
     private int run(NodeSettings settings) throws Exception {
         settings.find(NodeOption.LOGLEVEL).ifPresent(level -> Logging.setLevel(level.value(CombinedCommand::levelOf)));
-        settings.server(); // A wrong value is reported before a folder is made.
-        settings.coordinator();
+        settings.check();
         try (NodeFolder folder = NodeFolder.open(settings.data())) {
             NodePlan plan = NodePlan.of(settings, folder, console);
-            plan.ports().requireFree();
+            plan.requireFreePorts();
             warn(settings, plan);
             new FirstImport(settings, folder, console).runIfDue(plan);
             folder.storeClientConfig(plan.founding().coordinators(), plan.peerKey());
@@ -155,6 +154,7 @@ public final class CombinedCommand implements Callable<Integer> {
     }
 
     private int init(NodeSettings settings) throws IOException {
+        settings.check();
         if (settings.find(NodeOption.JOIN).isPresent()) {
             throw new IllegalArgumentException("a node with join never founds a cluster; leave it out for this node");
         }

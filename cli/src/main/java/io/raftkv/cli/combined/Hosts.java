@@ -1,5 +1,6 @@
 package io.raftkv.cli.combined;
 
+import java.net.BindException;
 import io.raftkv.config.HostPort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -37,6 +38,15 @@ final class Hosts {
             return true;
         } catch (IOException foreign) {
             return false;
+        }
+    }
+
+    /** Throws unless this process can listen at an address. */
+    static void requireFree(HostPort address, String remedy) throws IOException {
+        try (ServerSocket socket = new ServerSocket()) {
+            socket.bind(address.socketAddress());
+        } catch (BindException e) {
+            throw new IOException("cannot listen on " + address + ": " + e.getMessage() + "; " + remedy, e);
         }
     }
 

@@ -1,10 +1,13 @@
 package io.raftkv.cli.combined;
 
+import io.raftkv.cli.conf.Directive;
+import java.util.Optional;
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.cli.Console;
 import io.raftkv.client.ClientAccess;
 import io.raftkv.config.ConfigBuilder;
 import io.raftkv.config.CoordinatorConfig;
+import io.raftkv.config.HostPort;
 import io.raftkv.config.NodeAddress;
 import io.raftkv.config.Secret;
 import io.raftkv.config.ServerConfig;
@@ -131,6 +134,10 @@ record NodePlan(Founding founding, ServerConfig server, CoordinatorConfig coordi
         if (ports.port() == 0) {
             server.set("tls-only", true);
         }
+        Optional<Directive> clients = settings.find("tls-auth-clients");
+        if (ports.tlsPort() != 0 && settings.find("tls-ca-cert-file").isEmpty() && clients.isPresent() && clients.get().value().equalsIgnoreCase("yes")) {
+            throw clients.get().wrong("needs tls-ca-cert-file, which issues the certificates of the clients");
+        }
         if (ports.tlsPort() != 0) {
             server.setIfAbsent("tls-protocols", "TLSv1.2 TLSv1.3"); // As in Redis.
         }
@@ -139,6 +146,19 @@ record NodePlan(Founding founding, ServerConfig server, CoordinatorConfig coordi
             Stream<String> bound = ports.hosts().stream().filter(host -> !host.isAnyLocalAddress()).map(InetAddress::getHostAddress);
             Stream<String> names = Stream.of(founding.address().server().host(), "localhost", Hosts.LOOPBACK);
             server.set("tls-cert-file", keys.certify(Stream.concat(names, bound).map(host -> host.replaceFirst("%.*", "")).distinct().toList()));
+        }
+    }
+
+    /** Throws if another program has a port of this node. */
+    void requireFreePorts() throws IOException {
+        ports.requireFree();
+        NodeAddress node = founding.address();
+        for (HostPort address : List.of(node.server(), node.coordinator(), node.jgroups())) {
+            Hosts.requireFree(address, "this port follows from the node's address " + node + ", so choose another one by --address HOST:PORT");
+        }
+        HostPort admin = server.admin().listen();
+        if (admin != null) {
+            Hosts.requireFree(admin, "choose another address for the dashboard by --admin HOST:PORT");
         }
     }
 

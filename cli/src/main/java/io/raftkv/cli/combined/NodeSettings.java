@@ -1,5 +1,6 @@
 package io.raftkv.cli.combined;
 
+import java.nio.file.Files;
 import io.raftkv.cli.Console;
 import io.raftkv.cli.Logging;
 import io.raftkv.cli.conf.Directive;
@@ -89,6 +90,16 @@ final class NodeSettings {
                     .forEach(name -> rows.put(name.toLowerCase(Locale.ROOT), row));
         }
         return rows;
+    }
+
+    /** Reports wrong values before a folder is made. A mistyped {@code dir} would look like a loss of all data. */
+    void check() {
+        server();
+        coordinator();
+        plainPort();
+        if (!Files.isDirectory(dir())) {
+            throw find(NodeOption.DIR).orElseThrow().wrong("there is no folder " + dir() + "; create it");
+        }
     }
 
     Optional<Directive> find(NodeOption option) {

@@ -5,12 +5,10 @@ import io.raftkv.cli.conf.Directive;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.NodeAddress;
 import io.raftkv.kvserver.KvServer;
-import io.raftkv.net.SocketIo;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -78,11 +76,7 @@ record PlainPorts(List<InetAddress> hosts, int port, int tlsPort) {
     /** Reports a port that is in use, long before the node would open it. */
     void requireFree() throws IOException {
         for (HostPort address : Stream.concat(sockets(port).stream(), sockets(tlsPort).stream()).toList()) {
-            try (ServerSocket socket = new ServerSocket()) {
-                socket.bind(address.socketAddress());
-            } catch (BindException e) {
-                throw SocketIo.bindFailure(address.host(), address.port(), e);
-            }
+            Hosts.requireFree(address, "stop the program that uses it, such as Redis, or choose another port by --port");
         }
     }
 

@@ -1,5 +1,8 @@
 package io.raftkv.cli.ctl;
 
+import org.jspecify.annotations.Nullable;
+import io.raftkv.protocol.Feature;
+import io.raftkv.config.NodeAddress;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.ReplicaStatus;
 import io.raftkv.protocol.CoordinatorNodes;
@@ -29,7 +32,23 @@ final class StopCheck {
      * @throws ClusterWaiter.NotReady if a majority would be lost
      */
     String check(String address) {
+        NodeAddress node = nodeWith(address);
+        if (node != null) {
+            return server(node.toString()) + "; " + coordinator(node.coordinator().toString());
+        }
         return isCoordinator(address) ? coordinator(address) : server(address);
+    }
+
+    /** Returns the process of {@code raftkv node} whose server or coordinator node has an address, or null. Both stop together. */
+    private @Nullable NodeAddress nodeWith(String address) {
+        if (!Feature.NODES.isIn(session.coordinator().level())) {
+            return null;
+        }
+        return session.coordinator().clusterNodes().stream()
+                .map(node -> NodeAddress.parse(node.address()))
+                .filter(node -> List.of(node.toString(), node.coordinator().toString()).contains(address))
+                .findFirst()
+                .orElse(null);
     }
 
     private String server(String server) {

@@ -42,6 +42,7 @@ class NodePlanTest {
 
     private NodePlan plan(String line) throws IOException {
         NodeSettings settings = settings(line);
+        settings.check();
         try (NodeFolder folder = NodeFolder.open(settings.data())) {
             return NodePlan.of(settings, folder, CONSOLE);
         }
@@ -98,6 +99,8 @@ class NodePlanTest {
             --tls-port 6379                      | --tls-port: is also the port without TLS
             --maxmemory much                     | --maxmemory:
             --bind 192.0.2.77                    | --bind: '192.0.2.77' is no address of this machine
+            --dir none                           | --dir: there is no folder
+            --tls-port 1 --tls-auth-clients yes  | --tls-auth-clients: needs tls-ca-cert-file
             --listen :7001                       | --listen: belongs to raftkv server
             --user a on +nothing                 | --user: Error in ACL SETUSER modifier '+nothing'
             --user a on --user a off             | --user: a is named twice

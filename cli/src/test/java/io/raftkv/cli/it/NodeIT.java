@@ -183,7 +183,7 @@ class NodeIT {
         Files.move(first.data, first.dir.resolve("lost"));
         first.start(line);
         Processes.patiently().until(() -> first.ctl("wait --for 1s").code() == 0
-                && first.ctl("can-stop 127.0.0.1:" + (nodes.get(1).base + 1_000)).code() == 0
+                
                 && first.ctl("can-stop " + nodes.get(1).address).code() == 0);
 
         nodes.get(1).kill();
