@@ -1,16 +1,16 @@
 package io.raftkv.callback;
 
-import io.raftkv.config.Internal;
-import io.raftkv.protocol.ClusterNode;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import io.netty.util.concurrent.Future;
 import io.raftkv.config.HostPort;
+import io.raftkv.config.Internal;
 import io.raftkv.config.PlacementSettings;
 import io.raftkv.net.SocketIo;
 import io.raftkv.protocol.BalanceSettings;
 import io.raftkv.protocol.ClusterInfo;
 import io.raftkv.protocol.ClusterKey;
+import io.raftkv.protocol.ClusterNode;
 import io.raftkv.protocol.CoordinatorCommands;
 import io.raftkv.protocol.CoordinatorNodes;
 import io.raftkv.protocol.FeatureLevel;

@@ -36,7 +36,9 @@ public final class ClusterOptions {
             paramLabel = "ip:port,...",
             description =
                     "Nodes of the coordinator. To read and write keys, KV servers are enough. Default: the addresses in"
-                            + " --config, else $" + VARIABLE + ", else those of a running node with its data in ./" + LocalNode.FOLDER + " or of the package, else those in " + DEFAULT_FILE + ", else " + DEFAULT
+                            + " --config, else $" + VARIABLE + ", else those of a running node with its data in ./"
+                            + LocalNode.FOLDER + " or of the package, else those in " + DEFAULT_FILE + ", else "
+                            + DEFAULT
                             + ".")
     private @Nullable String coordinators;
 

@@ -38,7 +38,8 @@ public final class LocalNode {
     private static boolean runs(Path folder) {
         try {
             String pid = Files.readString(folder.resolve(LOCK)).strip();
-            return pid.matches("[0-9]{1,9}") && ProcessHandle.of(Long.parseLong(pid)).isPresent();
+            return pid.matches("[0-9]{1,9}")
+                    && ProcessHandle.of(Long.parseLong(pid)).isPresent();
         } catch (IOException noNodeOfThisUser) {
             return false;
         }

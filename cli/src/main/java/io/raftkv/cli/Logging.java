@@ -1,6 +1,5 @@
 package io.raftkv.cli;
 
-import org.slf4j.LoggerFactory;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
@@ -13,6 +12,7 @@ import ch.qos.logback.core.spi.ContextAwareBase;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Configures Logback: logs go to standard error, from level INFO on for nodes, and only errors for short commands. {@code
@@ -69,7 +69,9 @@ public final class Logging extends ContextAwareBase implements Configurator {
     /** Changes the level of RaftKV's own loggers, unless the environment or a file of Logback has set it. */
     public static void setLevel(String level) {
         if (System.getenv("RAFTKV_LOG_LEVEL") == null && System.getProperty("logback.configurationFile") == null) {
-            ((LoggerContext) LoggerFactory.getILoggerFactory()).getLogger("io.raftkv").setLevel(Level.toLevel(level));
+            ((LoggerContext) LoggerFactory.getILoggerFactory())
+                    .getLogger("io.raftkv")
+                    .setLevel(Level.toLevel(level));
         }
     }
 

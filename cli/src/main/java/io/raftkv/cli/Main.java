@@ -1,12 +1,12 @@
 package io.raftkv.cli;
 
-import io.raftkv.cli.combined.CombinedCommand;
 import io.raftkv.admin.BuildInfo;
 import io.raftkv.cli.backup.BackupCommand;
 import io.raftkv.cli.backup.ExportCommand;
 import io.raftkv.cli.backup.RestoreCommand;
 import io.raftkv.cli.bench.BenchCommand;
 import io.raftkv.cli.certs.CertsCommand;
+import io.raftkv.cli.combined.CombinedCommand;
 import io.raftkv.cli.ctl.CtlCommand;
 import io.raftkv.cli.log.LogCommand;
 import io.raftkv.cli.node.CoordinatorCommand;

@@ -1,15 +1,12 @@
 package io.raftkv.coordinator;
 
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.stream.Stream;
-import io.raftkv.config.Internal;
 import io.raftkv.access.PageGate;
 import io.raftkv.access.ProcessSecurity;
 import io.raftkv.admin.AdminServer;
 import io.raftkv.admin.Page;
 import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
+import io.raftkv.config.Internal;
 import io.raftkv.coordinator.bootstrap.Bootstrap;
 import io.raftkv.coordinator.bootstrap.Cluster;
 import io.raftkv.coordinator.bootstrap.ClusterPlan;
@@ -35,6 +32,8 @@ import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespServer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -44,6 +43,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -108,7 +108,8 @@ public final class Coordinator implements AutoCloseable {
 
     /** @param inNode null for a process that runs only this node */
     @Internal
-    public static Coordinator start(CoordinatorConfig config, Ledger ledger, @Nullable InNode inNode) throws IOException {
+    public static Coordinator start(CoordinatorConfig config, Ledger ledger, @Nullable InNode inNode)
+            throws IOException {
         config.checkExposure(); // The port for the other nodes is on the same host.
         FeatureLevel.own(); // Reports an invalid level.
         CloseStack resources = new CloseStack();
@@ -120,7 +121,8 @@ public final class Coordinator implements AutoCloseable {
         }
     }
 
-    private static Coordinator start(CoordinatorConfig config, Ledger ledger, @Nullable InNode inNode, CloseStack resources) throws IOException {
+    private static Coordinator start(
+            CoordinatorConfig config, Ledger ledger, @Nullable InNode inNode, CloseStack resources) throws IOException {
         ProcessSecurity security = ProcessSecurity.open(config.tls(), config.password(), config.insecure());
         OldCoordinator.convert(new FileDisk(config.data()), PROGRAM);
         ServerFolder folder = resources.add("the data folder", ServerFolder.open(config.data(), PROGRAM));
@@ -145,8 +147,8 @@ public final class Coordinator implements AutoCloseable {
         HostPort address = config.listen().withPort(server.port());
         Node self = new Node(folder.serverId(), Node.normalAddress(address.toString()), config.jgroupsPort());
         Bootstrap bootstrap = bootstrap(config, inNode, self, files);
-        NodeChannel channel =
-                resources.add("the channel to the other nodes", channel(config, inNode, security.peerKey(), self, bootstrap));
+        NodeChannel channel = resources.add(
+                "the channel to the other nodes", channel(config, inNode, security.peerKey(), self, bootstrap));
         CoordinatorNode node = resources.add(
                 "the node", new CoordinatorNode(config, folder, files, users, bootstrap, threads, channel, ledger));
         NodePages reports = new NodePages(node, security.tls());
@@ -168,7 +170,12 @@ public final class Coordinator implements AutoCloseable {
     }
 
     private static NodeChannel channel(
-            CoordinatorConfig config, @Nullable InNode inNode, @Nullable PeerKey peerKey, Node self, Bootstrap bootstrap) throws IOException {
+            CoordinatorConfig config,
+            @Nullable InNode inNode,
+            @Nullable PeerKey peerKey,
+            Node self,
+            Bootstrap bootstrap)
+            throws IOException {
         List<InetSocketAddress> known = PeerDiscovery.peerAddresses(bootstrap.members(), self.id()).stream()
                 .map(HostPort::socketAddress)
                 .toList();
@@ -185,12 +192,15 @@ public final class Coordinator implements AutoCloseable {
     private static String expectation(CoordinatorConfig config, Bootstrap bootstrap) {
         Cluster cluster = bootstrap.cluster();
         return cluster == null
-                ? bootstrap.isPlaced() ? "in no cluster yet" : "waiting for " + config.clusterSize() + " nodes to found a cluster"
+                ? bootstrap.isPlaced()
+                        ? "in no cluster yet"
+                        : "waiting for " + config.clusterSize() + " nodes to found a cluster"
                 : "member of cluster " + cluster.publicId() + " of "
                         + bootstrap.members().nodes().size() + " nodes";
     }
 
-    private static Bootstrap bootstrap(CoordinatorConfig config, @Nullable InNode inNode, Node self, NodeFiles files) throws IOException {
+    private static Bootstrap bootstrap(CoordinatorConfig config, @Nullable InNode inNode, Node self, NodeFiles files)
+            throws IOException {
         List<String> members = config.members().stream()
                 .map(member -> Node.normalAddress(member.toString()))
                 .toList();
@@ -208,7 +218,8 @@ public final class Coordinator implements AutoCloseable {
 
     /** Returns where the configured members listen for each other. The default port follows from the port for clients. */
     private static List<InetSocketAddress> peers(CoordinatorConfig config, List<HostPort> seeds) {
-        return Stream.concat(config.members().stream(), seeds.stream()).distinct()
+        return Stream.concat(config.members().stream(), seeds.stream())
+                .distinct()
                 .map(member -> member.equals(config.listen())
                         ? member.withPort(config.jgroupsPort())
                         : member.withPort(CoordinatorConfig.jgroupsPortOf(member.port())))

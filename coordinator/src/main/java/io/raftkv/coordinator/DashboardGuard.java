@@ -1,8 +1,8 @@
 package io.raftkv.coordinator;
 
-import io.raftkv.config.Internal;
 import io.raftkv.access.PageGate;
 import io.raftkv.admin.Page;
+import io.raftkv.config.Internal;
 import io.raftkv.overview.dashboard.Dashboard;
 import io.raftkv.protocol.CoordinatorCommands;
 import io.raftkv.protocol.KvCommands;

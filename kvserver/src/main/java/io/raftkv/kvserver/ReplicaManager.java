@@ -436,7 +436,8 @@ final class ReplicaManager implements ShardOpener {
         RaftServer running = server;
         int stay = running == null ? 0 : running.drain(DRAIN_MS);
         boolean hasPeers = table.groups().stream()
-                .anyMatch(shard -> shard.group().status().configuration().voters().size() > 1);
+                .anyMatch(
+                        shard -> shard.group().status().configuration().voters().size() > 1);
         if (stay > 0 && hasPeers) {
             LOG.warn(
                     "{} shards have no other server that can lead them now; they have no leader until a majority of their servers is up",

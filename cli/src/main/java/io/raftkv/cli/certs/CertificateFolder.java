@@ -1,8 +1,5 @@
 package io.raftkv.cli.certs;
 
-import java.util.TreeMap;
-import java.util.SortedMap;
-import java.util.Map;
 import io.raftkv.cli.transfer.WholeFile;
 import io.raftkv.net.OwnerOnly;
 import io.raftkv.net.tls.CertificateBuilder;
@@ -16,6 +13,9 @@ import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * A folder with the keys and certificates of a cluster. Only its owner can read a new file with a key. Only a renewal replaces a file.
@@ -79,9 +79,14 @@ public final class CertificateFolder {
 
     /** Returns a new peer key and a new CA, by the names of their files. */
     public static SortedMap<String, String> newShared() {
-        IssuedCertificate peers = CertificateBuilder.named("RaftKV members").validDays(LONG_DAYS).selfSigned();
-        IssuedCertificate authority = CertificateBuilder.named("RaftKV CA").authority().validDays(LONG_DAYS).selfSigned();
-        return new TreeMap<>(Map.of(PEERS, peers.pem(), AUTHORITY_KEY, authority.keyPem(), AUTHORITY, authority.certificatePem()));
+        IssuedCertificate peers =
+                CertificateBuilder.named("RaftKV members").validDays(LONG_DAYS).selfSigned();
+        IssuedCertificate authority = CertificateBuilder.named("RaftKV CA")
+                .authority()
+                .validDays(LONG_DAYS)
+                .selfSigned();
+        return new TreeMap<>(
+                Map.of(PEERS, peers.pem(), AUTHORITY_KEY, authority.keyPem(), AUTHORITY, authority.certificatePem()));
     }
 
     /** Creates a certificate with which servers can use these host names and IP addresses. */

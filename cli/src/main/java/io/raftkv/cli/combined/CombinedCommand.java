@@ -35,9 +35,9 @@ import picocli.CommandLine.Command;
         },
         description = {
             "Run a whole node until SIGTERM: a KV server and a coordinator in one process. Without arguments it serves Redis clients at"
-                + " 127.0.0.1:6379, and keeps its data in ./raftkv-data.",
+                    + " 127.0.0.1:6379, and keeps its data in ./raftkv-data.",
             "FILE is a redis.conf, and each option is one more line of it. All settings of raftkv server count too, such as maxmemory,"
-                + " tls-cert-file, zone, admin and insecure.",
+                    + " tls-cert-file, zone, admin and insecure.",
             "init lets a node that other hosts can reach found a cluster alone, at its next start.",
             "key writes the file that a node needs to join: with the keys of the node in the data folder, or with new ones."
         },
@@ -124,7 +124,9 @@ public final class CombinedCommand implements Callable<Integer> {
             case "verbose" -> "INFO";
             case "notice", "warning" -> "WARN";
             case "nothing" -> "ERROR";
-            default -> throw new IllegalArgumentException("'" + ofRedis + "' is unknown; allowed: debug, verbose, notice, warning or nothing");
+            default ->
+                throw new IllegalArgumentException(
+                        "'" + ofRedis + "' is unknown; allowed: debug, verbose, notice, warning or nothing");
         };
     }
 
@@ -132,25 +134,32 @@ public final class CombinedCommand implements Callable<Integer> {
         Set<String> names = settings.withoutEffect();
         if (!names.isEmpty()) {
             // These come first, because the operator would miss their effect.
-            Comparator<String> byNotice = Comparator.comparing(name -> !name.matches("daemonize|supervised|pidfile|logfile|save|appendfsync"));
-            console.err().println("without effect here: "
-                    + names.stream().sorted(byNotice).limit(SHOWN_NAMES).collect(Collectors.joining(", "))
-                    + (names.size() > SHOWN_NAMES ? " and " + (names.size() - SHOWN_NAMES) + " more" : "")
-                    + ". A node stays in the foreground, logs here, and syncs each write");
+            Comparator<String> byNotice = Comparator.comparing(
+                    name -> !name.matches("daemonize|supervised|pidfile|logfile|save|appendfsync"));
+            console.err()
+                    .println("without effect here: "
+                            + names.stream().sorted(byNotice).limit(SHOWN_NAMES).collect(Collectors.joining(", "))
+                            + (names.size() > SHOWN_NAMES ? " and " + (names.size() - SHOWN_NAMES) + " more" : "")
+                            + ". A node stays in the foreground, logs here, and syncs each write");
             LOG.info("all directives without effect: {}", String.join(", ", names));
         }
         long heapBytes = Runtime.getRuntime().maxMemory();
         MemoryLimit limit = plan.server().maxMemory();
         if (limit.bytes() > limit.of(heapBytes)) {
-            LOG.warn("the heap allows only {} of maxmemory; raise -Xmx in RAFTKV_JAVA_OPTS, or leave it out", Ledger.text(limit.of(heapBytes)));
+            LOG.warn(
+                    "the heap allows only {} of maxmemory; raise -Xmx in RAFTKV_JAVA_OPTS, or leave it out",
+                    Ledger.text(limit.of(heapBytes)));
         }
     }
 
     private void greet(NodePlan plan, NodeFolder folder, @Nullable String state) {
         HostPort admin = plan.server().admin().listen();
-        console.err().println("listening on " + plan.ports() + "; nodes and cluster clients use " + plan.founding().address());
+        console.err()
+                .println("listening on " + plan.ports() + "; nodes and cluster clients use "
+                        + plan.founding().address());
         console.err().println("data in " + folder.path() + (state == null ? "" : " (" + state + ")"));
-        console.err().println(admin == null ? "no dashboard, because admin is off" : "dashboard at http://" + admin + "/");
+        console.err()
+                .println(admin == null ? "no dashboard, because admin is off" : "dashboard at http://" + admin + "/");
     }
 
     private int init(NodeSettings settings) throws IOException {
@@ -159,8 +168,11 @@ public final class CombinedCommand implements Callable<Integer> {
             throw new IllegalArgumentException("a node with join never founds a cluster; leave it out for this node");
         }
         try (NodeFolder folder = NodeFolder.open(settings.data())) {
-            if (folder.state().stage() == NodeFolder.Stage.MEMBER || Files.exists(folder.coordinator().resolve("promise")) && folder.state().stage() == NodeFolder.Stage.NEW) {
-                throw new IllegalStateException(folder.path() + " belongs to a cluster already; start the node without init");
+            if (folder.state().stage() == NodeFolder.Stage.MEMBER
+                    || Files.exists(folder.coordinator().resolve("promise"))
+                            && folder.state().stage() == NodeFolder.Stage.NEW) {
+                throw new IllegalStateException(
+                        folder.path() + " belongs to a cluster already; start the node without init");
             } else if (folder.state().stage() == NodeFolder.Stage.NEW) {
                 folder.store(NodeFolder.State.of(NodeFolder.Stage.FOUNDER));
             }
@@ -180,7 +192,12 @@ public final class CombinedCommand implements Callable<Integer> {
             throw new IOException("this user may not read " + data + "; run the command as the user of the node");
         }
         CertificateFolder.create(file, keys.exist() ? keys.keyFile() : NodeKeys.newKeyFile());
-        console.out().println("created " + file + (keys.exist() ? " with the keys of the node in " : " with keys for a new cluster, because there is no node in ") + data);
+        console.out()
+                .println("created " + file
+                        + (keys.exist()
+                                ? " with the keys of the node in "
+                                : " with keys for a new cluster, because there is no node in ")
+                        + data);
         console.err().println("It gives all rights. Copy it to each new node, and name it there by --key-file.");
         return ExitCode.OK;
     }
@@ -188,7 +205,8 @@ public final class CombinedCommand implements Callable<Integer> {
     /** For the start script: prints the MiB of heap that {@code maxmemory} needs, or 0. */
     private int printHeap() {
         long bytes = settings(1).server().get("maxmemory", MemoryLimit.class).bytes() / DATA_PERCENT * 100;
-        console.out().println(bytes == 0 ? 0 : (bytes + NodeCoordinator.bytesOf(bytes) + Ledger.LEAST_HEAP_BYTES / 2) >> 20);
+        console.out()
+                .println(bytes == 0 ? 0 : (bytes + NodeCoordinator.bytesOf(bytes) + Ledger.LEAST_HEAP_BYTES / 2) >> 20);
         return ExitCode.OK;
     }
 }

@@ -42,7 +42,9 @@ record FileUsers(SortedMap<String, String> rules) {
         List<Directive> lines = new ArrayList<>(settings.users());
         Path file = settings.path(NodeOption.ACLFILE);
         lines.addAll(file == null ? List.of() : ConfFile.read(file));
-        String channels = settings.find(NodeOption.ACL_PUBSUB_DEFAULT).map(FileUsers::channels).orElse("resetchannels");
+        String channels = settings.find(NodeOption.ACL_PUBSUB_DEFAULT)
+                .map(FileUsers::channels)
+                .orElse("resetchannels");
 
         SortedMap<String, String> rules = new TreeMap<>();
         for (Directive line : lines) {
@@ -56,7 +58,11 @@ record FileUsers(SortedMap<String, String> rules) {
         }
         String ofDefault = rules.getOrDefault(User.DEFAULT_NAME, "");
         if (!password.isEmpty() && User.DEFAULT.with(words(ofDefault)).needsNoPassword()) {
-            rules.put(User.DEFAULT_NAME, (ofDefault + " resetpass " + hashed(List.of(">" + password.reveal())).get(0)).strip());
+            rules.put(
+                    User.DEFAULT_NAME,
+                    (ofDefault + " resetpass "
+                                    + hashed(List.of(">" + password.reveal())).get(0))
+                            .strip());
         }
         return new FileUsers(rules);
     }
@@ -79,7 +85,11 @@ record FileUsers(SortedMap<String, String> rules) {
     }
 
     private static List<String> hashed(List<String> rules) {
-        return User.rules(rules.stream().map(rule -> rule.getBytes(StandardCharsets.UTF_8)).toArray(byte[][]::new), 0);
+        return User.rules(
+                rules.stream()
+                        .map(rule -> rule.getBytes(StandardCharsets.UTF_8))
+                        .toArray(byte[][]::new),
+                0);
     }
 
     private static List<String> words(String rules) {
@@ -113,7 +123,9 @@ record FileUsers(SortedMap<String, String> rules) {
     void store(Path file) throws IOException {
         WholeFile.write(
                 file,
-                rules.entrySet().stream().map(user -> user.getKey() + " " + user.getValue() + "\n").collect(Collectors.joining()));
+                rules.entrySet().stream()
+                        .map(user -> user.getKey() + " " + user.getValue() + "\n")
+                        .collect(Collectors.joining()));
     }
 
     /**
@@ -127,9 +139,15 @@ record FileUsers(SortedMap<String, String> rules) {
         List<String[]> commands = new ArrayList<>();
         rules.forEach((name, wanted) -> {
             String line = present.get(name);
-            if (sent == null && line != null && !(name.equals(User.DEFAULT_NAME) && User.parse(line).isOn() && User.parse(line).needsNoPassword())) {
+            if (sent == null
+                    && line != null
+                    && !(name.equals(User.DEFAULT_NAME)
+                            && User.parse(line).isOn()
+                            && User.parse(line).needsNoPassword())) {
                 if (!User.parse(line).with(words(wanted)).line().equals(line)) {
-                    LOG.warn("the cluster has another password or other rules for user {}, which stay; change them by ACL SETUSER", name);
+                    LOG.warn(
+                            "the cluster has another password or other rules for user {}, which stay; change them by ACL SETUSER",
+                            name);
                 }
             } else if (sent == null || !wanted.equals(sent.rules.get(name))) {
                 commands.add(set(name, wanted));
@@ -143,7 +161,8 @@ record FileUsers(SortedMap<String, String> rules) {
             } else if (mayOpen) {
                 commands.add(set(name, RESET + User.DEFAULT.line().substring(name.length())));
             } else {
-                LOG.warn("the default user keeps its password and rules, which all nodes share; change them by ACL SETUSER");
+                LOG.warn(
+                        "the default user keeps its password and rules, which all nodes share; change them by ACL SETUSER");
             }
         }
         return commands;
@@ -151,7 +170,8 @@ record FileUsers(SortedMap<String, String> rules) {
 
     private static String[] set(String name, String rules) {
         String initial = name.equals(User.DEFAULT_NAME) ? User.DEFAULT.line() : "";
-        return Stream.concat(Stream.of("USER.SET", name, initial), words(rules).stream()).toArray(String[]::new);
+        return Stream.concat(Stream.of("USER.SET", name, initial), words(rules).stream())
+                .toArray(String[]::new);
     }
 
     /** Shows no hashes. */

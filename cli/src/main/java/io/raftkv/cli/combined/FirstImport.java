@@ -42,8 +42,9 @@ record FirstImport(NodeSettings settings, NodeFolder folder, Console console) {
             LOG.warn("{} is not imported, because this node joins a cluster; see: raftkv import --help", source);
             return;
         } else if (!plan.founding().foundsAlone()) {
-            throw new IllegalArgumentException(source + " has data of Redis, and only one node can import them. On the machine with the"
-                    + " newest data, run the same line once as: raftkv node init ... On the others, add: --import no");
+            throw new IllegalArgumentException(
+                    source + " has data of Redis, and only one node can import them. On the machine with the"
+                            + " newest data, run the same line once as: raftkv node init ... On the others, add: --import no");
         }
         console.err().println("importing " + source + "; the port opens when that is complete");
         folder.store(NodeFolder.State.of(NodeFolder.Stage.IMPORTING));
@@ -52,7 +53,8 @@ record FirstImport(NodeSettings settings, NodeFolder folder, Console console) {
         keys.create();
         run(plan.hidden(settings, folder, keys), source);
         folder.delete(keyFolder);
-        folder.store(new NodeFolder.State(NodeFolder.Stage.MEMBER, plan.founding().address(), List.of()));
+        folder.store(
+                new NodeFolder.State(NodeFolder.Stage.MEMBER, plan.founding().address(), List.of()));
     }
 
     private void run(NodePlan hidden, Path source) throws IOException, InterruptedException, ExecutionException {
@@ -61,12 +63,22 @@ record FirstImport(NodeSettings settings, NodeFolder folder, Console console) {
             if (node.failure().isDone()) {
                 throw new ExecutionException(node.failure().get());
             }
-            try (KvClient client = KvClient.connect(hidden.client().withService(ShardRouting.SERVICE).withRequestTimeoutMs(60_000))) {
+            try (KvClient client = KvClient.connect(
+                    hidden.client().withService(ShardRouting.SERVICE).withRequestTimeoutMs(60_000))) {
                 client.scan("*").forEachRemaining(key -> {}); // Asks each shard until it replies.
             }
-            Console messages = new Console(console.in(), console.err(), console.err(), false, console.outTerminal(), console.columns(), name -> null);
-            if (!new ImportCommand(messages).importIntoPlain(source, hidden.client().withRequestTimeoutMs(60_000))) {
-                throw new IOException("not all keys of " + source + " have arrived, so this node does not serve; raise maxmemory, or add: --import no");
+            Console messages = new Console(
+                    console.in(),
+                    console.err(),
+                    console.err(),
+                    false,
+                    console.outTerminal(),
+                    console.columns(),
+                    name -> null);
+            if (!new ImportCommand(messages)
+                    .importIntoPlain(source, hidden.client().withRequestTimeoutMs(60_000))) {
+                throw new IOException("not all keys of " + source
+                        + " have arrived, so this node does not serve; raise maxmemory, or add: --import no");
             }
         }
     }

@@ -34,7 +34,9 @@ record Founding(NodeAddress address, List<NodeAddress> founders, List<HostPort> 
 
     /** Returns the first port of the node at an address that only this machine can reach. */
     HostPort onLoopback() {
-        return isOnLoopback() ? address.server() : new HostPort(Hosts.LOOPBACK, address.server().port());
+        return isOnLoopback()
+                ? address.server()
+                : new HostPort(Hosts.LOOPBACK, address.server().port());
     }
 
     /** Returns the own coordinator node, and then the seeds. */
@@ -46,26 +48,33 @@ record Founding(NodeAddress address, List<NodeAddress> founders, List<HostPort> 
     static Founding of(NodeSettings settings, NodeFolder.State state) {
         NodeAddress stored = state.address();
         int port = stored != null ? stored.server().port() : firstPort(settings.plainPort());
-        Optional<NodeAddress> given = settings.find(NodeOption.ADDRESS).map(option -> option.value(text -> parse(text, port)));
+        Optional<NodeAddress> given =
+                settings.find(NodeOption.ADDRESS).map(option -> option.value(text -> parse(text, port)));
         List<NodeAddress> peers = addresses(settings, NodeOption.PEERS, port);
         List<NodeAddress> joined = addresses(settings, NodeOption.JOIN, port);
         if (!peers.isEmpty() && peers.size() < FOUNDERS) {
-            throw settings.find(NodeOption.PEERS).orElseThrow()
-                    .wrong("needs " + FOUNDERS + " different nodes or more; begin a cluster of one by: raftkv node init");
+            throw settings.find(NodeOption.PEERS)
+                    .orElseThrow()
+                    .wrong("needs " + FOUNDERS
+                            + " different nodes or more; begin a cluster of one by: raftkv node init");
         }
-        List<NodeAddress> others = Stream.concat(peers.stream(), joined.stream()).toList();
+        List<NodeAddress> others =
+                Stream.concat(peers.stream(), joined.stream()).toList();
         NodeAddress address = given.or(() -> ownAmong(peers, port))
                 .orElseGet(() -> others.isEmpty() ? alone(stored, port) : towards(others, stored, port));
         checkAddress(address, settings, stored, peers);
 
-        List<HostPort> seeds = Stream.concat(others.stream().map(NodeAddress::coordinator), state.coordinators().stream())
-                .filter(seed -> !seed.equals(address.coordinator()) && (stored == null || !seed.equals(stored.coordinator())))
+        List<HostPort> seeds = Stream.concat(
+                        others.stream().map(NodeAddress::coordinator), state.coordinators().stream())
+                .filter(seed ->
+                        !seed.equals(address.coordinator()) && (stored == null || !seed.equals(stored.coordinator())))
                 .distinct()
                 .toList();
         return new Founding(address, founders(address, state.stage(), peers, joined), seeds);
     }
 
-    static List<NodeAddress> founders(NodeAddress address, NodeFolder.Stage stage, List<NodeAddress> peers, List<NodeAddress> joined) {
+    static List<NodeAddress> founders(
+            NodeAddress address, NodeFolder.Stage stage, List<NodeAddress> peers, List<NodeAddress> joined) {
         if (stage == NodeFolder.Stage.MEMBER || !joined.isEmpty()) {
             return List.of();
         } else if (stage != NodeFolder.Stage.NEW) {
@@ -87,27 +96,35 @@ record Founding(NodeAddress address, List<NodeAddress> founders, List<HostPort> 
 
     /** Reads {@code host} or {@code host:port}. An IPv6 address with a port needs brackets. */
     static NodeAddress parse(String text, int port) {
-        boolean hasPort = text.startsWith("[") ? !text.endsWith("]") : text.chars().filter(c -> c == ':').count() == 1;
+        boolean hasPort = text.startsWith("[")
+                ? !text.endsWith("]")
+                : text.chars().filter(c -> c == ':').count() == 1;
         HostPort address = HostPort.parse(hasPort ? text : text + ":" + port);
         if (address.isWildcard()) {
-            throw new IllegalArgumentException(
-                    "other nodes cannot connect to " + address.host() + "; name one address, and use bind for the port of clients");
+            throw new IllegalArgumentException("other nodes cannot connect to " + address.host()
+                    + "; name one address, and use bind for the port of clients");
         }
         return new NodeAddress(address);
     }
 
     private static List<NodeAddress> addresses(NodeSettings settings, NodeOption option, int port) {
         return settings.find(option)
-                .map(list -> list.check(() -> list.items().stream().map(item -> parse(item, port)).distinct().toList()))
+                .map(list -> list.check(() -> list.items().stream()
+                        .map(item -> parse(item, port))
+                        .distinct()
+                        .toList()))
                 .orElse(List.of());
     }
 
     /** Of several peers on this machine, the port decides. */
     private static Optional<NodeAddress> ownAmong(List<NodeAddress> peers, int port) {
-        List<NodeAddress> own = peers.stream().filter(peer -> Hosts.isOwn(peer.server().host())).toList();
-        List<NodeAddress> atPort = own.stream().filter(peer -> peer.server().port() == port).toList();
+        List<NodeAddress> own =
+                peers.stream().filter(peer -> Hosts.isOwn(peer.server().host())).toList();
+        List<NodeAddress> atPort =
+                own.stream().filter(peer -> peer.server().port() == port).toList();
         if (own.size() > 1 && atPort.size() > 1) {
-            throw new IllegalArgumentException("the peers " + atPort + " are all on this machine; name this node by --address");
+            throw new IllegalArgumentException(
+                    "the peers " + atPort + " are all on this machine; name this node by --address");
         }
         return (own.size() == 1 ? own : atPort).stream().findFirst();
     }
@@ -127,22 +144,28 @@ record Founding(NodeAddress address, List<NodeAddress> founders, List<HostPort> 
         String host = others.stream()
                 .flatMap(other -> Hosts.ownTowards(other.server()).stream())
                 .findFirst()
-                .orElseThrow(() -> new IllegalStateException(
-                        "this machine has no route to " + others + ", or the names are unknown; name this node by --address"));
+                .orElseThrow(() -> new IllegalStateException("this machine has no route to " + others
+                        + ", or the names are unknown; name this node by --address"));
         return new NodeAddress(new HostPort(host, port));
     }
 
-    private static void checkAddress(NodeAddress address, NodeSettings settings, @Nullable NodeAddress stored, List<NodeAddress> peers) {
+    private static void checkAddress(
+            NodeAddress address, NodeSettings settings, @Nullable NodeAddress stored, List<NodeAddress> peers) {
         if (!Hosts.isOwn(address.server().host())) {
             // No error of usage: the network or the name may come later.
-            throw new IllegalStateException(address.server().host() + " is no address of this machine; correct --address");
+            throw new IllegalStateException(
+                    address.server().host() + " is no address of this machine; correct --address");
         }
         boolean wasLocal = stored != null && Hosts.isLoopback(stored.server().host());
-        boolean joinsOtherHost = addresses(settings, NodeOption.JOIN, address.server().port()).stream()
+        boolean joinsOtherHost = addresses(
+                        settings, NodeOption.JOIN, address.server().port())
+                .stream()
                 .anyMatch(other -> !Hosts.isOwn(other.server().host()));
         if (wasLocal && joinsOtherHost && peers.isEmpty()) {
-            throw settings.find(NodeOption.JOIN).orElseThrow()
-                    .wrong("the data folder belongs to a cluster of this machine alone; to join another one, name an empty folder by --data");
+            throw settings.find(NodeOption.JOIN)
+                    .orElseThrow()
+                    .wrong(
+                            "the data folder belongs to a cluster of this machine alone; to join another one, name an empty folder by --data");
         }
     }
 }

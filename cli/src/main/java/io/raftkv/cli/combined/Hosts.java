@@ -1,9 +1,9 @@
 package io.raftkv.cli.combined;
 
-import java.net.BindException;
 import io.raftkv.config.HostPort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.BindException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

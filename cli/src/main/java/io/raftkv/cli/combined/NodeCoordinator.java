@@ -49,7 +49,9 @@ final class NodeCoordinator implements AutoCloseable {
         if (isRemoved) {
             folder.delete(folder.coordinator());
         }
-        start(!isRemoved && !plan.founding().founders().isEmpty(), plan.founding().seeds());
+        start(
+                !isRemoved && !plan.founding().founders().isEmpty(),
+                plan.founding().seeds());
     }
 
     private void start(boolean mayFound, List<HostPort> seeds) throws IOException {

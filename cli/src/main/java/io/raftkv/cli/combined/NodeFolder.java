@@ -79,12 +79,15 @@ final class NodeFolder implements AutoCloseable {
     static NodeFolder open(Path path) throws IOException {
         WholeFile.createFolder(path);
         requireOwn(path);
-        FileChannel lock = FileChannel.open(path.resolve(LocalNode.LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        FileChannel lock =
+                FileChannel.open(path.resolve(LocalNode.LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         try {
             if (lock.tryLock() == null) {
                 throw new IOException("another node uses " + path + "; stop it, or name another folder by --data");
             }
-            lock.truncate(0).write(StandardCharsets.US_ASCII.encode(ProcessHandle.current().pid() + "\n"));
+            lock.truncate(0)
+                    .write(StandardCharsets.US_ASCII.encode(
+                            ProcessHandle.current().pid() + "\n"));
             return new NodeFolder(path, lock);
         } catch (IOException | RuntimeException e) {
             lock.close();
@@ -101,8 +104,9 @@ final class NodeFolder implements AutoCloseable {
                     .filter(name -> !HARMLESS.contains(name.toString()))
                     .findFirst();
             if (foreign.isPresent()) {
-                throw new IllegalArgumentException(path + " holds " + foreign.get() + " and no file " + STATE
-                        + ", so it is not the data folder of a node; name an empty folder by --data, or the folder of Redis by --dir");
+                throw new IllegalArgumentException(
+                        path + " holds " + foreign.get() + " and no file " + STATE
+                                + ", so it is not the data folder of a node; name an empty folder by --data, or the folder of Redis by --dir");
             }
         }
     }
@@ -130,7 +134,8 @@ final class NodeFolder implements AutoCloseable {
     }
 
     private static String format(State state) {
-        return "node 1\nstage " + state.stage() + "\naddress " + Objects.toString(state.address(), "") + "\ncoordinators "
+        return "node 1\nstage " + state.stage() + "\naddress " + Objects.toString(state.address(), "")
+                + "\ncoordinators "
                 + state.coordinators().stream().map(HostPort::toString).collect(Collectors.joining(",")) + "\n";
     }
 
@@ -148,7 +153,8 @@ final class NodeFolder implements AutoCloseable {
 
     /** Lets the commands of this machine find the cluster. */
     void storeClientConfig(List<HostPort> coordinators, @Nullable Path peerKey) throws IOException {
-        String addresses = coordinators.stream().map(address -> "  - '" + address + "'\n").collect(Collectors.joining());
+        String addresses =
+                coordinators.stream().map(address -> "  - '" + address + "'\n").collect(Collectors.joining());
         String key = peerKey == null ? "" : "peerKey: '" + peerKey.toString().replace("'", "''") + "'\n";
         WholeFile.write(path.resolve(LocalNode.CLIENT_CONFIG), "# The node writes this file.\nip:\n" + addresses + key);
     }

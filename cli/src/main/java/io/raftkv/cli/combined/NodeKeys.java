@@ -28,7 +28,8 @@ import java.util.stream.Collectors;
  */
 final class NodeKeys {
     private static final String HEAD = "# The keys of a RaftKV cluster. Whoever has this file has all rights in it.\n";
-    private static final Pattern PART = Pattern.compile("^file (\\S+)\n(-----BEGIN .*?-----\n)(?=\\s*(?:^file |\\z))", Pattern.DOTALL | Pattern.MULTILINE);
+    private static final Pattern PART = Pattern.compile(
+            "^file (\\S+)\n(-----BEGIN .*?-----\n)(?=\\s*(?:^file |\\z))", Pattern.DOTALL | Pattern.MULTILINE);
     private static final int MAX_BYTES = 1 << 20;
 
     /** As long as the CA, because a node may run for years. */
@@ -61,9 +62,10 @@ final class NodeKeys {
 
     /** Returns the content of a key file with new keys. */
     static String newKeyFile() {
-        return HEAD + CertificateFolder.newShared().entrySet().stream()
-                .map(file -> "file " + file.getKey() + "\n" + file.getValue())
-                .collect(Collectors.joining());
+        return HEAD
+                + CertificateFolder.newShared().entrySet().stream()
+                        .map(file -> "file " + file.getKey() + "\n" + file.getValue())
+                        .collect(Collectors.joining());
     }
 
     /** Returns the content of a key file with these keys. */
@@ -89,15 +91,20 @@ final class NodeKeys {
         } catch (CharacterCodingException e) {
             content = "";
         }
-        Map<String, String> parts = parts(content.lines().map(line -> line.strip() + "\n").collect(Collectors.joining()));
-        if (!shared().stream().allMatch(file -> parts.containsKey(file.getFileName().toString()))) {
-            throw new ConfigException("key-file", keyFile + " is incomplete, or no key file; make one by: raftkv node key FILE");
+        Map<String, String> parts =
+                parts(content.lines().map(line -> line.strip() + "\n").collect(Collectors.joining()));
+        if (!shared().stream()
+                .allMatch(file -> parts.containsKey(file.getFileName().toString()))) {
+            throw new ConfigException(
+                    "key-file", keyFile + " is incomplete, or no key file; make one by: raftkv node key FILE");
         }
         store(parts);
     }
 
     private static Map<String, String> parts(String keyFile) {
-        return PART.matcher(keyFile).results().collect(Collectors.toMap(part -> part.group(1), part -> part.group(2), (first, last) -> last));
+        return PART.matcher(keyFile)
+                .results()
+                .collect(Collectors.toMap(part -> part.group(1), part -> part.group(2), (first, last) -> last));
     }
 
     /** The peer key comes last, so the others exist with it. */

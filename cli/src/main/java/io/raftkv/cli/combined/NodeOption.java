@@ -5,13 +5,20 @@ import java.util.Locale;
 /** The settings that a node has beside those of its KV server. */
 enum NodeOption {
     PORT("N", "The port for Redis clients. 0: only tls-port. Default: 6379."),
-    BIND("ADDRESS...", "Where port and tls-port listen; * is each address, and a - before one makes it optional. Default: $RAFTKV_BIND, else loopback and the host of address."),
+    BIND(
+            "ADDRESS...",
+            "Where port and tls-port listen; * is each address, and a - before one makes it optional. Default: $RAFTKV_BIND, else loopback and the host of address."),
     TLS_PORT("N", "A port for Redis clients that accepts only TLS. Default: none."),
-    PROTECTED_MODE("yes|no", "Whether clients on other hosts are refused while the default user has no password. Default: yes."),
-    REQUIREPASS("PASSWORD", "The password of the default user. Other users of this machine can see options: prefer the file, or requirepass-file."),
+    PROTECTED_MODE(
+            "yes|no",
+            "Whether clients on other hosts are refused while the default user has no password. Default: yes."),
+    REQUIREPASS(
+            "PASSWORD",
+            "The password of the default user. Other users of this machine can see options: prefer the file, or requirepass-file."),
     USER("NAME RULE...", "A user, with the rules of ACL SETUSER. All nodes get it."),
     ACLFILE("FILE", "A file with lines of users."),
-    ACL_PUBSUB_DEFAULT("allchannels|resetchannels", "The channels of these users before their rules. Default: resetchannels."),
+    ACL_PUBSUB_DEFAULT(
+            "allchannels|resetchannels", "The channels of these users before their rules. Default: resetchannels."),
     DIR("DIR", "Where relative paths start, and where Redis has left its data. Default: the working directory."),
     DATA("DIR", "The data folder. Default: raftkv-data in dir."),
     IMPORT("yes|no", "Whether the first start imports the data of Redis in dir. Default: yes."),
@@ -19,15 +26,23 @@ enum NodeOption {
     APPENDONLY("yes|no", "Whether to import the append-only file in its place. Default: the newer of both."),
     APPENDDIRNAME("NAME", "The folder of that file. Default: appendonlydir."),
     APPENDFILENAME("NAME", "Its name. Default: appendonly.aof."),
-    ADDRESS("HOST[:PORT]", "Where other nodes and cluster clients reach this node. Default: from peers or join, else 127.0.0.1; the port is 1000 above port."),
-    PEERS("HOST[:PORT],...", "The nodes of a new cluster, at least three. The first three found it; each other node joins."),
+    ADDRESS(
+            "HOST[:PORT]",
+            "Where other nodes and cluster clients reach this node. Default: from peers or join, else 127.0.0.1; the port is 1000 above port."),
+    PEERS(
+            "HOST[:PORT],...",
+            "The nodes of a new cluster, at least three. The first three found it; each other node joins."),
     JOIN("HOST[:PORT],...", "Nodes of the cluster to join."),
     KEY_FILE("FILE", "The file from: raftkv node key. A node needs it to join."),
     SHARDS("N", "The number of shards of a new cluster. Default: 16."),
     READS("strict|lease", "How a new cluster confirms reads. Default: strict."),
-    DATABASES("N|together|spread", "Where the 16 databases of a new cluster lie. A number up to 16 has no effect. Default: together."),
+    DATABASES(
+            "N|together|spread",
+            "Where the 16 databases of a new cluster lie. A number up to 16 has no effect. Default: together."),
     DASHBOARD_KEYS("yes|no", "Whether the dashboard can read and change keys. Default: no."),
-    LOGLEVEL("LEVEL", "warning or notice: what needs attention; verbose: also elections and moves; debug. Default: $RAFTKV_LOG_LEVEL, else notice.");
+    LOGLEVEL(
+            "LEVEL",
+            "warning or notice: what needs attention; verbose: also elections and moves; debug. Default: $RAFTKV_LOG_LEVEL, else notice.");
 
     final String label;
     final String text;

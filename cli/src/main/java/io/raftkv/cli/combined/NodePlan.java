@@ -1,9 +1,8 @@
 package io.raftkv.cli.combined;
 
-import io.raftkv.cli.conf.Directive;
-import java.util.Optional;
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.cli.Console;
+import io.raftkv.cli.conf.Directive;
 import io.raftkv.client.ClientAccess;
 import io.raftkv.config.ConfigBuilder;
 import io.raftkv.config.CoordinatorConfig;
@@ -17,6 +16,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +28,13 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: immutable.
  */
-record NodePlan(Founding founding, ServerConfig server, CoordinatorConfig coordinator, PlainPorts ports, FileUsers users, boolean dashboardKeys) {
+record NodePlan(
+        Founding founding,
+        ServerConfig server,
+        CoordinatorConfig coordinator,
+        PlainPorts ports,
+        FileUsers users,
+        boolean dashboardKeys) {
     private static final Logger LOG = LoggerFactory.getLogger(NodePlan.class);
     private static final int PASSWORD_BYTES = 16;
 
@@ -54,8 +60,12 @@ record NodePlan(Founding founding, ServerConfig server, CoordinatorConfig coordi
             server.set("peerKey", keys.peerKey());
             setTls(settings, founding, ports, keys, server);
         }
-        if (!founding.isOnLoopback() && !ports.covers(address.server().socketAddress().getAddress())) {
-            LOG.warn("bind lacks {}, so only clients at {} reach the port; Sentinel, import and restore name that host", address.server().host(), ports);
+        if (!founding.isOnLoopback()
+                && !ports.covers(address.server().socketAddress().getAddress())) {
+            LOG.warn(
+                    "bind lacks {}, so only clients at {} reach the port; Sentinel, import and restore name that host",
+                    address.server().host(),
+                    ports);
         }
         return of(settings, folder, founding, server, ports, users);
     }
@@ -74,7 +84,12 @@ record NodePlan(Founding founding, ServerConfig server, CoordinatorConfig coordi
     }
 
     private static NodePlan of(
-            NodeSettings settings, NodeFolder folder, Founding founding, ConfigBuilder<ServerConfig> builder, PlainPorts ports, FileUsers users) {
+            NodeSettings settings,
+            NodeFolder folder,
+            Founding founding,
+            ConfigBuilder<ServerConfig> builder,
+            PlainPorts ports,
+            FileUsers users) {
         NodeAddress address = founding.address();
         ServerConfig server = settings.build(builder.set("ip", address.server())
                 .set("announce", address.server())
@@ -91,7 +106,8 @@ record NodePlan(Founding founding, ServerConfig server, CoordinatorConfig coordi
                 coordinator.set(name, value);
             }
         });
-        return new NodePlan(founding, server, coordinator.build(), ports, users, settings.isYes(NodeOption.DASHBOARD_KEYS, false));
+        return new NodePlan(
+                founding, server, coordinator.build(), ports, users, settings.isYes(NodeOption.DASHBOARD_KEYS, false));
     }
 
     private static Secret randomPassword() {
@@ -101,22 +117,32 @@ record NodePlan(Founding founding, ServerConfig server, CoordinatorConfig coordi
     }
 
     /** In Redis, {@code bind} may be all that protects a server without protected mode. It does not cover the other ports of a node. */
-    private static void allowOtherHosts(NodeSettings settings, Founding founding, FileUsers users, ConfigBuilder<ServerConfig> server) {
+    private static void allowOtherHosts(
+            NodeSettings settings, Founding founding, FileUsers users, ConfigBuilder<ServerConfig> server) {
         if (settings.isYes(NodeOption.PROTECTED_MODE, true) || settings.isYes("insecure")) {
             return;
         } else if (!founding.isOnLoopback() && !users.protectsDefault()) {
-            throw settings.find(NodeOption.PROTECTED_MODE).orElseThrow()
-                    .wrong("would open all data at " + founding.address() + ", whatever bind is; set requirepass, or in a trusted network add --insecure");
+            throw settings.find(NodeOption.PROTECTED_MODE)
+                    .orElseThrow()
+                    .wrong("would open all data at " + founding.address()
+                            + ", whatever bind is; set requirepass, or in a trusted network add --insecure");
         }
         server.set("insecure", !users.protectsDefault());
     }
 
     /** Returns null if the node has no keys. */
-    private static @Nullable NodeKeys keys(NodeSettings settings, NodeFolder folder, Founding founding, FileUsers users) throws IOException {
+    private static @Nullable NodeKeys keys(NodeSettings settings, NodeFolder folder, Founding founding, FileUsers users)
+            throws IOException {
         NodeKeys keys = NodeKeys.in(folder.path());
         Path file = settings.path(NodeOption.KEY_FILE);
-        boolean needsKeys = !settings.isYes("insecure") || !users.rules().isEmpty() || settings.port() == 0 || settings.tlsPort() != 0 || settings.isYes("tls-only");
-        boolean isAlone = founding.foundsAlone() || folder.state().stage() == NodeFolder.Stage.MEMBER && founding.seeds().isEmpty();
+        boolean needsKeys = !settings.isYes("insecure")
+                || !users.rules().isEmpty()
+                || settings.port() == 0
+                || settings.tlsPort() != 0
+                || settings.isYes("tls-only");
+        boolean isAlone = founding.foundsAlone()
+                || folder.state().stage() == NodeFolder.Stage.MEMBER
+                        && founding.seeds().isEmpty();
         if (file != null) {
             keys.take(file);
         } else if (!keys.exist() && !needsKeys) {
@@ -124,18 +150,28 @@ record NodePlan(Founding founding, ServerConfig server, CoordinatorConfig coordi
         } else if (!keys.exist() && isAlone) {
             keys.create();
         } else if (!keys.exist()) {
-            throw new IllegalArgumentException("the nodes of a cluster need the same keys. Run 'raftkv node key FILE' once, on a node of the cluster"
-                    + " if there is one. Copy FILE here, and add: --key-file FILE. In a trusted network, --insecure does without keys, users and TLS");
+            throw new IllegalArgumentException(
+                    "the nodes of a cluster need the same keys. Run 'raftkv node key FILE' once, on a node of the cluster"
+                            + " if there is one. Copy FILE here, and add: --key-file FILE. In a trusted network, --insecure does without keys, users and TLS");
         }
         return keys;
     }
 
-    private static void setTls(NodeSettings settings, Founding founding, PlainPorts ports, NodeKeys keys, ConfigBuilder<ServerConfig> server) throws IOException {
+    private static void setTls(
+            NodeSettings settings,
+            Founding founding,
+            PlainPorts ports,
+            NodeKeys keys,
+            ConfigBuilder<ServerConfig> server)
+            throws IOException {
         if (ports.port() == 0) {
             server.set("tls-only", true);
         }
         Optional<Directive> clients = settings.find("tls-auth-clients");
-        if (ports.tlsPort() != 0 && settings.find("tls-ca-cert-file").isEmpty() && clients.isPresent() && clients.get().value().equalsIgnoreCase("yes")) {
+        if (ports.tlsPort() != 0
+                && settings.find("tls-ca-cert-file").isEmpty()
+                && clients.isPresent()
+                && clients.get().value().equalsIgnoreCase("yes")) {
             throw clients.get().wrong("needs tls-ca-cert-file, which issues the certificates of the clients");
         }
         if (ports.tlsPort() != 0) {
@@ -143,9 +179,16 @@ record NodePlan(Founding founding, ServerConfig server, CoordinatorConfig coordi
         }
         boolean isWanted = !founding.isOnLoopback() || ports.tlsPort() != 0 || settings.isYes("tls-only");
         if (isWanted && settings.find("tls-cert-file").isEmpty()) {
-            Stream<String> bound = ports.hosts().stream().filter(host -> !host.isAnyLocalAddress()).map(InetAddress::getHostAddress);
+            Stream<String> bound = ports.hosts().stream()
+                    .filter(host -> !host.isAnyLocalAddress())
+                    .map(InetAddress::getHostAddress);
             Stream<String> names = Stream.of(founding.address().server().host(), "localhost", Hosts.LOOPBACK);
-            server.set("tls-cert-file", keys.certify(Stream.concat(names, bound).map(host -> host.replaceFirst("%.*", "")).distinct().toList()));
+            server.set(
+                    "tls-cert-file",
+                    keys.certify(Stream.concat(names, bound)
+                            .map(host -> host.replaceFirst("%.*", ""))
+                            .distinct()
+                            .toList()));
         }
     }
 
@@ -154,7 +197,10 @@ record NodePlan(Founding founding, ServerConfig server, CoordinatorConfig coordi
         ports.requireFree();
         NodeAddress node = founding.address();
         for (HostPort address : List.of(node.server(), node.coordinator(), node.jgroups())) {
-            Hosts.requireFree(address, "this port follows from the node's address " + node + ", so choose another one by --address HOST:PORT");
+            Hosts.requireFree(
+                    address,
+                    "this port follows from the node's address " + node
+                            + ", so choose another one by --address HOST:PORT");
         }
         HostPort admin = server.admin().listen();
         if (admin != null) {
@@ -169,6 +215,7 @@ record NodePlan(Founding founding, ServerConfig server, CoordinatorConfig coordi
 
     /** Returns how the node reaches the coordinator. */
     ClientConfig client() {
-        return ClientConfig.of(founding.coordinators()).withAccess(ClientAccess.NONE.withPeerKey(server.tls().peerKey()));
+        return ClientConfig.of(founding.coordinators())
+                .withAccess(ClientAccess.NONE.withPeerKey(server.tls().peerKey()));
     }
 }

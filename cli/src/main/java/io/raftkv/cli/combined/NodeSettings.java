@@ -1,6 +1,5 @@
 package io.raftkv.cli.combined;
 
-import java.nio.file.Files;
 import io.raftkv.cli.Console;
 import io.raftkv.cli.Logging;
 import io.raftkv.cli.conf.Directive;
@@ -14,6 +13,7 @@ import io.raftkv.config.Secret;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.config.SettingRow;
 import io.raftkv.config.units.Sizes;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -43,7 +43,18 @@ final class NodeSettings {
 
     /** The settings of a server that a node derives, with what takes their place. */
     private static final Map<String, String> DERIVED = Map.of(
-            "ip", "address", "announce", "address", "coordinator", "join", "service", "join", "plain", "port", "peerKey", "key-file");
+            "ip",
+            "address",
+            "announce",
+            "address",
+            "coordinator",
+            "join",
+            "service",
+            "join",
+            "plain",
+            "port",
+            "peerKey",
+            "key-file");
 
     /** The names of Valkey for settings of the server. */
     private static final Map<String, String> ALIASES = Map.of(
@@ -64,7 +75,9 @@ final class NodeSettings {
 
     /** @throws ConfigException if a directive is refused or unknown */
     NodeSettings(List<Directive> directives) {
-        List<String> taken = Stream.concat(OPTIONS.keySet().stream(), ROWS.keySet().stream()).sorted().toList();
+        List<String> taken = Stream.concat(OPTIONS.keySet().stream(), ROWS.keySet().stream())
+                .sorted()
+                .toList();
         for (Directive directive : directives) {
             NodeOption option = OPTIONS.get(directive.name());
             SettingRow row = ROWS.get(ALIASES.getOrDefault(directive.name(), directive.name()));
@@ -160,7 +173,9 @@ final class NodeSettings {
     }
 
     private int port(NodeOption option, int standard) {
-        return find(option).map(directive -> directive.value(NodeSettings::port)).orElse(standard);
+        return find(option)
+                .map(directive -> directive.value(NodeSettings::port))
+                .orElse(standard);
     }
 
     private static int port(String text) {
@@ -234,7 +249,8 @@ final class NodeSettings {
     private static boolean isNumberOfDatabases(Directive directive) {
         boolean isNumber = directive.value().matches("[0-9]{1,9}");
         if (isNumber && Integer.parseInt(directive.value()) > DatabaseLayout.COUNT) {
-            throw directive.wrong("RaftKV has " + DatabaseLayout.COUNT + " databases; lower this number if no application uses more");
+            throw directive.wrong(
+                    "RaftKV has " + DatabaseLayout.COUNT + " databases; lower this number if no application uses more");
         }
         return isNumber;
     }

@@ -21,22 +21,28 @@ final class NodeStatus {
 
     /** Returns null while there is nothing to say. */
     static @Nullable String of(NodeAddress self, List<ClusterNode> nodes) {
-        ClusterNode own = nodes.stream().filter(node -> node.address().equals(self.toString())).findFirst().orElse(null);
+        ClusterNode own = nodes.stream()
+                .filter(node -> node.address().equals(self.toString()))
+                .findFirst()
+                .orElse(null);
         if (own == null || nodes.stream().allMatch(node -> node.gid() == 0)) {
             return null;
         }
         return switch (own.stage()) {
             case RETIRED -> "this node has retired, and may stop";
             case RETIRING -> "this node retires; it must run until its shards have moved";
-            case SPARE -> nodes.stream().filter(node -> node.gid() != 0).count() == 1
-                    ? "this node waits as a spare for a third one, because two nodes are not safer than one"
-                    : "this node waits as a spare: it takes the place of a dead node, or forms a group with two other spares";
+            case SPARE ->
+                nodes.stream().filter(node -> node.gid() != 0).count() == 1
+                        ? "this node waits as a spare for a third one, because two nodes are not safer than one"
+                        : "this node waits as a spare: it takes the place of a dead node, or forms a group with two other spares";
             case FILLING, SERVING -> inGroup(own, nodes);
         };
     }
 
     private static String inGroup(ClusterNode own, List<ClusterNode> nodes) {
-        List<ClusterNode> others = nodes.stream().filter(node -> node.gid() == own.gid() && !node.equals(own)).toList();
+        List<ClusterNode> others = nodes.stream()
+                .filter(node -> node.gid() == own.gid() && !node.equals(own))
+                .toList();
         if (others.isEmpty()) {
             return ALONE;
         }
@@ -49,7 +55,10 @@ final class NodeStatus {
         } else if (others.size() + 1 < SAFE) {
             return group + "; two nodes survive the loss of neither, so add a third one";
         }
-        return nodes.stream().filter(node -> node.isCoordinator() && node.isUp()).count() < SAFE
+        return nodes.stream()
+                                .filter(node -> node.isCoordinator() && node.isUp())
+                                .count()
+                        < SAFE
                 ? group + "; fewer than three coordinator nodes are up"
                 : group + "; the cluster survives the loss of one node";
     }

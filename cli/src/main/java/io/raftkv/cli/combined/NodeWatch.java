@@ -63,9 +63,10 @@ final class NodeWatch {
         }
         try {
             follow(client.nodes());
-            say(server.isAddressTaken()
-                    ? "this node has lost its data; waiting until the others give it its place again. If that lasts, see: raftkv ctl plan"
-                    : NodeStatus.of(plan.founding().address(), client.clusterNodes()));
+            say(
+                    server.isAddressTaken()
+                            ? "this node has lost its data; waiting until the others give it its place again. If that lasts, see: raftkv ctl plan"
+                            : NodeStatus.of(plan.founding().address(), client.clusterNodes()));
             hasFailed = false;
         } catch (CoordinatorException e) {
             // One failure is usual during a start or an election.
@@ -79,20 +80,26 @@ final class NodeWatch {
     private String waiting(CoordinatorException failure) {
         String others = nodesOf(plan.founding().seeds());
         if (failure.is(CoordinatorException.NO_ACCESS) || failure.is("NOAUTH") || failure.is("DENIED")) {
-            return "the cluster of " + others + " refuses this node; it needs their --key-file: " + failure.getMessage();
+            return "the cluster of " + others + " refuses this node; it needs their --key-file: "
+                    + failure.getMessage();
         }
         return folder.state().stage() == NodeFolder.Stage.MEMBER
-                ? "waiting for a majority of the coordinator's nodes, which are " + nodesOf(folder.state().coordinators())
-                : "waiting for the cluster of " + others + "; a majority of it must run, with the same keys as this node";
+                ? "waiting for a majority of the coordinator's nodes, which are "
+                        + nodesOf(folder.state().coordinators())
+                : "waiting for the cluster of " + others
+                        + "; a majority of it must run, with the same keys as this node";
     }
 
     private static String nodesOf(List<HostPort> coordinators) {
-        return coordinators.stream().map(node -> NodeAddress.ofCoordinator(node).toString()).collect(Collectors.joining(", "));
+        return coordinators.stream()
+                .map(node -> NodeAddress.ofCoordinator(node).toString())
+                .collect(Collectors.joining(", "));
     }
 
     private void follow(CoordinatorNodes nodes) throws IOException {
         NodeAddress self = plan.founding().address();
-        List<HostPort> members = addresses(nodes, row -> row.isVoter() || row.state().equals("unreachable"));
+        List<HostPort> members =
+                addresses(nodes, row -> row.isVoter() || row.state().equals("unreachable"));
         List<HostPort> up = addresses(nodes, CoordinatorNodes.Row::isVoter);
         if (!up.isEmpty()) {
             member = up.contains(self.coordinator()) ? self.coordinator() : up.get(0);
@@ -107,7 +114,11 @@ final class NodeWatch {
     }
 
     private static List<HostPort> addresses(CoordinatorNodes nodes, Predicate<CoordinatorNodes.Row> filter) {
-        return nodes.nodes().stream().filter(filter).map(row -> HostPort.parse(row.address())).distinct().toList();
+        return nodes.nodes().stream()
+                .filter(filter)
+                .map(row -> HostPort.parse(row.address()))
+                .distinct()
+                .toList();
     }
 
     private void say(@Nullable String state) {

@@ -28,10 +28,14 @@ record PlainPorts(List<InetAddress> hosts, int port, int tlsPort) {
     static final String VARIABLE = "RAFTKV_BIND";
 
     static PlainPorts of(NodeSettings settings, NodeAddress node, Console console) {
-        String standard = Objects.requireNonNullElse(console.environment().apply(VARIABLE), "").strip();
+        String standard = Objects.requireNonNullElse(console.environment().apply(VARIABLE), "")
+                .strip();
         Directive bind = settings.find(NodeOption.BIND)
                 .orElse(new Directive("bind", List.of(standard.isEmpty() ? standardOf(node) : standard), null, 0));
-        List<InetAddress> hosts = bind.items().stream().flatMap(item -> resolve(item, bind)).distinct().toList();
+        List<InetAddress> hosts = bind.items().stream()
+                .flatMap(item -> resolve(item, bind))
+                .distinct()
+                .toList();
         if (hosts.isEmpty()) {
             throw bind.wrong("this machine has none of these addresses");
         } else if (settings.port() == settings.tlsPort()) {
@@ -60,23 +64,29 @@ record PlainPorts(List<InetAddress> hosts, int port, int tlsPort) {
 
     /** Returns whether clients may connect to an address of this machine. */
     boolean covers(InetAddress own) {
-        return hosts.stream().anyMatch(host -> host.equals(own) || host.isAnyLocalAddress() && host.getClass() == own.getClass());
+        return hosts.stream()
+                .anyMatch(host -> host.equals(own) || host.isAnyLocalAddress() && host.getClass() == own.getClass());
     }
 
     /** A wildcard takes the port at all addresses, of both families. */
     private List<HostPort> sockets(int number) {
-        Optional<InetAddress> wildcard = hosts.stream().filter(InetAddress::isAnyLocalAddress).findFirst();
+        Optional<InetAddress> wildcard =
+                hosts.stream().filter(InetAddress::isAnyLocalAddress).findFirst();
         return number == 0 ? List.of() : at(wildcard.map(List::of).orElse(hosts), number);
     }
 
     private static List<HostPort> at(List<InetAddress> hosts, int number) {
-        return hosts.stream().map(host -> new HostPort(host.getHostAddress(), number)).toList();
+        return hosts.stream()
+                .map(host -> new HostPort(host.getHostAddress(), number))
+                .toList();
     }
 
     /** Reports a port that is in use, long before the node would open it. */
     void requireFree() throws IOException {
-        for (HostPort address : Stream.concat(sockets(port).stream(), sockets(tlsPort).stream()).toList()) {
-            Hosts.requireFree(address, "stop the program that uses it, such as Redis, or choose another port by --port");
+        for (HostPort address :
+                Stream.concat(sockets(port).stream(), sockets(tlsPort).stream()).toList()) {
+            Hosts.requireFree(
+                    address, "stop the program that uses it, such as Redis, or choose another port by --port");
         }
     }
 
@@ -91,8 +101,10 @@ record PlainPorts(List<InetAddress> hosts, int port, int tlsPort) {
 
     @Override
     public String toString() {
-        Stream<String> plain = port == 0 ? Stream.empty() : at(hosts, port).stream().map(HostPort::toString);
-        Stream<String> tls = tlsPort == 0 ? Stream.empty() : at(hosts, tlsPort).stream().map(address -> address + " (TLS)");
+        Stream<String> plain =
+                port == 0 ? Stream.empty() : at(hosts, port).stream().map(HostPort::toString);
+        Stream<String> tls =
+                tlsPort == 0 ? Stream.empty() : at(hosts, tlsPort).stream().map(address -> address + " (TLS)");
         return Stream.concat(plain, tls).collect(Collectors.joining(", "));
     }
 }

@@ -68,7 +68,8 @@ final class RunningNode implements AutoCloseable {
      * @param messages receives the changes of the node's state
      * @param said the state that the caller reports itself, or null
      */
-    static RunningNode start(NodePlan plan, NodeFolder folder, Consumer<String> messages, @Nullable String said) throws IOException {
+    static RunningNode start(NodePlan plan, NodeFolder folder, Consumer<String> messages, @Nullable String said)
+            throws IOException {
         RunningNode node = new RunningNode(plan, folder);
         try {
             node.start(messages, said);
@@ -84,7 +85,8 @@ final class RunningNode implements AutoCloseable {
     }
 
     private void start(Consumer<String> messages, @Nullable String said) throws IOException {
-        // Side by side, because the server may load its shards for long, and others may need this coordinator node for a majority.
+        // Side by side, because the server may load its shards for long, and others may need this coordinator node for
+        // a majority.
         threads.execute(guarded(coordinator::start));
         KvServer server = KvServer.start(plan.server(), ledger, this::pages);
         parts.push(server);
@@ -117,7 +119,8 @@ final class RunningNode implements AutoCloseable {
 
     private Map<String, Page> pages(ProcessSecurity security, EventLoopGroup loops) {
         DashboardGuard guard = new DashboardGuard(security.pageGate());
-        Dashboard dashboard = new Dashboard(this::member, loops, RespClient.Options.DEFAULT.withTls(security.toMembers()));
+        Dashboard dashboard =
+                new Dashboard(this::member, loops, RespClient.Options.DEFAULT.withTls(security.toMembers()));
         Map<String, Page> pages = new HashMap<>(dashboard.pages(guard, plan.dashboardKeys()));
         pages.put("/metrics/coordinator", guard.guard("coord.metrics", coordinator::sendMetrics));
         return pages; // The dashboard ends with the loops.
@@ -154,14 +157,18 @@ final class RunningNode implements AutoCloseable {
         boolean isAlone = plan.founding().seeds().isEmpty();
         while (true) {
             try {
-                for (String[] change : plan.users().changes(sent, client.users(-1).orElseThrow().lines(), isAlone)) {
+                for (String[] change : plan.users()
+                        .changes(sent, client.users(-1).orElseThrow().lines(), isAlone)) {
                     client.call(change).get();
                 }
                 return client.users(-1).orElseThrow().version();
             } catch (ExecutionException | CoordinatorException e) {
                 Throwable cause = e instanceof ExecutionException ? e.getCause() : e;
-                if (!(cause instanceof CoordinatorException refusal) || refusal.is("ERR") || refusal.is(CoordinatorException.REFUSED)) {
-                    throw new IllegalStateException("the cluster refuses the users of this node: " + Failures.text(e), e);
+                if (!(cause instanceof CoordinatorException refusal)
+                        || refusal.is("ERR")
+                        || refusal.is(CoordinatorException.REFUSED)) {
+                    throw new IllegalStateException(
+                            "the cluster refuses the users of this node: " + Failures.text(e), e);
                 }
                 new CountDownLatch(1).await(WATCH_MS, TimeUnit.MILLISECONDS);
             }

@@ -39,7 +39,8 @@ public final class ConfArguments {
     private static Directive option(Deque<String> rest) {
         String word = rest.remove();
         if (!word.startsWith("--")) {
-            throw new IllegalArgumentException("'" + word + "' is no option; options have two dashes, as in --port 6380");
+            throw new IllegalArgumentException(
+                    "'" + word + "' is no option; options have two dashes, as in --port 6380");
         }
         Matcher withEquals = WITH_EQUALS.matcher(word);
         Directive begun = withEquals.matches()

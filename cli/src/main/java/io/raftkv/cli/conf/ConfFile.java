@@ -95,7 +95,10 @@ public final class ConfFile {
         List<String> words = new ArrayList<>();
         try {
             for (byte[] word : ArgumentSplitter.splitDirective(line)) {
-                words.add(StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(word)).toString());
+                words.add(StandardCharsets.UTF_8
+                        .newDecoder()
+                        .decode(ByteBuffer.wrap(word))
+                        .toString());
             }
         } catch (CharacterCodingException e) {
             throw new ConfigException(file, number, null, "a value is not in UTF-8");
@@ -144,7 +147,9 @@ public final class ConfFile {
     private static List<Path> matches(Path pattern) {
         List<Path> found = List.of(pattern.isAbsolute() ? pattern.getRoot() : Path.of(""));
         for (Path part : pattern) {
-            found = found.stream().flatMap(parent -> matches(parent, part.toString())).toList();
+            found = found.stream()
+                    .flatMap(parent -> matches(parent, part.toString()))
+                    .toList();
         }
         return found;
     }
@@ -157,7 +162,8 @@ public final class ConfFile {
         }
         try (DirectoryStream<Path> children = Files.newDirectoryStream(parent, part)) {
             return StreamSupport.stream(children.spliterator(), false)
-                    .filter(child -> part.startsWith(".") || !child.getFileName().toString().startsWith("."))
+                    .filter(child -> part.startsWith(".")
+                            || !child.getFileName().toString().startsWith("."))
                     .sorted()
                     .toList()
                     .stream();

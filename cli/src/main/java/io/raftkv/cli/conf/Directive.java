@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param file null for an option
  * @param line counted from 1
  */
-public record Directive(String name, List<String> values, @Nullable Path file, int line) {
+public record Directive(
+        String name, List<String> values, @Nullable Path file, int line) {
     public Directive {
         name = name.toLowerCase(Locale.ROOT);
         values = List.copyOf(values);
@@ -29,7 +30,9 @@ public record Directive(String name, List<String> values, @Nullable Path file, i
         if (values.size() != 1) {
             boolean hasComment = values.stream().anyMatch(value -> value.startsWith("#"));
             throw wrong("has " + values.size() + " values; allowed: one"
-                    + (hasComment ? ", and a comment needs a line of its own" : values.isEmpty() ? "" : ", in quotes if it has spaces"));
+                    + (hasComment
+                            ? ", and a comment needs a line of its own"
+                            : values.isEmpty() ? "" : ", in quotes if it has spaces"));
         }
         return values.get(0);
     }

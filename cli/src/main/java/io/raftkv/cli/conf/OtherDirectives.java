@@ -26,14 +26,18 @@ public final class OtherDirectives {
     private static final Refused REPLICA = new Refused(
             "a node is no replica of Redis; add nodes by --join, and take over a running Redis by: raftkv import --from HOST:PORT --follow",
             "no one");
-    private static final Refused CIPHERS =
-            new Refused("RaftKV has no choice of ciphers; remove this line, and limit the versions by tls-protocols", "");
+    private static final Refused CIPHERS = new Refused(
+            "RaftKV has no choice of ciphers; remove this line, and limit the versions by tls-protocols", "");
 
     private static final Map<String, Refused> REFUSED = Map.ofEntries(
             Map.entry("replicaof", REPLICA),
             Map.entry("slaveof", REPLICA),
-            Map.entry("loadmodule", new Refused("RaftKV has no modules; remove this line if no application needs the module", null)),
-            Map.entry("sentinel", new Refused("this is the configuration of a Sentinel; each node is one, see sentinel-port", null)),
+            Map.entry(
+                    "loadmodule",
+                    new Refused("RaftKV has no modules; remove this line if no application needs the module", null)),
+            Map.entry(
+                    "sentinel",
+                    new Refused("this is the configuration of a Sentinel; each node is one, see sentinel-port", null)),
             Map.entry(
                     "cluster-enabled",
                     new Refused(
@@ -45,8 +49,12 @@ public final class OtherDirectives {
             Map.entry("client-default-resp", new Refused("clients begin with RESP2, and choose RESP3 by HELLO", "2")),
             Map.entry("tls-ciphers", CIPHERS),
             Map.entry("tls-ciphersuites", CIPHERS),
-            Map.entry("tls-ca-cert-dir", new Refused("put the certificates into one file, and name it as tls-ca-cert-file", "")),
-            Map.entry("tls-key-file-pass", new Refused("RaftKV reads no encrypted key; decrypt it by: openssl pkey", "")));
+            Map.entry(
+                    "tls-ca-cert-dir",
+                    new Refused("put the certificates into one file, and name it as tls-ca-cert-file", "")),
+            Map.entry(
+                    "tls-key-file-pass",
+                    new Refused("RaftKV reads no encrypted key; decrypt it by: openssl pkey", "")));
 
     private static final List<String> WITHOUT_EFFECT = load();
 
@@ -74,8 +82,12 @@ public final class OtherDirectives {
         String name = directive.name();
         Refused refused = REFUSED.get(name);
         if (name.equals("rename-command")) {
-            String command = directive.values().isEmpty() ? "COMMAND" : directive.values().get(0).toLowerCase(Locale.ROOT);
-            throw directive.wrong("RaftKV renames no command; take it from the users instead, as in: user default on >PASSWORD ~* &* +@all -" + command);
+            String command = directive.values().isEmpty()
+                    ? "COMMAND"
+                    : directive.values().get(0).toLowerCase(Locale.ROOT);
+            throw directive.wrong(
+                    "RaftKV renames no command; take it from the users instead, as in: user default on >PASSWORD ~* &* +@all -"
+                            + command);
         } else if (refused != null) {
             if (!String.join(" ", directive.values()).equalsIgnoreCase(refused.harmless())) {
                 throw directive.wrong(refused.reason());
@@ -83,7 +95,11 @@ public final class OtherDirectives {
         } else if (name.contains(".") || name.matches("(search|ts|bf|cf)-.*")) {
             throw directive.wrong("is a setting of a module, and RaftKV has none; remove it");
         } else if (WITHOUT_EFFECT.stream().noneMatch(known -> matches(known, name))) {
-            throw directive.wrong("is unknown" + Suggestion.of(name, Stream.concat(taken.stream(), WITHOUT_EFFECT.stream()).toList()));
+            throw directive.wrong("is unknown"
+                    + Suggestion.of(
+                            name,
+                            Stream.concat(taken.stream(), WITHOUT_EFFECT.stream())
+                                    .toList()));
         }
     }
 

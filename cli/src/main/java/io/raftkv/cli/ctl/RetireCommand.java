@@ -42,7 +42,8 @@ final class RetireCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        ClusterWaiter waiter = new ClusterWaiter(session, ClusterOptions.duration("--for", longest), WaitProgress.none());
+        ClusterWaiter waiter =
+                new ClusterWaiter(session, ClusterOptions.duration("--for", longest), WaitProgress.none());
         String node = find();
         if (cancels) {
             session.coordinator().cancelRetirement(HostPort.parse(node));
@@ -55,12 +56,17 @@ final class RetireCommand implements Callable<Integer> {
     }
 
     private String find() {
-        List<String> all = session.coordinator().clusterNodes().stream().map(ClusterNode::address).toList();
-        List<String> named = all.stream().filter(address -> isNamed(HostPort.parse(address))).toList();
+        List<String> all = session.coordinator().clusterNodes().stream()
+                .map(ClusterNode::address)
+                .toList();
+        List<String> named =
+                all.stream().filter(address -> isNamed(HostPort.parse(address))).toList();
         if (named.size() != 1) {
-            throw new IllegalArgumentException(all.isEmpty()
-                    ? "this cluster has no process of raftkv node; take a server out of its group by: join"
-                    : name + (named.isEmpty() ? " is no node" : " has several nodes") + "; the nodes are " + String.join(", ", all));
+            throw new IllegalArgumentException(
+                    all.isEmpty()
+                            ? "this cluster has no process of raftkv node; take a server out of its group by: join"
+                            : name + (named.isEmpty() ? " is no node" : " has several nodes") + "; the nodes are "
+                                    + String.join(", ", all));
         }
         return named.get(0);
     }
@@ -81,13 +87,15 @@ final class RetireCommand implements Callable<Integer> {
             throw new IllegalStateException(node + " does not retire any more: the request was cancelled");
         }
         String progress = session.coordinator().plan().steps().stream()
-                .filter(step -> step.action().equals(Plan.Step.retirementOf(node)) || step.action().startsWith("move "))
+                .filter(step -> step.action().equals(Plan.Step.retirementOf(node))
+                        || step.action().startsWith("move "))
                 .map(step -> step.action() + (step.action().startsWith("move ") ? "" : ": " + step.reason()))
                 .collect(Collectors.joining("; "));
         if (!progress.isEmpty() && !progress.equals(printed)) {
             printed = progress;
             session.warn(progress);
         }
-        return ClusterWaiter.Attempt.notYet(progress.isEmpty() ? "another node must take its place in the coordinator" : progress);
+        return ClusterWaiter.Attempt.notYet(
+                progress.isEmpty() ? "another node must take its place in the coordinator" : progress);
     }
 }

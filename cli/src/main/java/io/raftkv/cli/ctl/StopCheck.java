@@ -1,13 +1,13 @@
 package io.raftkv.cli.ctl;
 
-import org.jspecify.annotations.Nullable;
-import io.raftkv.protocol.Feature;
 import io.raftkv.config.NodeAddress;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.ReplicaStatus;
 import io.raftkv.protocol.CoordinatorNodes;
+import io.raftkv.protocol.Feature;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks whether all shards keep a majority if a server stops, or the coordinator if one of its nodes stops.
@@ -34,7 +34,8 @@ final class StopCheck {
     String check(String address) {
         NodeAddress node = nodeWith(address);
         if (node != null) {
-            return server(node.toString()) + "; " + coordinator(node.coordinator().toString());
+            return server(node.toString()) + "; "
+                    + coordinator(node.coordinator().toString());
         }
         return isCoordinator(address) ? coordinator(address) : server(address);
     }
@@ -46,7 +47,8 @@ final class StopCheck {
         }
         return session.coordinator().clusterNodes().stream()
                 .map(node -> NodeAddress.parse(node.address()))
-                .filter(node -> List.of(node.toString(), node.coordinator().toString()).contains(address))
+                .filter(node ->
+                        List.of(node.toString(), node.coordinator().toString()).contains(address))
                 .findFirst()
                 .orElse(null);
     }

@@ -20,7 +20,8 @@ public final class ForegroundProcess {
      *
      * @param failure completes with the reason if the node cannot continue
      */
-    public static int run(Console console, String name, AutoCloseable node, CompletableFuture<? extends Throwable> failure)
+    public static int run(
+            Console console, String name, AutoCloseable node, CompletableFuture<? extends Throwable> failure)
             throws InterruptedException, ExecutionException {
         Thread closer = new Thread(() -> close(console, name, node), "raftkv-cli-close-0");
         Runtime.getRuntime().addShutdownHook(closer);

@@ -95,7 +95,9 @@ public final class ImportCommand implements Callable<Integer> {
         }
         SavedFiles saved = file == null ? null : SavedFiles.of(file);
         try (ClusterServers cluster = new ClusterServers(options.resolve(console))) {
-            return (saved != null ? importFiles(saved, databases.in(cluster, false)) : importFrom(cluster)) ? ExitCode.OK : ExitCode.FAILED;
+            return (saved != null ? importFiles(saved, databases.in(cluster, false)) : importFrom(cluster))
+                    ? ExitCode.OK
+                    : ExitCode.FAILED;
         }
     }
 

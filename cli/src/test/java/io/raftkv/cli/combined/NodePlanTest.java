@@ -34,10 +34,11 @@ class NodePlanTest {
     Path dir;
 
     private NodeSettings settings(String line) {
-        return new NodeSettings(ConfArguments.read(
-                Stream.concat(Stream.of("--dir", dir.toString()), Stream.of(line.split(" ")).filter(word -> !word.isEmpty()))
-                        .map(word -> word.equals("''") ? "" : word)
-                        .toList()));
+        return new NodeSettings(ConfArguments.read(Stream.concat(
+                        Stream.of("--dir", dir.toString()),
+                        Stream.of(line.split(" ")).filter(word -> !word.isEmpty()))
+                .map(word -> word.equals("''") ? "" : word)
+                .toList()));
     }
 
     private NodePlan plan(String line) throws IOException {
@@ -66,9 +67,10 @@ class NodePlanTest {
 
     @Test
     void theSettingsOfRedisReachTheServer() throws IOException {
-        ServerConfig server = plan("--maxmemory 1mb --MaxMemory 1GB --maxmemory-policy ALLKEYS-LRU --maxclients 7 --timeout 5"
-                        + " --notify-keyspace-events '' --proto-max-bulk-len 2gb --availability-zone a --databases 4 --replicaof NO ONE")
-                .server();
+        ServerConfig server =
+                plan("--maxmemory 1mb --MaxMemory 1GB --maxmemory-policy ALLKEYS-LRU --maxclients 7 --timeout 5"
+                                + " --notify-keyspace-events '' --proto-max-bulk-len 2gb --availability-zone a --databases 4 --replicaof NO ONE")
+                        .server();
 
         assertThat(ServerConfig.SETTINGS.values(server))
                 .containsEntry("maxmemory", Long.toString(1 << 30))
@@ -81,10 +83,7 @@ class NodePlanTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            quoteCharacter = '"',
-            textBlock = """
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
             --rename-command FLUSHALL ''         | --rename-command: RaftKV renames no command
             --replicaof 127.0.0.1 6379           | --replicaof: a node is no replica
             --loadmodule a.so                    | --loadmodule: RaftKV has no modules
@@ -133,13 +132,15 @@ class NodePlanTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "--peers :7379,:7380,:7381", "--address 127.0.0.1"})
     void aMemberNeverFounds(String line) {
-        assertThat(founding(line, NodeFolder.State.of(NodeFolder.Stage.MEMBER)).founders()).isEmpty();
+        assertThat(founding(line, NodeFolder.State.of(NodeFolder.Stage.MEMBER)).founders())
+                .isEmpty();
     }
 
     @ParameterizedTest
     @EnumSource(NodeFolder.Stage.class)
     void aNodeWithJoinNeverFounds(NodeFolder.Stage stage) {
-        assertThat(founding("--join :7380", NodeFolder.State.of(stage)).founders()).isEmpty();
+        assertThat(founding("--join :7380", NodeFolder.State.of(stage)).founders())
+                .isEmpty();
     }
 
     @Test
@@ -148,7 +149,8 @@ class NodePlanTest {
 
         assertThatThrownBy(() -> Founding.founders(reachable, NodeFolder.Stage.NEW, List.of(), List.of()))
                 .hasMessageContainingAll("--join", "raftkv node init");
-        assertThat(Founding.founders(reachable, NodeFolder.Stage.FOUNDER, List.of(), List.of())).containsExactly(reachable);
+        assertThat(Founding.founders(reachable, NodeFolder.Stage.FOUNDER, List.of(), List.of()))
+                .containsExactly(reachable);
         assertThatThrownBy(() -> founding("", new NodeFolder.State(NodeFolder.Stage.MEMBER, reachable, List.of())))
                 .hasMessageEndingWith("add: --address " + reachable);
     }
@@ -157,11 +159,15 @@ class NodePlanTest {
     void aKeyFileBringsTheKeysToAnotherNode() throws IOException {
         String key = Files.readString(plan("").peerKey());
         Path file = dir.resolve("cluster.key");
-        assertThat(Run.with("", "node", "key", file.toString(), "--dir", dir.toString()).code()).isZero();
-        assertThat(Files.getPosixFilePermissions(file)).allMatch(right -> right.name().startsWith("OWNER"));
+        assertThat(Run.with("", "node", "key", file.toString(), "--dir", dir.toString())
+                        .code())
+                .isZero();
+        assertThat(Files.getPosixFilePermissions(file))
+                .allMatch(right -> right.name().startsWith("OWNER"));
         Files.writeString(file, "\ufeff" + Files.readString(file).replace("\n", " \r\n") + "\r\n");
 
-        assertThat(plan("--data other --join :7380 --key-file cluster.key").peerKey()).hasContent(key);
+        assertThat(plan("--data other --join :7380 --key-file cluster.key").peerKey())
+                .hasContent(key);
 
         Files.writeString(file, Files.readString(file).substring(0, 1_000));
         assertThatThrownBy(() -> plan("--key-file cluster.key")).hasMessageContaining("is incomplete");
@@ -187,7 +193,8 @@ class NodePlanTest {
         FileUsers before = users("--requirepass x --user a on >1 --user b on --user c on");
         FileUsers now = users("--user a on >2 --user b on --user d on");
 
-        assertThat(names(now.changes(before, Map.of(), false))).containsExactly("USER.SET a", "USER.SET d", "USER.DELETE c");
+        assertThat(names(now.changes(before, Map.of(), false)))
+                .containsExactly("USER.SET a", "USER.SET d", "USER.DELETE c");
         assertThat(names(now.changes(before, Map.of(), true))).contains("USER.SET default");
         assertThat(now.changes(now, Map.of(), true)).isEmpty();
     }
@@ -196,8 +203,10 @@ class NodePlanTest {
     void aNewNodeOverwritesNoUserButAnOpenDefault() {
         FileUsers users = users("--requirepass x --user a on --user b on");
 
-        assertThat(names(users.changes(null, Map.of("default", "default off", "a", "a off"), false))).containsExactly("USER.SET b");
-        assertThat(names(users.changes(null, Map.of("default", "default on nopass"), false))).contains("USER.SET default");
+        assertThat(names(users.changes(null, Map.of("default", "default off", "a", "a off"), false)))
+                .containsExactly("USER.SET b");
+        assertThat(names(users.changes(null, Map.of("default", "default on nopass"), false)))
+                .contains("USER.SET default");
     }
 
     @Test

@@ -29,7 +29,9 @@ class ConfFileTest {
     }
 
     private static List<String> shown(List<Directive> directives) {
-        return directives.stream().map(directive -> directive.name() + directive.values()).toList();
+        return directives.stream()
+                .map(directive -> directive.name() + directive.values())
+                .toList();
     }
 
     @ParameterizedTest
@@ -44,7 +46,9 @@ class ConfFileTest {
 
     @Test
     void quotesMayBeginWithinAWord() throws IOException {
-        assertThat(ConfFile.read(file("a", "user ada >\"a b\\x21\" >'it\\'s' #hash ~größe")).get(0).values())
+        assertThat(ConfFile.read(file("a", "user ada >\"a b\\x21\" >'it\\'s' #hash ~größe"))
+                        .get(0)
+                        .values())
                 .containsExactly("ada", ">a b!", ">it's", "#hash", "~größe");
     }
 
@@ -57,7 +61,10 @@ class ConfFileTest {
                 .limit(2_000)
                 .toList();
         String text = values.stream()
-                .map(value -> value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n").replace("\r", "\\x0d"))
+                .map(value -> value.replace("\\", "\\\\")
+                        .replace("\"", "\\\"")
+                        .replace("\n", "\\n")
+                        .replace("\r", "\\x0d"))
                 .collect(Collectors.joining("\"\nrequirepass \"", "requirepass \"", "\""));
 
         assertThat(ConfFile.read(file("a", text))).extracting(Directive::value).isEqualTo(values);
@@ -71,7 +78,8 @@ class ConfFileTest {
             byte[] content = new byte[random.nextInt(20)];
             IntStream.range(0, content.length).forEach(at -> content[at] = alphabet[random.nextInt(alphabet.length)]);
             try {
-                assertThat(ConfFile.read(Files.write(folder.resolve("a"), content))).allMatch(read -> !read.name().isEmpty());
+                assertThat(ConfFile.read(Files.write(folder.resolve("a"), content)))
+                        .allMatch(read -> !read.name().isEmpty());
             } catch (ConfigException e) {
                 assertThat(e.line()).isPositive();
             }
@@ -83,17 +91,21 @@ class ConfFileTest {
         file("conf.d/b.conf", "port 3");
         file("conf.d/a.conf", "port 2");
         file("conf.d/.hidden.conf", "port 9");
-        Path main = file("main.conf", "port 1\ndir '" + folder + "'\ninclude conf.d/*.conf\ninclude none/*.conf\nport 4");
+        Path main =
+                file("main.conf", "port 1\ndir '" + folder + "'\ninclude conf.d/*.conf\ninclude none/*.conf\nport 4");
 
-        assertThat(shown(ConfFile.read(main))).containsExactly("port[1]", "dir[" + folder + "]", "port[2]", "port[3]", "port[4]");
+        assertThat(shown(ConfFile.read(main)))
+                .containsExactly("port[1]", "dir[" + folder + "]", "port[2]", "port[3]", "port[4]");
     }
 
     @Test
     void faultsNameTheirFileAndLine() throws IOException {
         Path loop = file("loop.conf", "include '" + folder.resolve("loop.conf") + "'");
         assertThatThrownBy(() -> ConfFile.read(loop)).hasMessage(loop + ": includes itself");
-        assertThatThrownBy(() -> ConfFile.read(file("a", "\ninclude /no/file"))).hasMessageEndingWith("a:2: include: there is no file /no/file");
-        assertThatThrownBy(() -> ConfFile.read(file("a", "requirepass \"secret"))).hasMessageEndingWith("a:1: the quote \" is not closed");
+        assertThatThrownBy(() -> ConfFile.read(file("a", "\ninclude /no/file")))
+                .hasMessageEndingWith("a:2: include: there is no file /no/file");
+        assertThatThrownBy(() -> ConfFile.read(file("a", "requirepass \"secret")))
+                .hasMessageEndingWith("a:1: the quote \" is not closed");
         assertThatThrownBy(() -> ConfFile.read(file("a", "requirepass\u00a0secret")))
                 .hasMessageContaining("NO-BREAK SPACE")
                 .hasMessageNotContaining("secret");
@@ -102,11 +114,29 @@ class ConfFileTest {
     @Test
     void optionsFollowTheFile() throws IOException {
         List<String> arguments = List.of(
-                file("a", "port 1").toString(), "--save", "--PORT", "2", "--maxmemory 1gb", "--bind", "127.0.0.1", "-::1", "--insecure",
-                "--requirepass", "--a b", "--zone=a=b");
+                file("a", "port 1").toString(),
+                "--save",
+                "--PORT",
+                "2",
+                "--maxmemory 1gb",
+                "--bind",
+                "127.0.0.1",
+                "-::1",
+                "--insecure",
+                "--requirepass",
+                "--a b",
+                "--zone=a=b");
 
         assertThat(shown(ConfArguments.read(arguments)))
-                .containsExactly("port[1]", "save[]", "port[2]", "maxmemory[1gb]", "bind[127.0.0.1, -::1]", "insecure[]", "requirepass[--a b]", "zone[a=b]");
+                .containsExactly(
+                        "port[1]",
+                        "save[]",
+                        "port[2]",
+                        "maxmemory[1gb]",
+                        "bind[127.0.0.1, -::1]",
+                        "insecure[]",
+                        "requirepass[--a b]",
+                        "zone[a=b]");
         assertThatThrownBy(() -> ConfArguments.read(List.of("-p", "1"))).hasMessageContaining("two dashes");
     }
 }

@@ -51,7 +51,8 @@ class NodeIT {
         }
 
         Node says(String text) {
-            Processes.patiently().until(() -> !process.isAlive() || Files.readString(log).contains(text));
+            Processes.patiently()
+                    .until(() -> !process.isAlive() || Files.readString(log).contains(text));
             assertThat(log).content().contains(text);
             return this;
         }
@@ -67,7 +68,8 @@ class NodeIT {
         }
 
         Processes.Result ctl(String line) {
-            return Processes.run(line + "\n", "ctl", "--config", data.resolve("client.yaml").toString());
+            return Processes.run(
+                    line + "\n", "ctl", "--config", data.resolve("client.yaml").toString());
         }
 
         void kill() {
@@ -93,7 +95,8 @@ class NodeIT {
                 .satisfiesExactly(
                         line -> assertThat(line).startsWith("listening on 127.0.0.1:" + node.port),
                         line -> assertThat(line).contains(node.data.toString(), "no copy"),
-                        line -> assertThat(line).isEqualTo("dashboard at http://127.0.0.1:" + (node.base + 2_000) + "/"));
+                        line -> assertThat(line)
+                                .isEqualTo("dashboard at http://127.0.0.1:" + (node.base + 2_000) + "/"));
     }
 
     @Test
@@ -102,7 +105,8 @@ class NodeIT {
         Node node = new Node();
         int tlsPort = FreePorts.next();
         Path file = Files.writeString(
-                node.dir.resolve("redis.conf"), "USER default off\r\nuser ada on >\"a b\" ~* +@all\r\ntls-port " + tlsPort + "\r\n");
+                node.dir.resolve("redis.conf"),
+                "USER default off\r\nuser ada on >\"a b\" ~* +@all\r\ntls-port " + tlsPort + "\r\n");
         node.start(file);
         assertThatThrownBy(() -> node.call("GET", "k")).hasMessageStartingWith("NOAUTH");
         assertThat(node.call("AUTH", "ada", "a b")).isEqualTo("OK");
@@ -121,15 +125,19 @@ class NodeIT {
         try (RedisServer redis = new RedisServer(peer, folder.resolve("redis"))) {
             assertThat(Keys.pairs((List<?>) redis.keys.call("CONFIG", "GET", "*")))
                     .hasSizeGreaterThan(100)
-                    .allSatisfy((name, value) -> assertThat(Processes.run("", "node", "heap", "--" + name, value.toString()).err())
-                            .doesNotContain("is unknown"));
+                    .allSatisfy(
+                            (name, value) -> assertThat(Processes.run("", "node", "heap", "--" + name, value.toString())
+                                            .err())
+                                    .doesNotContain("is unknown"));
         }
     }
 
     @Test
     @Tag("full")
     void theFilesOfPackagesStartUnchanged() throws IOException {
-        List<Path> files = List.of(Path.of("/etc/redis/redis.conf"), Path.of(Peer.REDIS_8.program()).resolve("../../etc/redis.conf").normalize());
+        List<Path> files = List.of(
+                Path.of("/etc/redis/redis.conf"),
+                Path.of(Peer.REDIS_8.program()).resolve("../../etc/redis.conf").normalize());
         for (Path file : files) {
             Node node = new Node().start(file).says("without effect here: daemonize");
             assertThat(node.call("PING")).isEqualTo("PONG");
@@ -151,7 +159,9 @@ class NodeIT {
         byte[] saved = Files.readAllBytes(node.dir.resolve("dump.rdb"));
 
         node.launch("--loglevel", "verbose").says("decided to form group 1");
-        Processes.patiently().until(() -> Processes.ask(node.base + 2_000, "DBSIZE").errorMessage().startsWith("NOAUTH"));
+        Processes.patiently().until(() -> Processes.ask(node.base + 2_000, "DBSIZE")
+                .errorMessage()
+                .startsWith("NOAUTH"));
         assertThatThrownBy(() -> node.call("PING")).hasMessageContaining("Failed to connect");
         node.kill();
 
@@ -170,8 +180,14 @@ class NodeIT {
     void threePeersSurviveALostFolder() throws IOException {
         List<Node> nodes = List.of(new Node(), new Node(), new Node());
         Path key = folder.resolve("cluster.key");
-        Processes.run("", "node", "key", key.toString(), "--dir", folder.toString()).succeeded();
-        Object[] line = {"--key-file", key, "--peers", nodes.stream().map(node -> node.address).collect(Collectors.joining(","))};
+        Processes.run("", "node", "key", key.toString(), "--dir", folder.toString())
+                .succeeded();
+        Object[] line = {
+            "--key-file",
+            key,
+            "--peers",
+            nodes.stream().map(node -> node.address).collect(Collectors.joining(","))
+        };
         Node first = nodes.get(0);
         nodes.get(2).launch(line).says("waiting for " + first.address + " and " + nodes.get(1).address);
         nodes.get(1).launch(line);
@@ -182,9 +198,9 @@ class NodeIT {
         first.kill();
         Files.move(first.data, first.dir.resolve("lost"));
         first.start(line);
-        Processes.patiently().until(() -> first.ctl("wait --for 1s").code() == 0
-                
-                && first.ctl("can-stop " + nodes.get(1).address).code() == 0);
+        Processes.patiently()
+                .until(() -> first.ctl("wait --for 1s").code() == 0
+                        && first.ctl("can-stop " + nodes.get(1).address).code() == 0);
 
         nodes.get(1).kill();
         assertThat(first.call("GET", "k")).isEqualTo("v");

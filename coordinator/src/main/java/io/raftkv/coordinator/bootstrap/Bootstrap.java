@@ -71,7 +71,8 @@ public final class Bootstrap {
      * @param members the addresses of all members; empty for any {@code clusterSize} nodes
      * @param isPlaced whether this is a part of {@code raftkv node}, so that the planner adds members, and no operator
      */
-    public record Settings(String clusterName, int clusterSize, ClusterPlan plan, List<String> members, boolean isPlaced) {
+    public record Settings(
+            String clusterName, int clusterSize, ClusterPlan plan, List<String> members, boolean isPlaced) {
         public Settings {
             members = List.copyOf(members);
         }
@@ -149,9 +150,9 @@ public final class Bootstrap {
         Stage stage = cluster != null ? Stage.MEMBER : promised != null ? Stage.PROMISED : Stage.NEW;
         return new NodeAnnouncement(
                 self,
- foundingSize(),
- settings.plan(),
- stage,
+                foundingSize(),
+                settings.plan(),
+                stage,
                 promised,
                 cluster == null ? MemberList.NONE : members,
                 "");
@@ -397,7 +398,8 @@ public final class Bootstrap {
         for (NodeAnnouncement peer : peers()) {
             if (peer.stage() == Stage.MEMBER && !Objects.equals(peer.cluster(), promised)) {
                 return settings.isPlaced()
-                        ? "a place among the coordinator's nodes, which are " + peer.members().addresses()
+                        ? "a place among the coordinator's nodes, which are "
+                                + peer.members().addresses()
                         : "this " + notAMember(self, peer);
             }
         }

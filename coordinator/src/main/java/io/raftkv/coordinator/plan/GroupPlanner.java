@@ -127,7 +127,8 @@ public final class GroupPlanner {
         List<Server> group = filled(List.of(), free, Inventory.GROUP_SIZE);
         int gid = cluster.map().groups().lastKey() + 1;
         String what = "form group " + gid + " of " + names(group);
-        Optional<String> zone = Inventory.vitalZone(group.stream().map(Server::zone).toList());
+        Optional<String> zone =
+                Inventory.vitalZone(group.stream().map(Server::zone).toList());
         if (zone.isPresent() && !members().allMatch(member -> member.zone().equals(zone.get()))) {
             leave(what, "it would not survive the loss of zone " + zone.get() + "; start a node in another zone");
         } else {

@@ -49,7 +49,9 @@ public record MemberPlanner(Inventory cluster, CoordinatorMembers members, Set<L
         }
         Node candidate = candidate(member);
         boolean isSurplus = wanted().findAny().isPresent() && members.members().size() > wantedSize();
-        return candidate != null || isSurplus ? new Command.ChangeNodes(isSurplus ? null : candidate, member.id()) : null;
+        return candidate != null || isSurplus
+                ? new Command.ChangeNodes(isSurplus ? null : candidate, member.id())
+                : null;
     }
 
     /** A single member stays alone until both others are there, because two members are less available than one. */
@@ -98,9 +100,10 @@ public record MemberPlanner(Inventory cluster, CoordinatorMembers members, Set<L
 
     private Stream<Node> candidates() {
         return newNodes()
-                .filter(candidate -> wanted().anyMatch(node -> node.runs(candidate) && node.isUp() && !node.isRetiring()))
                 .filter(candidate ->
-                        members.members().stream().noneMatch(member -> member.address().equals(candidate.address())));
+                        wanted().anyMatch(node -> node.runs(candidate) && node.isUp() && !node.isRetiring()))
+                .filter(candidate -> members.members().stream()
+                        .noneMatch(member -> member.address().equals(candidate.address())));
     }
 
     /** Returns the candidate from the zone with the fewest members that stay. */

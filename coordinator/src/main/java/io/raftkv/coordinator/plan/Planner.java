@@ -174,7 +174,8 @@ public final class Planner {
         if (tooSmall.isPresent()) {
             return "no spare server has room: " + tooSmall.get();
         }
-        String remedy = (dead.isNode() ? "; start a node with --join" : "; start a server with --spare") + (dead.zone().isEmpty() ? "" : " --zone " + dead.zone());
+        String remedy = (dead.isNode() ? "; start a node with --join" : "; start a server with --spare")
+                + (dead.zone().isEmpty() ? "" : " --zone " + dead.zone());
         return spares.isEmpty() && !evidence.claimed().containsKey(dead.address())
                 ? "there is no spare server" + remedy
                 : "with any spare server, group " + dead.gid() + " would depend on one zone" + remedy;

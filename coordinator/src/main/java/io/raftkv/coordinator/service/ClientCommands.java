@@ -218,7 +218,10 @@ public final class ClientCommands implements RespHandler {
             return (id, done) -> service.requests.write(
                     id,
                     bind,
-                    result -> done.accept(result.isError() ? result : RespValue.bulk(reports.info().clusterKey())));
+                    result -> done.accept(
+                            result.isError()
+                                    ? result
+                                    : RespValue.bulk(reports.info().clusterKey())));
         });
     }
 

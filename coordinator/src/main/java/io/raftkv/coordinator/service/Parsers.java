@@ -1,10 +1,9 @@
 package io.raftkv.coordinator.service;
 
-import io.raftkv.coordinator.state.NodeGoal;
-import java.util.Map;
 import io.raftkv.coordinator.state.Command;
 import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.coordinator.state.Limits;
+import io.raftkv.coordinator.state.NodeGoal;
 import io.raftkv.coordinator.state.Refusal;
 import io.raftkv.coordinator.state.Role;
 import io.raftkv.protocol.Fence;
@@ -15,6 +14,7 @@ import io.raftkv.raft.Bytes;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -275,7 +275,8 @@ final class Parsers {
 
     static Command retire(Args args) {
         String option = args.size() > 2 ? args.word(2) : "";
-        NodeGoal goal = Map.of("", NodeGoal.RETIRE, "FORCE", NodeGoal.RETIRE_BY_FORCE, "CANCEL", NodeGoal.SERVE).get(option);
+        NodeGoal goal = Map.of("", NodeGoal.RETIRE, "FORCE", NodeGoal.RETIRE_BY_FORCE, "CANCEL", NodeGoal.SERVE)
+                .get(option);
         if (goal == null || args.size() > 3) {
             throw new Refusal("ERR syntax: NODE.RETIRE address [FORCE|CANCEL]");
         }

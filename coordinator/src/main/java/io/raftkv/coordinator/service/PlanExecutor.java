@@ -1,13 +1,11 @@
 package io.raftkv.coordinator.service;
 
 import io.raftkv.coordinator.bootstrap.NodeAnnouncement;
-import io.raftkv.coordinator.state.Node;
-import io.raftkv.coordinator.plan.MemberPlanner;
-import io.raftkv.coordinator.plan.GroupPlanner;
-import java.util.Optional;
 import io.raftkv.coordinator.plan.Balancer;
+import io.raftkv.coordinator.plan.GroupPlanner;
 import io.raftkv.coordinator.plan.GroupUse;
 import io.raftkv.coordinator.plan.LoadWatch;
+import io.raftkv.coordinator.plan.MemberPlanner;
 import io.raftkv.coordinator.plan.Planner;
 import io.raftkv.coordinator.plan.Room;
 import io.raftkv.coordinator.plan.ServerWatch;
@@ -15,6 +13,7 @@ import io.raftkv.coordinator.state.Command;
 import io.raftkv.coordinator.state.CommandCodec;
 import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.coordinator.state.Inventory;
+import io.raftkv.coordinator.state.Node;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.Plan;
 import io.raftkv.protocol.ServerReport;
@@ -25,6 +24,7 @@ import io.raftkv.raft.session.SessionCommand;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -142,7 +142,8 @@ final class PlanExecutor {
         return Optional.<Command>ofNullable(replacements(cluster).action())
                 .or(() -> Optional.ofNullable(groups(cluster).action()))
                 .or(() -> Optional.ofNullable(members(cluster).plan()))
-                .orElseGet(() -> Balancer.plan(cluster, groups, group.clusterTimeMs()).action());
+                .orElseGet(() ->
+                        Balancer.plan(cluster, groups, group.clusterTimeMs()).action());
     }
 
     /** Threads: any. */
@@ -170,11 +171,13 @@ final class PlanExecutor {
         String leaves = "node " + Long.toHexString(change.leaves());
         return change.joins() == null
                 ? "remove " + leaves + " from the coordinator"
-                : "add " + change.joins() + " to the coordinator" + (change.leaves() == 0 ? "" : " in place of " + leaves);
+                : "add " + change.joins() + " to the coordinator"
+                        + (change.leaves() == 0 ? "" : " in place of " + leaves);
     }
 
     private void propose(Command action) {
-        String what = action instanceof Command.Planned planned ? planned.action() : describe((Command.ChangeNodes) action);
+        String what =
+                action instanceof Command.Planned planned ? planned.action() : describe((Command.ChangeNodes) action);
         String why = action instanceof Command.Planned planned ? planned.reason() : "it follows the groups";
         isProposing = true;
         group.propose(SessionCommand.plain(CommandCodec.encode(action)), new Completion() {

@@ -134,7 +134,8 @@ public final class CommandCodec {
             case BIND_SERVER -> bindServer(in);
             case BIND_NODE -> new Command.BindNode(bindServer(in));
             case SET_NODE_GOAL -> new Command.SetNodeGoal(in.text(), NodeGoal.read(in));
-            case PLACE_NODES -> new Command.PlaceNodes(in.i64(), in.i32(), in.list(WireReader::text), in.text(), in.text());
+            case PLACE_NODES ->
+                new Command.PlaceNodes(in.i64(), in.i32(), in.list(WireReader::text), in.text(), in.text());
             case ACTIVATE -> new Command.Activate(in.i32());
             case PLACE_SHARD -> new Command.PlaceShard(RecordCodec.placement(in));
             case REPLACE_SERVER -> new Command.ReplaceServer(in.text());
@@ -324,7 +325,9 @@ public final class CommandCodec {
 
         @Override
         public WireWriter setNodeGoal(Command.SetNodeGoal command) {
-            return out.u8(SET_NODE_GOAL).text(command.address()).u8(command.goal().ordinal());
+            return out.u8(SET_NODE_GOAL)
+                    .text(command.address())
+                    .u8(command.goal().ordinal());
         }
 
         @Override

@@ -1,7 +1,6 @@
 package io.raftkv.coordinator.state;
 
 import io.raftkv.config.NodeAddress;
-import org.jspecify.annotations.Nullable;
 import io.raftkv.protocol.ShardMap;
 import java.util.Collections;
 import java.util.List;
@@ -10,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The KV servers and their shards at one moment, as the replicated state has them.
@@ -42,7 +42,15 @@ public record Inventory(
      * @param staysSpare whether the server is only meant to take the place of another one
      * @param goal null unless the server is a process of {@code raftkv node}
      */
-    public record Server(String address, long id, int gid, String zone, boolean isSpare, boolean isUp, boolean staysSpare, @Nullable NodeGoal goal) {
+    public record Server(
+            String address,
+            long id,
+            int gid,
+            String zone,
+            boolean isSpare,
+            boolean isUp,
+            boolean staysSpare,
+            @Nullable NodeGoal goal) {
         public boolean isNode() {
             return goal != null;
         }
@@ -53,7 +61,8 @@ public record Inventory(
 
         /** Returns whether a coordinator node has its address in the process of this server. */
         public boolean runs(Node coordinator) {
-            return isNode() && NodeAddress.parse(address).coordinator().toString().equals(coordinator.address());
+            return isNode()
+                    && NodeAddress.parse(address).coordinator().toString().equals(coordinator.address());
         }
 
         /** Returns whether this server of a group has no session, and is not among the servers that reply to leaders. */

@@ -91,7 +91,8 @@ final class NodeRegistry {
     }
 
     void write(WireWriter out) {
-        out.list(goals.entrySet(), (o, node) -> o.i64(node.getKey()).u8(node.getValue().ordinal()));
+        out.list(goals.entrySet(), (o, node) -> o.i64(node.getKey())
+                .u8(node.getValue().ordinal()));
     }
 
     static NodeRegistry read(WireReader in) {

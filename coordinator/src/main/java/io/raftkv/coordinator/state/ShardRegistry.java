@@ -309,10 +309,12 @@ final class ShardRegistry {
         if (address.equals(earlier) || earlier == null && isInUse(address)) {
             return false;
         } else if (isInUse(address)) {
-            throw Refusal.refused(address + " belongs to another server; start this node at " + earlier + ", or at a free address");
+            throw Refusal.refused(
+                    address + " belongs to another server; start this node at " + earlier + ", or at a free address");
         } else if (earlier != null && isUp.test(earlier)) {
             // Otherwise a copy of a data folder would take the place of the original.
-            throw Refusal.notReady("this node still has a session at " + earlier + "; if it runs there, this data folder is a copy");
+            throw Refusal.notReady(
+                    "this node still has a session at " + earlier + "; if it runs there, this data folder is a copy");
         }
         if (servers.containsKey(address)) {
             levels.remove(servers.remove(address));

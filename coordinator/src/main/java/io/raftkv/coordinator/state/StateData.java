@@ -133,7 +133,16 @@ final class StateData {
             boolean isWilling = goal == null ? placement.spare() : goal == NodeGoal.SERVE;
             boolean isSpare = isWilling && isUp && gid == 0 && !holders.contains(address);
             servers.put(
-                    address, new Inventory.Server(address, id == null ? 0 : id, gid, placement.zone(), isSpare, isUp, placement.spare(), goal));
+                    address,
+                    new Inventory.Server(
+                            address,
+                            id == null ? 0 : id,
+                            gid,
+                            placement.zone(),
+                            isSpare,
+                            isUp,
+                            placement.spare(),
+                            goal));
         });
         return new Inventory(
                 shards.current(),

@@ -185,7 +185,8 @@ final class ModelNodes {
             to.running.advance(loop.nowNanos());
             for (Machine from : up()) {
                 if (random.nextDouble() >= loss) {
-                    to.running.receive(NodeAnnouncement.decode(from.running.announcement().encode()), loop.nowNanos());
+                    to.running.receive(
+                            NodeAnnouncement.decode(from.running.announcement().encode()), loop.nowNanos());
                 }
             }
             Cluster cluster = to.running.cluster();
@@ -216,7 +217,8 @@ final class ModelNodes {
         if (change != null
                 && hasMajority(members().target())
                 && (change.cancelled() || change.joins() == null || works(change.joins()))) {
-            apply(new Command.CompleteNodeChange(change.version(), members().target().stream().map(Node::id).toList()));
+            apply(new Command.CompleteNodeChange(
+                    change.version(), members().target().stream().map(Node::id).toList()));
         }
         for (Machine machine : up()) {
             if (members().hasLeft(machine.nodeId)) {
@@ -242,14 +244,21 @@ final class ModelNodes {
 
     private void bind(Machine machine) {
         String address = machine.address.toString();
-        if (apply(new Command.BindNode(new Command.BindServer(address, machine.serverId, FeatureLevel.NEWEST))).isError()) {
-            planner.add(new ServerReport(machine.serverId, machine.address.server(), machine.placement.zone(), List.of()));
+        if (apply(new Command.BindNode(new Command.BindServer(address, machine.serverId, FeatureLevel.NEWEST)))
+                .isError()) {
+            planner.add(
+                    new ServerReport(machine.serverId, machine.address.server(), machine.placement.zone(), List.of()));
             return;
         }
         machine.isMember = true;
-        assertThat(apply(new Command.DescribeServer(machine.serverId, machine.placement))).isEqualTo(RespValue.ok());
-        machine.session = apply(new Command.OpenSession(ShardRouting.SERVICE, 2_000)).asList().get(0).asLong();
-        assertThat(apply(new Command.JoinMember(machine.session, 0, Bytes.utf8(address)))).isEqualTo(RespValue.ok());
+        assertThat(apply(new Command.DescribeServer(machine.serverId, machine.placement)))
+                .isEqualTo(RespValue.ok());
+        machine.session = apply(new Command.OpenSession(ShardRouting.SERVICE, 2_000))
+                .asList()
+                .get(0)
+                .asLong();
+        assertThat(apply(new Command.JoinMember(machine.session, 0, Bytes.utf8(address))))
+                .isEqualTo(RespValue.ok());
     }
 
     private List<Machine> running(Set<Long> ids) {
@@ -277,18 +286,24 @@ final class ModelNodes {
             voters.put(shard, wanted);
         }
         all.addAll(present);
-        List<Long> replying = running(all).stream().map(machine -> machine.serverId).toList();
+        List<Long> replying =
+                running(all).stream().map(machine -> machine.serverId).toList();
         planner.add(new ServerReport(
-                up.get(0).serverId, up.get(0).address.server(), "", List.of(new ServerReport.Shard(shard, seconds, replying))));
+                up.get(0).serverId,
+                up.get(0).address.server(),
+                "",
+                List.of(new ServerReport.Shard(shard, seconds, replying))));
         SortedMap<Long, Long> replicas = new TreeMap<>();
         voters.get(shard).forEach(id -> replicas.put(id, 1L));
-        apply(new Command.PlaceShard(new Placement(shard, 1, seconds, cluster.map().version(), replicas, new TreeMap<>())));
+        apply(new Command.PlaceShard(
+                new Placement(shard, 1, seconds, cluster.map().version(), replicas, new TreeMap<>())));
     }
 
     /** Returns whether each shard and the coordinator have three voters, which all run. */
     boolean isWhole() {
         return voters.size() == SHARDS
-                && voters.values().stream().allMatch(ids -> ids.size() == 3 && running(ids).size() == 3)
+                && voters.values().stream()
+                        .allMatch(ids -> ids.size() == 3 && running(ids).size() == 3)
                 && members().change() == null
                 && members().members().size() == 3
                 && members().members().stream().allMatch(this::works);

@@ -20,7 +20,10 @@ class NodePlacementTest {
     /** Starts nodes in these zones. The very first one founds the cluster. */
     private void start(String... zones) throws IOException {
         for (String zone : zones) {
-            model.add(new PlacementSettings(zone, zone.equals("spare")), model.machines.isEmpty() ? new int[] {1} : new int[0]).start();
+            model.add(
+                            new PlacementSettings(zone, zone.equals("spare")),
+                            model.machines.isEmpty() ? new int[] {1} : new int[0])
+                    .start();
         }
         model.run(30);
     }
@@ -28,12 +31,15 @@ class NodePlacementTest {
     /** Returns the group of each node, with a star for a coordinator, or an r for a node that has retired. */
     private String layout() {
         return model.nodes().stream()
-                .map(node -> node.stage() == ClusterNode.Stage.RETIRED ? "r" : node.gid() + (node.isCoordinator() ? "*" : ""))
+                .map(node -> node.stage() == ClusterNode.Stage.RETIRED
+                        ? "r"
+                        : node.gid() + (node.isCoordinator() ? "*" : ""))
                 .collect(Collectors.joining(" "));
     }
 
     private RespValue retire(int number, NodeGoal goal) throws IOException {
-        RespValue result = model.apply(new Command.SetNodeGoal(ModelNodes.addressOf(number).toString(), goal));
+        RespValue result =
+                model.apply(new Command.SetNodeGoal(ModelNodes.addressOf(number).toString(), goal));
         model.run(30);
         return result;
     }
@@ -65,7 +71,9 @@ class NodePlacementTest {
     @Test
     void fewerThanThreeNodesNeedForce() throws IOException {
         start("", "", "");
-        assertThat(retire(1, NodeGoal.RETIRE).errorMessage()).startsWith("REFUSED").contains("--force");
+        assertThat(retire(1, NodeGoal.RETIRE).errorMessage())
+                .startsWith("REFUSED")
+                .contains("--force");
         retire(1, NodeGoal.RETIRE_BY_FORCE);
         assertThat(layout()).isEqualTo("r 1* 1*");
         retire(2, NodeGoal.RETIRE);
@@ -120,7 +128,8 @@ class NodePlacementTest {
         start("a", "a", "a", "b", "c");
         assertThat(layout()).isEqualTo("1* 0 0 1* 1*");
         start("b");
-        assertThat(model.plan().steps()).singleElement().matches(step -> step.reason().contains("loss of zone a"));
+        assertThat(model.plan().steps()).singleElement().matches(step -> step.reason()
+                .contains("loss of zone a"));
         start("spare");
         assertThat(layout()).isEqualTo("1* 0 0 1* 1* 0 0");
         start("c");
@@ -133,7 +142,9 @@ class NodePlacementTest {
         long id = model.state().inventory().servers().get("10.0.0.2:7379").id();
         Function<String, RespValue> bind =
                 address -> model.apply(new Command.BindNode(new Command.BindServer(address, id, FeatureLevel.NEWEST)));
-        assertThat(bind.apply("10.0.0.9:7379").errorMessage()).startsWith("NOTREADY").contains("a copy");
+        assertThat(bind.apply("10.0.0.9:7379").errorMessage())
+                .startsWith("NOTREADY")
+                .contains("a copy");
 
         model.machines.get(1).kill();
         model.run(1);

@@ -22,7 +22,9 @@ class NodeSimulationTest {
     private static ModelNodes machines(long seed, boolean withPeers) {
         ModelNodes model = new ModelNodes(seed);
         for (int number = 1; number <= MACHINES; number++) {
-            int[] founders = withPeers && number <= 3 ? new int[] {1, 2, 3} : !withPeers && number == 1 ? new int[] {1} : new int[0];
+            int[] founders = withPeers && number <= 3
+                    ? new int[] {1, 2, 3}
+                    : !withPeers && number == 1 ? new int[] {1} : new int[0];
             model.add(PlacementSettings.NONE, founders);
         }
         model.loss = 0.3;
@@ -93,12 +95,15 @@ class NodeSimulationTest {
             }
             model.run(120);
 
-            String shown = "seed " + seed + ": " + model.nodes() + " " + model.plan().steps();
+            String shown =
+                    "seed " + seed + ": " + model.nodes() + " " + model.plan().steps();
             assertThat(model.clusters).as(shown).hasSize(1);
             assertThat(model.isWhole()).as(shown).isTrue();
             assertThat(model.nodes()).as(shown).allMatch(ClusterNode::isUp).hasSize(MACHINES);
             assertThat(model.nodes()).as(shown).noneMatch(node -> node.stage() == Stage.FILLING);
-            assertThat(model.nodes().stream().filter(node -> node.stage() == Stage.SPARE)).as(shown).hasSizeLessThan(3);
+            assertThat(model.nodes().stream().filter(node -> node.stage() == Stage.SPARE))
+                    .as(shown)
+                    .hasSizeLessThan(3);
             assertThat(model.nodes()).as(shown).noneMatch(node -> node.isCoordinator() && node.gid() == 0);
         }
     }

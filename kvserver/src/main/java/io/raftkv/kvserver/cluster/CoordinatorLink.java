@@ -1,6 +1,5 @@
 package io.raftkv.kvserver.cluster;
 
-import org.slf4j.event.Level;
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.callback.CoordinatorException;
@@ -30,6 +29,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Connects this server to the coordinator. Each round does everything that is due:
@@ -239,12 +239,17 @@ public final class CoordinatorLink implements AutoCloseable {
                 endSession();
             }
             if (!text.equals(lastFailure)) {
-                String what = refusal.is(CoordinatorException.REFUSED) || refusal.is(CoordinatorException.ADDRESS_BOUND) || refusal.is(CoordinatorException.NOT_READY)
+                String what = refusal.is(CoordinatorException.REFUSED)
+                                || refusal.is(CoordinatorException.ADDRESS_BOUND)
+                                || refusal.is(CoordinatorException.NOT_READY)
                         ? "the coordinator refuses this server"
                         : "could not reach the coordinator";
                 // A node says itself what it waits for.
-                boolean isExpected = reporter.isNode() && !refusal.is(CoordinatorException.REFUSED) && !refusal.is(CoordinatorException.NOT_READY);
-                LOG.atLevel(isExpected ? Level.INFO : Level.WARN).log("{} ({}); serving the known shards and retrying", what, text);
+                boolean isExpected = reporter.isNode()
+                        && !refusal.is(CoordinatorException.REFUSED)
+                        && !refusal.is(CoordinatorException.NOT_READY);
+                LOG.atLevel(isExpected ? Level.INFO : Level.WARN)
+                        .log("{} ({}); serving the known shards and retrying", what, text);
             }
         } else if (!text.equals(lastFailure)) {
             LOG.error("internal error while following the coordinator; serving the known shards and retrying", failure);
@@ -296,7 +301,7 @@ public final class CoordinatorLink implements AutoCloseable {
         String key = reporter.bind(session.coordinator());
         table.update(state -> state.withClusterKey(key).withDatabases(DatabaseLayout.of(info.databases())));
         table.setAddressTaken(false);
-        
+
         session.join(0, table.self().toString());
     }
 

@@ -43,7 +43,8 @@ public final class ServerReporter {
     private @Nullable Survey survey;
 
     /** @param isNode whether this server is a part of {@code raftkv node} */
-    public ServerReporter(ShardTable table, PlacementSettings placement, boolean isNode, CoordinatorClient coordinator) {
+    public ServerReporter(
+            ShardTable table, PlacementSettings placement, boolean isNode, CoordinatorClient coordinator) {
         this.isNode = isNode;
         this.table = table;
         this.placement = placement;
@@ -61,7 +62,9 @@ public final class ServerReporter {
 
     /** Binds the address of this server, and returns the key of the cluster. Blocks until the coordinator has its zone, which a later {@code join} checks. */
     String bind(CoordinatorClient session) {
-        String key = isNode ? session.bindNode(table.self(), table.serverId()) : session.bind(table.self(), table.serverId());
+        String key = isNode
+                ? session.bindNode(table.self(), table.serverId())
+                : session.bind(table.self(), table.serverId());
         isDescribed = false;
         describe(session, session.level());
         return key;

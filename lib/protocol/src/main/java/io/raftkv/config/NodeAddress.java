@@ -1,6 +1,5 @@
 package io.raftkv.config;
 
-
 /**
  * The ports of a node, which is a KV server and a coordinator node in one process. All have fixed distances from the first one. So nodes on one
  * machine need only different first ports.

@@ -1,8 +1,5 @@
 package io.raftkv.resp;
 
-import java.net.InetAddress;
-import java.util.function.Predicate;
-import java.util.concurrent.CopyOnWriteArrayList;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -16,12 +13,15 @@ import io.raftkv.ledger.Ledger;
 import io.raftkv.net.SocketIo;
 import io.raftkv.net.tls.ServerTls;
 import java.net.BindException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,7 +78,8 @@ public final class RespServer implements AutoCloseable {
      * @param isAllowed tests the address to which a client has connected; it is closed otherwise. A wildcard listens for IPv4 and IPv6
      * @throws BindException if the address is not available; the message names it
      */
-    public void listenAlso(String host, int port, boolean needsTls, Predicate<InetAddress> isAllowed) throws BindException {
+    public void listenAlso(String host, int port, boolean needsTls, Predicate<InetAddress> isAllowed)
+            throws BindException {
         others.add(listen(listener.eventLoop().parent(), host, port, channel -> {
             if (isAllowed.test(((InetSocketAddress) channel.localAddress()).getAddress())) {
                 connections.accept(channel, true, needsTls);
@@ -88,28 +89,28 @@ public final class RespServer implements AutoCloseable {
         }));
     }
 
-        private static Channel listen(EventLoopGroup loops, String host, int number, Consumer<Channel> acceptor)
-                throws BindException {
-            ServerBootstrap bootstrap = new ServerBootstrap()
-                    .group(loops)
-                    .channel(SocketIo.serverChannel(loops))
-                    .option(ChannelOption.SO_REUSEADDR, true)
-                    .option(ChannelOption.SO_BACKLOG, 1024)
-                    .childOption(ChannelOption.TCP_NODELAY, true)
-                    .childOption(ChannelOption.SO_KEEPALIVE, true)
-                    .childHandler(new ChannelInitializer<Channel>() {
-                        @Override
-                        protected void initChannel(Channel channel) {
-                            acceptor.accept(channel);
-                        }
-                    });
+    private static Channel listen(EventLoopGroup loops, String host, int number, Consumer<Channel> acceptor)
+            throws BindException {
+        ServerBootstrap bootstrap = new ServerBootstrap()
+                .group(loops)
+                .channel(SocketIo.serverChannel(loops))
+                .option(ChannelOption.SO_REUSEADDR, true)
+                .option(ChannelOption.SO_BACKLOG, 1024)
+                .childOption(ChannelOption.TCP_NODELAY, true)
+                .childOption(ChannelOption.SO_KEEPALIVE, true)
+                .childHandler(new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel channel) {
+                        acceptor.accept(channel);
+                    }
+                });
 
-            ChannelFuture bound = bootstrap.bind(host, number).awaitUninterruptibly();
-            if (!bound.isSuccess()) {
-                throw SocketIo.bindFailure(host, number, bound.cause());
-            }
-            return bound.channel();
+        ChannelFuture bound = bootstrap.bind(host, number).awaitUninterruptibly();
+        if (!bound.isSuccess()) {
+            throw SocketIo.bindFailure(host, number, bound.cause());
         }
+        return bound.channel();
+    }
 
     /** Returns the number of connected clients. */
     public int connectionCount() {
@@ -299,10 +300,10 @@ public final class RespServer implements AutoCloseable {
             try {
                 first = listen(loops, host, port, channel -> connections.accept(channel, false, false));
                 if (secondPort >= 0) {
- others.add(listen(loops, host, secondPort, atSecond));
-}
- if (secondPort >= 0 || listensLater) {
-                    
+                    others.add(listen(loops, host, secondPort, atSecond));
+                }
+                if (secondPort >= 0 || listensLater) {
+
                     for (int further : furtherPorts) {
                         others.add(listen(loops, host, further, atSecond));
                     }

@@ -1,15 +1,15 @@
 package io.raftkv.cli.it.pressure;
 
-import io.raftkv.protocol.ShardRouting;
-import io.raftkv.protocol.Member;
-import io.raftkv.callback.ClientConfig;
-import io.raftkv.callback.CoordinatorClient;
-import io.raftkv.config.NodeAddress;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftkv.callback.ClientConfig;
+import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.cli.it.Build;
 import io.raftkv.cli.it.Processes;
+import io.raftkv.config.NodeAddress;
+import io.raftkv.protocol.Member;
+import io.raftkv.protocol.ShardRouting;
 import io.raftkv.testkit.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -75,7 +75,8 @@ final class Cluster implements AutoCloseable {
         launch(
                 coordinator,
                 "",
-                "coordinator --listen %s --cluster-size 1 --cluster-name pressure-%d --shards %d --databases %s".formatted(address(coordinator), coordinator, setup.shards(), setup.databases()));
+                "coordinator --listen %s --cluster-size 1 --cluster-name pressure-%d --shards %d --databases %s"
+                        .formatted(address(coordinator), coordinator, setup.shards(), setup.databases()));
         group.forEach(this::startServer);
         eventually("the coordinator has a leader", () -> require("ctl", "query"));
         require("ctl", "join", 1, addresses(group));
@@ -87,24 +88,20 @@ final class Cluster implements AutoCloseable {
         String command = setup.areNodes() && group.contains(port)
                 ? "node --insecure --loglevel verbose --peers %s --shards %d --databases %s --address %s --port %d"
                         .formatted(addresses(group), setup.shards(), setup.databases(), address(port), plainPort(port))
-                : "server --coordinators %s --listen %s --plain %d".formatted(coordinators(), address(port), plainPort(port));
+                : "server --coordinators %s --listen %s --plain %d"
+                        .formatted(coordinators(), address(port), plainPort(port));
         launch(
                 port,
                 "-Xmx%dm -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=%s %s"
                         .formatted(heapMb, heapDump(port), setup.javaOptions()),
-                command + " --engine %s --maxdisk-mb %d --maxmemory-policy %s --maxmemory-policy-overrides %d=noeviction"
-                        .formatted(
-                                setup.engine(),
-                                setup.diskMb(),
-                                setup.policy(),
-                                Place.PROTECTED));
+                command
+                        + " --engine %s --maxdisk-mb %d --maxmemory-policy %s --maxmemory-policy-overrides %d=noeviction"
+                                .formatted(setup.engine(), setup.diskMb(), setup.policy(), Place.PROTECTED));
     }
 
     private void launch(int port, String javaOptions, String words) {
         List<String> arguments = new ArrayList<>(List.of(words.split(" ", -1)));
-        arguments.addAll(List.of(
-                "--data",
-                folder.resolve("data-" + port).toString()));
+        arguments.addAll(List.of("--data", folder.resolve("data-" + port).toString()));
         running.put(
                 port,
                 BUILD.start(log(port), Processes.QUICK_COMPILER + " " + javaOptions, arguments.toArray(String[]::new)));
@@ -147,7 +144,10 @@ final class Cluster implements AutoCloseable {
     /** Returns the ports of the coordinator's nodes. */
     List<Integer> coordinatorPorts() {
         return setup.areNodes()
-                ? group.stream().map(port -> NodeAddress.parse(address(port)).coordinator().port()).toList()
+                ? group.stream()
+                        .map(port ->
+                                NodeAddress.parse(address(port)).coordinator().port())
+                        .toList()
                 : List.of(coordinator);
     }
 

@@ -54,20 +54,23 @@ class PressureIT {
         int seed = Integer.parseInt(bounds[0]);
         while (seed <= last) {
             int lastOfCluster = Math.min(last, seed - seed % Setup.SEEDS + Setup.SEEDS - 1);
-            seed = runOnOneCluster(areNodes ? Setup.of(seed).withNodes() : Setup.of(seed), seed, lastOfCluster, failures) + 1;
+            seed = runOnOneCluster(
+                            areNodes ? Setup.of(seed).withNodes() : Setup.of(seed), seed, lastOfCluster, failures)
+                    + 1;
         }
         assertThat(failures).withFailMessage(() -> String.join("\n", failures)).isEmpty();
     }
 
     /** Runs the seeds until one fails. Returns the last seed that has run. */
-    private int runOnOneCluster(Setup setup, int first, int last, List<String> failures) throws IOException, InterruptedException {
-        
+    private int runOnOneCluster(Setup setup, int first, int last, List<String> failures)
+            throws IOException, InterruptedException {
+
         try (Trial trial = new Trial(setup, folder)) {
             for (int seed = first; seed <= last; seed++) {
                 Set<User> users = usersOf(seed);
                 if (setup.areNodes()) {
- users.add(User.SLOTS);
-}
+                    users.add(User.SLOTS);
+                }
                 String title = "seed " + seed + " (" + setup + ") " + users;
                 try {
                     Trial.Outcome outcome = trial.press(users, seed, TIME);
@@ -81,7 +84,11 @@ class PressureIT {
                     System.out.println(failure);
                     System.out.printf(
                             "repeat: ./mvnw -pl cli -am verify -Dtest=none -Dsurefire.failIfNoSpecifiedTests=false"
-                                    + " -Dit.test='PressureIT#%s=%d..%d%n%s%n", setup.areNodes() ? "nodes*' -Dpressure.nodeSeeds" : "full*' -Dpressure.seeds", first, seed, trial.cluster().describe());
+                                    + " -Dit.test='PressureIT#%s=%d..%d%n%s%n",
+                            setup.areNodes() ? "nodes*' -Dpressure.nodeSeeds" : "full*' -Dpressure.seeds",
+                            first,
+                            seed,
+                            trial.cluster().describe());
                     return seed;
                 }
             }

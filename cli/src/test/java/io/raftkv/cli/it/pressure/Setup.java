@@ -13,7 +13,15 @@ import java.util.SplittableRandom;
  * @param javaOptions of the servers, besides the heap
  * @param areNodes whether the servers of group 1 are processes of {@code raftkv node}, which are also the coordinator
  */
-record Setup(int heapMb, int lastHeapMb, String engine, String policy, int shards, String databases, String javaOptions, boolean areNodes) {
+record Setup(
+        int heapMb,
+        int lastHeapMb,
+        String engine,
+        String policy,
+        int shards,
+        String databases,
+        String javaOptions,
+        boolean areNodes) {
     /** So many consecutive seeds share one cluster, because its start and its fill take longer than a seed. */
     static final int SEEDS = 10;
 
@@ -33,7 +41,8 @@ record Setup(int heapMb, int lastHeapMb, String engine, String policy, int shard
                 number % 2 == 0 ? POLICIES.get(random.nextInt(POLICIES.size())) : "noeviction",
                 2 << random.nextInt(3),
                 random.nextBoolean() ? "together" : "spread",
- "", false);
+                "",
+                false);
     }
 
     /** Returns a cache in memory, with the smallest heap that is supported. */
@@ -64,6 +73,7 @@ record Setup(int heapMb, int lastHeapMb, String engine, String policy, int shard
 
     @Override
     public String toString() {
-        return "%d/%d/%d MB, %s, %s, %d shards, databases %s%s".formatted(heapMb, heapMb, lastHeapMb, engine, policy, shards, databases, areNodes ? ", nodes" : "");
+        return "%d/%d/%d MB, %s, %s, %d shards, databases %s%s"
+                .formatted(heapMb, heapMb, lastHeapMb, engine, policy, shards, databases, areNodes ? ", nodes" : "");
     }
 }

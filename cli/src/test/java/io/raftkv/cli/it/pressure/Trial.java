@@ -1,6 +1,7 @@
 package io.raftkv.cli.it.pressure;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -64,7 +65,9 @@ final class Trial implements AutoCloseable {
             load.stop();
             cluster.servers().forEach(cluster::awaitPing);
             if (cluster.setup().areNodes() && !hasVictim) {
-                assertThat(cluster.termAndSessions()).as("the coordinator beside full servers").isEqualTo(before);
+                assertThat(cluster.termAndSessions())
+                        .as("the coordinator beside full servers")
+                        .isEqualTo(before);
             }
             phases.end("load");
 

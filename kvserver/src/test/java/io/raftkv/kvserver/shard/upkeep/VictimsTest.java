@@ -33,7 +33,8 @@ class VictimsTest {
 
     private int choose(EvictionPolicy policy) {
         budget.change(EvictionSettings.NONE.withPolicy(policy));
-        return victims.choose(engine, usage, NOW_MS, 100, scale -> Long.MAX_VALUE).database();
+        return victims.choose(engine, usage, NOW_MS, 100, scale -> Long.MAX_VALUE)
+                .database();
     }
 
     @ParameterizedTest

@@ -1,12 +1,12 @@
 package io.raftkv.overview.dashboard;
 
-import java.util.function.Supplier;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.ReplicaReader;
 import io.raftkv.protocol.ClusterInfo;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.resp.RespValue;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +35,7 @@ final class ClusterReader {
     }
 
     private CompletableFuture<@Nullable RespValue> ask(String... command) {
-        return servers.ask(node.get(), command).handle((reply, failure) -> failure != null || reply.isError() ? null : reply);
+        return servers.ask(node.get(), command)
+                .handle((reply, failure) -> failure != null || reply.isError() ? null : reply);
     }
 }

@@ -1,6 +1,5 @@
 package io.raftkv.overview.dashboard;
 
-import java.util.function.Supplier;
 import io.netty.channel.EventLoopGroup;
 import io.raftkv.admin.Page;
 import io.raftkv.admin.PageReply;
@@ -14,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,6 +1,5 @@
 package io.raftkv.overview.dashboard;
 
-import java.util.function.Supplier;
 import io.raftkv.admin.PageReply;
 import io.raftkv.admin.PageRequest;
 import io.raftkv.callback.Holder;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
  * Reads the services from the own coordinator node. A browser gets the first {@value #SHOWN} items of each list.
