@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -103,8 +104,7 @@ record FileUsers(SortedMap<String, String> rules) {
 
     /** Returns whether a client needs a password or a name. */
     boolean protectsDefault() {
-        User user = User.DEFAULT.with(words(rules.getOrDefault(User.DEFAULT_NAME, "")));
-        return !user.isOn() || !user.needsNoPassword();
+        return !isOpen(User.DEFAULT.with(words(rules.getOrDefault(User.DEFAULT_NAME, ""))));
     }
 
     /** Returns the users that a node has sent last; null if it has never come so far. */
@@ -138,25 +138,16 @@ record FileUsers(SortedMap<String, String> rules) {
     List<String[]> changes(@Nullable FileUsers sent, Map<String, String> present, boolean mayOpen) {
         List<String[]> commands = new ArrayList<>();
         rules.forEach((name, wanted) -> {
-            String line = present.get(name);
-            if (sent == null
-                    && line != null
-                    && !(name.equals(User.DEFAULT_NAME)
-                            && User.parse(line).isOn()
-                            && User.parse(line).needsNoPassword())) {
-                if (!User.parse(line).with(words(wanted)).line().equals(line)) {
-                    LOG.warn(
-                            "the cluster has another password or other rules for user {}, which stay; change them by ACL SETUSER",
-                            name);
-                }
-            } else if (sent == null || !wanted.equals(sent.rules.get(name))) {
+            boolean isDue =
+                    sent == null ? mayOverwrite(name, present.get(name), wanted) : !wanted.equals(sent.rules.get(name));
+            if (isDue) {
                 commands.add(set(name, wanted));
             }
         });
-        for (String name : sent == null ? Set.<String>of() : sent.rules.keySet()) {
-            if (rules.containsKey(name)) {
-                continue;
-            } else if (!name.equals(User.DEFAULT_NAME)) {
+        Set<String> removed = new TreeSet<>(sent == null ? Set.of() : sent.rules.keySet());
+        removed.removeAll(rules.keySet());
+        for (String name : removed) {
+            if (!name.equals(User.DEFAULT_NAME)) {
                 commands.add(new String[] {"USER.DELETE", name});
             } else if (mayOpen) {
                 commands.add(set(name, RESET + User.DEFAULT.line().substring(name.length())));
@@ -166,6 +157,23 @@ record FileUsers(SortedMap<String, String> rules) {
             }
         }
         return commands;
+    }
+
+    /** Returns whether a new node sends a user: if the cluster lacks it, or lets anyone be the default user. */
+    private static boolean mayOverwrite(String name, @Nullable String line, String wanted) {
+        User present = line == null ? null : User.parse(line);
+        if (present == null || name.equals(User.DEFAULT_NAME) && isOpen(present)) {
+            return true;
+        } else if (!present.with(words(wanted)).line().equals(line)) {
+            LOG.warn(
+                    "the cluster has another password or other rules for user {}, which stay; change them by ACL SETUSER",
+                    name);
+        }
+        return false;
+    }
+
+    private static boolean isOpen(User user) {
+        return user.isOn() && user.needsNoPassword();
     }
 
     private static String[] set(String name, String rules) {

@@ -54,7 +54,8 @@ final class NodeWatch {
         return member;
     }
 
-    void check() throws IOException {
+    /** @param isListening whether the node has said where it listens. That comes before its place in the cluster */
+    void check(boolean isListening) throws IOException {
         coordinator.count();
         List<String> missing = coordinator.missingFounders();
         if (!missing.isEmpty()) {
@@ -63,10 +64,12 @@ final class NodeWatch {
         }
         try {
             follow(client.nodes());
-            say(
-                    server.isAddressTaken()
-                            ? "this node has lost its data; waiting until the others give it its place again. If that lasts, see: raftkv ctl plan"
-                            : NodeStatus.of(plan.founding().address(), client.clusterNodes()));
+            if (server.isAddressTaken()) {
+                say(
+                        "this node has lost its data; waiting until the others give it its place again. If that lasts, see: raftkv ctl plan");
+            } else if (isListening) {
+                say(NodeStatus.of(plan.founding().address(), client.clusterNodes()));
+            }
             hasFailed = false;
         } catch (CoordinatorException e) {
             // One failure is usual during a start or an election.

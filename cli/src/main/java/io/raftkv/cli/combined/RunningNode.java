@@ -98,7 +98,8 @@ final class RunningNode implements AutoCloseable {
         NodeWatch started = new NodeWatch(plan, folder, coordinator, server, client, messages, said);
         watch = started;
         threads.execute(guarded(() -> open(server, client)));
-        threads.scheduleWithFixedDelay(guarded(started::check), WATCH_MS, WATCH_MS, TimeUnit.MILLISECONDS);
+        threads.scheduleWithFixedDelay(
+                guarded(() -> started.check(listening.isDone())), WATCH_MS, WATCH_MS, TimeUnit.MILLISECONDS);
     }
 
     private interface Step {

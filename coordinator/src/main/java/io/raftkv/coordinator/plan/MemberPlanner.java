@@ -26,13 +26,8 @@ public record MemberPlanner(Inventory cluster, CoordinatorMembers members, Set<L
     public Command.@Nullable ChangeNodes plan() {
         CoordinatorMembers.Change pending = members.change();
         if (pending != null) {
-            Node joins = pending.joins();
-            // A change never ends without its new member, and no other one can begin.
-            boolean isStuck = joins != null
-                    && !pending.cancelled()
-                    && !reachable.contains(joins.id())
-                    && (isOutside(joins) || successorOf(joins) != null);
-            return isStuck ? new Command.ChangeNodes(null, joins.id()) : null;
+            Node joins = pending.cancelled() ? null : pending.joins();
+            return joins != null && isGone(joins) ? new Command.ChangeNodes(null, joins.id()) : null;
         }
         return Stream.concat(members.members().stream().map(this::replacementOf), Stream.of(addition()))
                 .filter(change -> change != null && keepsMajority(change))
@@ -40,18 +35,17 @@ public record MemberPlanner(Inventory cluster, CoordinatorMembers members, Set<L
                 .orElse(null);
     }
 
+    /** Returns whether a new member will not come. Its change would never end, and no other one could begin. */
+    private boolean isGone(Node joins) {
+        return !reachable.contains(joins.id()) && (isOutside(joins) || successorOf(joins) != null);
+    }
+
     private Command.@Nullable ChangeNodes replacementOf(Node member) {
-        Node successor = successorOf(member);
-        if (successor != null && !isOutside(member)) {
-            return new Command.ChangeNodes(successor, member.id());
-        } else if (!isOutside(member)) {
-            return null;
+        if (isOutside(member) && members.members().size() > wantedSize() && wantedSize() > 0) {
+            return new Command.ChangeNodes(null, member.id());
         }
-        Node candidate = candidate(member);
-        boolean isSurplus = wanted().findAny().isPresent() && members.members().size() > wantedSize();
-        return candidate != null || isSurplus
-                ? new Command.ChangeNodes(isSurplus ? null : candidate, member.id())
-                : null;
+        Node successor = isOutside(member) ? candidate(member) : successorOf(member);
+        return successor == null ? null : new Command.ChangeNodes(successor, member.id());
     }
 
     /** A single member stays alone until both others are there, because two members are less available than one. */
