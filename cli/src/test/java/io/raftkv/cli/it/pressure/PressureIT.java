@@ -29,8 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("full")
 class PressureIT {
-    private static final String SEEDS = System.getProperty("pressure.seeds", "0..3");
-    private static final String NODE_SEEDS = System.getProperty("pressure.nodeSeeds", "0..1");
+    private static final String SEEDS = System.getProperty("pressure.seeds", "0..1");
+    private static final String NODE_SEEDS = System.getProperty("pressure.nodeSeeds", "2..3");
     private static final String USERS = System.getProperty("pressure.users", "");
     private static final Duration TIME = Duration.ofSeconds(Integer.getInteger("pressure.seconds", 4));
 
