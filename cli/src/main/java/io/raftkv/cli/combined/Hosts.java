@@ -7,7 +7,7 @@ import java.net.BindException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.UnknownHostException;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -33,7 +33,7 @@ final class Hosts {
 
     /** Returns whether this machine can listen at a host. */
     static boolean isOwn(String host) {
-        try (ServerSocket socket = new ServerSocket()) {
+        try (Socket socket = new Socket()) {
             socket.bind(new InetSocketAddress(host, 0));
             return true;
         } catch (IOException foreign) {
@@ -41,9 +41,10 @@ final class Hosts {
         }
     }
 
-    /** Throws unless this process can listen at an address. */
+    /** Throws unless this process can listen at an address. Does not listen, because a client would take that for the start of the node. */
     static void requireFree(HostPort address, String remedy) throws IOException {
-        try (ServerSocket socket = new ServerSocket()) {
+        try (Socket socket = new Socket()) {
+            socket.setReuseAddress(true);
             socket.bind(address.socketAddress());
         } catch (BindException e) {
             throw new IOException("cannot listen on " + address + ": " + e.getMessage() + "; " + remedy, e);
