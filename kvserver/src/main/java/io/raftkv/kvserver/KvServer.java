@@ -285,6 +285,12 @@ public final class KvServer implements AutoCloseable {
         Objects.requireNonNull(server).listenAlso(address.host(), address.port(), needsTls, isAllowed);
     }
 
+    /** Returns the id of the cluster; empty until a coordinator has replied. */
+    @Internal
+    public String clusterId() {
+        return table.state().clusterId();
+    }
+
     /** Returns the users whom this server accepts. */
     @Internal
     public Users users() {

@@ -8,6 +8,7 @@ import io.raftkv.cli.conf.ConfArguments;
 import io.raftkv.cli.node.ForegroundProcess;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.MemoryLimit;
+import io.raftkv.config.NodeAddress;
 import io.raftkv.ledger.Ledger;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -108,13 +110,28 @@ public final class CombinedCommand implements Callable<Integer> {
             NodePlan plan = NodePlan.of(settings, folder, console);
             plan.requireFreePorts();
             warn(settings, plan);
+            refuseSecondCluster(plan, folder);
             new FirstImport(settings, folder, console).runIfDue(plan);
             folder.storeClientConfig(plan.founding().coordinators(), plan.peerKey());
 
-            String alone = plan.founding().seeds().isEmpty() ? NodeStatus.ALONE : null;
+            String alone = plan.founding().isAlone() ? NodeStatus.ALONE : null;
             RunningNode node = RunningNode.start(plan, folder, console.err()::println, alone);
             node.listening().thenRun(() -> greet(plan, folder, alone));
             return ForegroundProcess.run(console, "node " + plan.founding().address(), node, node.failure());
+        }
+    }
+
+    /** An operator may run init for a node that has lost its folder. */
+    private static void refuseSecondCluster(NodePlan plan, NodeFolder folder) throws IOException {
+        Optional<NodeAddress> member =
+                plan.founding().foundsAlone() && folder.state().stage() == NodeFolder.Stage.FOUNDER
+                        ? new Neighbours(plan).inOtherCluster("")
+                        : Optional.empty();
+        if (member.isPresent()) {
+            folder.delete(folder.coordinator());
+            folder.store(NodeFolder.State.NEW);
+            throw new IllegalStateException(
+                    member.get() + " has a cluster already, so init is cancelled; start this node again to join it");
         }
     }
 

@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The users that the configuration of a node names, with {@code requirepass}. Users belong to the cluster, so the node sends a user there when
- * its rules in the configuration have changed. Changes by {@code ACL SETUSER} last until then. A new node overwrites no user of its cluster,
- * because its configuration may be older.
+ * its rules in the configuration have changed. Changes by {@code ACL SETUSER} last until then. A node that comes to a cluster with users
+ * neither adds nor overwrites one, because its configuration may be older.
  *
  * <p>Threads: immutable.
  *
@@ -34,6 +34,7 @@ import org.slf4j.LoggerFactory;
  */
 record FileUsers(SortedMap<String, String> rules) {
     static final FileUsers NONE = new FileUsers(new TreeMap<>());
+    static final String DELETE = "USER.DELETE";
 
     private static final Logger LOG = LoggerFactory.getLogger(FileUsers.class);
     private static final String RESET = "reset";
@@ -148,7 +149,7 @@ record FileUsers(SortedMap<String, String> rules) {
         removed.removeAll(rules.keySet());
         for (String name : removed) {
             if (!name.equals(User.DEFAULT_NAME)) {
-                commands.add(new String[] {"USER.DELETE", name});
+                commands.add(new String[] {DELETE, name});
             } else if (mayOpen) {
                 commands.add(set(name, RESET + User.DEFAULT.line().substring(name.length())));
             } else {
@@ -159,14 +160,14 @@ record FileUsers(SortedMap<String, String> rules) {
         return commands;
     }
 
-    /** Returns whether a new node sends a user: if the cluster lacks it, or lets anyone be the default user. */
+    /** Returns whether a node that is new in its cluster sends a user: only to restrict a default user whom anyone can be. */
     private static boolean mayOverwrite(String name, @Nullable String line, String wanted) {
         User present = line == null ? null : User.parse(line);
-        if (present == null || name.equals(User.DEFAULT_NAME) && isOpen(present)) {
+        if (name.equals(User.DEFAULT_NAME) && (present == null || isOpen(present))) {
             return true;
-        } else if (!present.with(words(wanted)).line().equals(line)) {
+        } else if (present == null || !present.with(words(wanted)).line().equals(line)) {
             LOG.warn(
-                    "the cluster has another password or other rules for user {}, which stay; change them by ACL SETUSER",
+                    "user {} of the configuration is not taken, because the cluster has its users already; change them by ACL SETUSER",
                     name);
         }
         return false;

@@ -35,24 +35,23 @@ record FirstImport(NodeSettings settings, NodeFolder folder, Console console) {
             folder.delete(folder.coordinator());
             folder.store(NodeFolder.State.of(NodeFolder.Stage.FOUNDER));
         }
-        Path source = folder.state().stage() == NodeFolder.Stage.MEMBER ? null : source();
+        Path keyFolder = folder.path().resolve("import-keys");
+        folder.delete(keyFolder); // Not right after the import: its node still watches the files.
+        Path source = folder.state().stage() == NodeFolder.Stage.MEMBER ? null : source(settings);
         if (source == null) {
             return;
-        } else if (plan.founding().founders().isEmpty()) {
-            LOG.warn("{} is not imported, because this node joins a cluster; see: raftkv import --help", source);
-            return;
         } else if (!plan.founding().foundsAlone()) {
-            throw new IllegalArgumentException(
-                    source + " has data of Redis, and only one node can import them. On the machine with the"
-                            + " newest data, run the same line once as: raftkv node init ... On the others, add: --import no");
+            console.err()
+                    .println(source
+                            + " is not imported: this node joins the cluster of the others. If there is none yet, stop the node with"
+                            + " the newest data, run its line once as 'raftkv node init ...', and start it again");
+            return;
         }
         console.err().println("importing " + source + "; the port opens when that is complete");
         folder.store(NodeFolder.State.of(NodeFolder.Stage.IMPORTING));
-        Path keyFolder = folder.path().resolve("import-keys");
         NodeKeys keys = new NodeKeys(keyFolder);
         keys.create();
         run(plan.hidden(settings, folder, keys), source);
-        folder.delete(keyFolder);
         folder.store(
                 new NodeFolder.State(NodeFolder.Stage.MEMBER, plan.founding().address(), List.of()));
     }
@@ -84,8 +83,7 @@ record FirstImport(NodeSettings settings, NodeFolder folder, Console console) {
     }
 
     /** Returns the file that Redis would load, or null. */
-    @Nullable
-    Path source() throws IOException {
+    static @Nullable Path source(NodeSettings settings) throws IOException {
         if (!settings.isYes(NodeOption.IMPORT, true)) {
             return null;
         }
@@ -94,7 +92,9 @@ record FirstImport(NodeSettings settings, NodeFolder folder, Console console) {
         Path parts = dir.resolve(settings.text(NodeOption.APPENDDIRNAME, "appendonlydir"));
         Path rdb = existing(dir.resolve(settings.text(NodeOption.DBFILENAME, "dump.rdb")));
         Path manifest = existing(parts.resolve(name + ".manifest"));
-        Path aof = manifest != null ? manifest : existing(dir.resolve(name));
+        Path aof = !settings.isYes(NodeOption.APPENDONLY, true)
+                ? null
+                : manifest != null ? manifest : existing(dir.resolve(name));
         if (rdb == null || aof == null) {
             return rdb == null ? aof : rdb;
         }

@@ -14,9 +14,14 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: immutable.
  *
  * @param founders with this node; empty if it founds no cluster
- * @param seeds the other coordinator nodes at which it searches for its cluster
+ * @param named the other nodes of {@code --peers} and {@code --join}
+ * @param known the other members of its coordinator, as its folder has them; null unless it belongs to a cluster
  */
-record Founding(NodeAddress address, List<NodeAddress> founders, List<HostPort> seeds) {
+record Founding(
+        NodeAddress address,
+        List<NodeAddress> founders,
+        List<NodeAddress> named,
+        @Nullable List<HostPort> known) {
     private static final int FOUNDERS = 3;
     private static final int PORT_OFFSET = 1_000;
 
@@ -39,9 +44,29 @@ record Founding(NodeAddress address, List<NodeAddress> founders, List<HostPort> 
                 : new HostPort(Hosts.LOOPBACK, address.server().port());
     }
 
-    /** Returns the own coordinator node, and then the seeds. */
+    /** Returns whether this node is, or will be, the only coordinator of its cluster. */
+    boolean isAlone() {
+        return known == null ? foundsAlone() : known.isEmpty();
+    }
+
+    /** Returns the other coordinator nodes at which the own one searches for its cluster. */
+    List<HostPort> seeds() {
+        return Stream.concat(
+                        named.stream().map(NodeAddress::coordinator),
+                        Stream.ofNullable(known).flatMap(List::stream))
+                .distinct()
+                .toList();
+    }
+
+    /** Returns where clients of the coordinator begin. A member leaves out the named nodes, which may belong to another cluster. */
     List<HostPort> coordinators() {
-        return Stream.concat(Stream.of(address.coordinator()), seeds.stream()).toList();
+        return Stream.concat(Stream.of(address.coordinator()), (known == null ? seeds() : known).stream())
+                .toList();
+    }
+
+    /** Returns the same for a node that only joins. */
+    Founding joining() {
+        return new Founding(address, List.of(), named, known);
     }
 
     /** @throws ConfigException or IllegalArgumentException if the node must not start */
@@ -62,15 +87,23 @@ record Founding(NodeAddress address, List<NodeAddress> founders, List<HostPort> 
                 Stream.concat(peers.stream(), joined.stream()).toList();
         NodeAddress address = given.or(() -> ownAmong(peers, port))
                 .orElseGet(() -> others.isEmpty() ? alone(stored, port) : towards(others, stored, port));
-        checkAddress(address, settings, stored, peers);
+        checkHost(address.server().host());
 
-        List<HostPort> seeds = Stream.concat(
-                        others.stream().map(NodeAddress::coordinator), state.coordinators().stream())
-                .filter(seed ->
-                        !seed.equals(address.coordinator()) && (stored == null || !seed.equals(stored.coordinator())))
+        List<NodeAddress> named = others.stream()
+                .filter(other -> !other.equals(address))
                 .distinct()
                 .toList();
-        return new Founding(address, founders(address, state.stage(), peers, joined), seeds);
+        boolean isMember = state.stage() == NodeFolder.Stage.MEMBER;
+        if (!joined.isEmpty() && named.isEmpty() && !isMember) {
+            throw settings.find(NodeOption.JOIN)
+                    .orElseThrow()
+                    .wrong("names only this node, " + address + "; name another one, with its port if that differs");
+        }
+        List<HostPort> known = state.coordinators().stream()
+                .filter(member -> !member.equals(address.coordinator())
+                        && (stored == null || !member.equals(stored.coordinator())))
+                .toList();
+        return new Founding(address, founders(address, state.stage(), peers, joined), named, isMember ? known : null);
     }
 
     static List<NodeAddress> founders(
@@ -149,23 +182,14 @@ record Founding(NodeAddress address, List<NodeAddress> founders, List<HostPort> 
         return new NodeAddress(new HostPort(host, port));
     }
 
-    private static void checkAddress(
-            NodeAddress address, NodeSettings settings, @Nullable NodeAddress stored, List<NodeAddress> peers) {
-        if (!Hosts.isOwn(address.server().host())) {
+    private static void checkHost(String host) {
+        if (!Hosts.isOwn(host)) {
             // No error of usage: the network or the name may come later.
-            throw new IllegalStateException(
-                    address.server().host() + " is no address of this machine; correct --address");
-        }
-        boolean wasLocal = stored != null && Hosts.isLoopback(stored.server().host());
-        boolean joinsOtherHost = addresses(
-                        settings, NodeOption.JOIN, address.server().port())
-                .stream()
-                .anyMatch(other -> !Hosts.isOwn(other.server().host()));
-        if (wasLocal && joinsOtherHost && peers.isEmpty()) {
-            throw settings.find(NodeOption.JOIN)
-                    .orElseThrow()
-                    .wrong(
-                            "the data folder belongs to a cluster of this machine alone; to join another one, name an empty folder by --data");
+            throw new IllegalStateException(host + " is no address of this machine; correct --address");
+        } else if (Hosts.isLoopback(host) && !host.matches("127\\.[0-9.]+|::1")) {
+            throw new IllegalArgumentException(
+                    "the name " + host
+                            + " stands for loopback on this machine, so no other one reaches it; correct /etc/hosts, or use IP addresses");
         }
     }
 }

@@ -81,8 +81,12 @@ final class NodeKeys {
         store(parts(newKeyFile()));
     }
 
-    /** Replaces the keys by those of a key file. */
-    void take(Path keyFile) throws IOException {
+    /**
+     * Replaces the keys by those of a key file.
+     *
+     * @param isMember whether the node belongs to a cluster. Then the CA must stay the same
+     */
+    void take(Path keyFile, boolean isMember) throws IOException {
         String content;
         try (InputStream in = Files.newInputStream(keyFile)) {
             content = TextFile.decode(in.readNBytes(MAX_BYTES));
@@ -97,6 +101,14 @@ final class NodeKeys {
                 .allMatch(file -> parts.containsKey(file.getFileName().toString()))) {
             throw new ConfigException(
                     "key-file", keyFile + " is incomplete, or no key file; make one by: raftkv node key FILE");
+        }
+        String authority = parts.get(files.authority().getFileName().toString());
+        if (isMember && exist() && !Files.readString(files.authority()).equals(authority)) {
+            throw new ConfigException(
+                    "key-file",
+                    keyFile + " has other keys than the cluster that " + path.getParent()
+                            + " belongs to. To join another cluster, name an"
+                            + " empty folder by --data. To let others join this one, run here: raftkv node key FILE");
         }
         store(parts);
     }

@@ -44,6 +44,9 @@ record NodePlan(
     /** Makes the keys that are missing. */
     static NodePlan of(NodeSettings settings, NodeFolder folder, Console console) throws IOException {
         Founding founding = Founding.of(settings, folder.state());
+        if (founding.founders().size() > 1 && FirstImport.source(settings) != null) {
+            founding = founding.joining(); // A new cluster would lack the data of Redis.
+        }
         NodeAddress address = founding.address();
         PlainPorts ports = PlainPorts.of(settings, address, console);
         Secret password = settings.password(console);
@@ -63,9 +66,10 @@ record NodePlan(
         if (!founding.isOnLoopback()
                 && !ports.covers(address.server().socketAddress().getAddress())) {
             LOG.warn(
-                    "bind lacks {}, so only clients at {} reach the port; Sentinel, import and restore name that host",
+                    "Redis clients reach this node only at {}. Add {} to bind, or Sentinel, import and restore will fail. Cluster clients reach {} in any case",
+                    ports,
                     address.server().host(),
-                    ports);
+                    address);
         }
         return of(settings, folder, founding, server, ports, users);
     }
@@ -80,7 +84,13 @@ record NodePlan(
                 .set("peerKey", keys.peerKey())
                 .set("requirepass", randomPassword());
         PlainPorts own = new PlainPorts(List.of(address.server().socketAddress().getAddress()), address.adminPort(), 0);
-        return of(settings, folder, new Founding(address, List.of(address), List.of()), closed, own, FileUsers.NONE);
+        return of(
+                settings,
+                folder,
+                new Founding(address, List.of(address), List.of(), null),
+                closed,
+                own,
+                FileUsers.NONE);
     }
 
     private static NodePlan of(
@@ -140,14 +150,11 @@ record NodePlan(
                 || settings.port() == 0
                 || settings.tlsPort() != 0
                 || settings.isYes("tls-only");
-        boolean isAlone = founding.foundsAlone()
-                || folder.state().stage() == NodeFolder.Stage.MEMBER
-                        && founding.seeds().isEmpty();
         if (file != null) {
-            keys.take(file);
+            keys.take(file, folder.state().stage() == NodeFolder.Stage.MEMBER);
         } else if (!keys.exist() && !needsKeys) {
             return null;
-        } else if (!keys.exist() && isAlone) {
+        } else if (!keys.exist() && founding.isAlone()) {
             keys.create();
         } else if (!keys.exist()) {
             throw new IllegalArgumentException(

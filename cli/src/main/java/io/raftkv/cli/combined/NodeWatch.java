@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: one at a time, which it blocks; {@link #member} any.
  */
 final class NodeWatch {
+    private static final int USUAL_FAILURES = 3;
+
     private final NodePlan plan;
     private final NodeFolder folder;
     private final NodeCoordinator coordinator;
@@ -28,7 +30,7 @@ final class NodeWatch {
 
     private volatile HostPort member;
     private @Nullable String said;
-    private boolean hasFailed;
+    private int failures;
 
     /** @param said what the node says anyway at its start, or null */
     NodeWatch(
@@ -67,30 +69,33 @@ final class NodeWatch {
             if (server.isAddressTaken()) {
                 say(
                         "this node has lost its data; waiting until the others give it its place again. If that lasts, see: raftkv ctl plan");
+            } else if (server.clusterId().isEmpty()) {
+                failed();
+                return;
             } else if (isListening) {
                 say(NodeStatus.of(plan.founding().address(), client.clusterNodes()));
             }
-            hasFailed = false;
+            failures = 0;
         } catch (CoordinatorException e) {
-            // One failure is usual during a start or an election.
-            if (hasFailed && !Thread.currentThread().isInterrupted()) {
-                say(waiting(e));
-            }
-            hasFailed = true;
+            failed();
         }
     }
 
-    private String waiting(CoordinatorException failure) {
-        String others = nodesOf(plan.founding().seeds());
-        if (failure.is(CoordinatorException.NO_ACCESS) || failure.is("NOAUTH") || failure.is("DENIED")) {
-            return "the cluster of " + others + " refuses this node; it needs their --key-file: "
-                    + failure.getMessage();
+    /** A few failures are usual during a start or an election. */
+    private void failed() {
+        if (++failures >= USUAL_FAILURES && !Thread.currentThread().isInterrupted()) {
+            say(waiting());
         }
-        return folder.state().stage() == NodeFolder.Stage.MEMBER
-                ? "waiting for a majority of the coordinator's nodes, which are "
-                        + nodesOf(folder.state().coordinators())
-                : "waiting for the cluster of " + others
-                        + "; a majority of it must run, with the same keys as this node";
+    }
+
+    private String waiting() {
+        NodeFolder.State state = folder.state();
+        if (state.stage() == NodeFolder.Stage.MEMBER) {
+            return "waiting for a majority of the coordinator's nodes, which are " + nodesOf(state.coordinators());
+        }
+        return plan.founding().named().isEmpty()
+                ? "waiting for the own coordinator node"
+                : "waiting to join: " + new Neighbours(plan).describe();
     }
 
     private static String nodesOf(List<HostPort> coordinators) {
@@ -109,7 +114,7 @@ final class NodeWatch {
         }
         NodeFolder.State known = new NodeFolder.State(NodeFolder.Stage.MEMBER, self, members);
         NodeFolder.State before = folder.state();
-        if (before.stage() != NodeFolder.Stage.IMPORTING && server.users().areKnown() && !known.equals(before)) {
+        if (before.stage() != NodeFolder.Stage.IMPORTING && !server.clusterId().isEmpty() && !known.equals(before)) {
             folder.store(known);
             folder.storeClientConfig(members, plan.peerKey());
         }

@@ -3,11 +3,9 @@ package io.raftkv.cli.combined;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.access.ProcessSecurity;
-import io.raftkv.access.Users;
 import io.raftkv.admin.Page;
 import io.raftkv.callback.CoordinatorClient;
-import io.raftkv.callback.CoordinatorException;
-import io.raftkv.cli.Failures;
+import io.raftkv.config.NodeAddress;
 import io.raftkv.coordinator.DashboardGuard;
 import io.raftkv.kvserver.KvServer;
 import io.raftkv.ledger.HeapWatch;
@@ -18,15 +16,14 @@ import java.io.IOException;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RunningNode implements AutoCloseable {
     private static final long WATCH_MS = 1_000;
+    private static final long POLL_MS = 20;
     private static final int REQUEST_MS = 2_000;
 
     private final NodePlan plan;
@@ -133,46 +131,29 @@ final class RunningNode implements AutoCloseable {
     }
 
     private void open(KvServer server, CoordinatorClient client) throws IOException, InterruptedException {
-        awaitUsers(server.users(), 0);
-        FileUsers sent = FileUsers.load(folder.users());
-        if (!plan.users().equals(Objects.requireNonNullElse(sent, FileUsers.NONE))) {
-            awaitUsers(server.users(), sendUsers(client, sent));
+        await(() -> !server.clusterId().isEmpty() && server.users().areKnown());
+        Optional<NodeAddress> stranger =
+                plan.founding().isAlone() ? new Neighbours(plan).inOtherCluster(server.clusterId()) : Optional.empty();
+        if (stranger.isPresent()) {
+            throw new IllegalArgumentException(folder.path() + " belongs to a cluster of this node alone, and "
+                    + stranger.get() + " to another one; to join that, name an empty folder by --data");
         }
-        if (!plan.users().equals(sent) && folder.state().stage() != NodeFolder.Stage.IMPORTING) {
-            plan.users().store(folder.users());
+        if (folder.state().stage() != NodeFolder.Stage.IMPORTING) {
+            long version = new UserSender(
+                            plan.users(),
+                            folder.users(),
+                            client,
+                            plan.founding().isAlone())
+                    .send();
+            await(() -> server.users().version() >= version);
         }
         plan.ports().open(server);
         listening.complete(null);
     }
 
-    private static void awaitUsers(Users users, long version) throws InterruptedException {
-        Semaphore changes = new Semaphore(0);
-        users.onChange(changes::release);
-        while (users.version() < version) {
-            changes.acquire();
-        }
-    }
-
-    /** Returns the version of the users that has the changes. Waits for a majority of the coordinator. */
-    private long sendUsers(CoordinatorClient client, @Nullable FileUsers sent) throws InterruptedException {
-        boolean isAlone = plan.founding().seeds().isEmpty();
-        while (true) {
-            try {
-                for (String[] change : plan.users()
-                        .changes(sent, client.users(-1).orElseThrow().lines(), isAlone)) {
-                    client.call(change).get();
-                }
-                return client.users(-1).orElseThrow().version();
-            } catch (ExecutionException | CoordinatorException e) {
-                Throwable cause = e instanceof ExecutionException ? e.getCause() : e;
-                if (!(cause instanceof CoordinatorException refusal)
-                        || refusal.is("ERR")
-                        || refusal.is(CoordinatorException.REFUSED)) {
-                    throw new IllegalStateException(
-                            "the cluster refuses the users of this node: " + Failures.text(e), e);
-                }
-                new CountDownLatch(1).await(WATCH_MS, TimeUnit.MILLISECONDS);
-            }
+    private static void await(BooleanSupplier condition) throws InterruptedException {
+        while (!condition.getAsBoolean()) {
+            new CountDownLatch(1).await(POLL_MS, TimeUnit.MILLISECONDS);
         }
     }
 

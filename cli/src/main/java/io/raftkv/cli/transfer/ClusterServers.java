@@ -176,6 +176,7 @@ public final class ClusterServers implements AutoCloseable {
                 int port =
                         setting.size() < 2 ? 0 : Integer.parseInt(setting.get(1).asText());
                 if (port != 0) {
+                    connect(server.withPort(port)).close(); // A node may listen only at other addresses.
                     endpoints.add(server.withPort(port));
                 }
             } catch (IOException e) {
@@ -184,7 +185,7 @@ public final class ClusterServers implements AutoCloseable {
         }
         if (endpoints.isEmpty()) {
             throw new IOException(
-                    "no server has databases for applications without cluster support; start the servers with --plain PORT"
+                    "no server has databases for applications without cluster support; start the servers with --plain PORT, or add the address of each node to its bind"
                             + (last == null ? "" : ". A server did not reply: " + Failures.text(last)),
                     last);
         }

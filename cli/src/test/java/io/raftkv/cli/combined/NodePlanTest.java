@@ -106,6 +106,7 @@ class NodePlanTest {
             --address 0.0.0.0                    | --address: other nodes cannot connect
             --peers :7379,:7380                  | --peers: needs 3
             --join :7380                         | the nodes of a cluster need the same keys
+            --join :7379                         | --join: names only this node
             --key-file none                      | key-file: there is no file
             """)
     void aDirectiveIsRefusedWithItsReason(String line, String message) {
@@ -174,6 +175,32 @@ class NodePlanTest {
     }
 
     @Test
+    void aMemberRefusesTheKeysOfAnotherCluster() throws IOException {
+        Files.writeString(dir.resolve("other.key"), NodeKeys.newKeyFile());
+        String key = Files.readString(plan("").peerKey());
+        try (NodeFolder folder = NodeFolder.open(settings("").data())) {
+            folder.store(NodeFolder.State.of(NodeFolder.Stage.MEMBER));
+        }
+
+        assertThatThrownBy(() -> plan("--peers :7379,:7380,:7381 --key-file other.key"))
+                .hasMessageContaining("has other keys");
+        assertThat(plan("--join :7380").peerKey()).hasContent(key);
+        assertThat(plan("--join :7380").server().coordinators()).hasToString("[127.0.0.1:8379]");
+    }
+
+    @Test
+    void aPeerWithDataOfRedisFoundsNoEmptyCluster() throws IOException {
+        Files.writeString(dir.resolve("dump.rdb"), "");
+
+        assertThat(plan("--insecure --peers :7379,:7380,:7381").founding().founders())
+                .isEmpty();
+        assertThat(plan("--insecure --peers :7379,:7380,:7381 --import no")
+                        .founding()
+                        .founders())
+                .hasSize(3);
+    }
+
+    @Test
     void aFolderOfAnotherProgramIsRefused() throws IOException {
         Files.writeString(dir.resolve("dump.rdb"), "");
         assertThatThrownBy(() -> plan("--data .")).hasMessageContaining("not the data folder of a node");
@@ -200,13 +227,13 @@ class NodePlanTest {
     }
 
     @Test
-    void aNewNodeOverwritesNoUserButAnOpenDefault() {
+    void aNewNodeSendsNoUserButAnOpenDefault() {
         FileUsers users = users("--requirepass x --user a on --user b on");
 
         assertThat(names(users.changes(null, Map.of("default", "default off", "a", "a off"), false)))
-                .containsExactly("USER.SET b");
+                .isEmpty();
         assertThat(names(users.changes(null, Map.of("default", "default on nopass"), false)))
-                .contains("USER.SET default");
+                .containsExactly("USER.SET default");
     }
 
     @Test

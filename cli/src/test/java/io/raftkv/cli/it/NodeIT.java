@@ -177,6 +177,18 @@ class NodeIT {
 
     @Test
     @Tag("full")
+    void aNodeWithAClusterOfItsOwnJoinsNoOther() throws IOException {
+        Node first = new Node().start("--insecure");
+        Node second = new Node().start("--insecure");
+        second.kill();
+
+        second.launch("--insecure", "--join", first.address).says("name an empty folder");
+        assertThat(second.process.onExit().join().exitValue()).isEqualTo(2);
+        assertThat(second.log).content().doesNotContain("listening");
+    }
+
+    @Test
+    @Tag("full")
     void threePeersSurviveALostFolder() throws IOException {
         List<Node> nodes = List.of(new Node(), new Node(), new Node());
         Path key = folder.resolve("cluster.key");
@@ -197,6 +209,8 @@ class NodeIT {
 
         first.kill();
         Files.move(first.data, first.dir.resolve("lost"));
+        Processes.run("", "node", "init", "--dir", first.dir.toString()).succeeded();
+        first.launch(line).says("has a cluster already").kill();
         first.start(line);
         Processes.patiently()
                 .until(() -> first.ctl("wait --for 1s").code() == 0

@@ -292,7 +292,7 @@ public final class Bootstrap {
             if (peer.stage() != Stage.NEW) {
                 return null; // Other nodes found a cluster; this node waits for their list.
             }
-            if (peer.clusterSize() == 0) {
+            if (peer.clusterSize() == 0 || settings.isPlaced() && settings.clusterSize() == 1) {
                 continue;
             }
             if (peer.clusterSize() != settings.clusterSize() || !peer.plan().equals(settings.plan())) {

@@ -118,7 +118,10 @@ final class Tls13 {
 
     static SslContext build(SslContextBuilder builder, String... versions) throws IOException {
         try {
-            return builder.sslProvider(SslProvider.JDK).keyStoreType(KEY_STORE).protocols(versions).build();
+            return builder.sslProvider(SslProvider.JDK)
+                    .keyStoreType(KEY_STORE)
+                    .protocols(versions)
+                    .build();
         } catch (SSLException | IllegalArgumentException e) {
             throw new IOException("a certificate cannot be used: " + Reasons.of(e), e);
         }
