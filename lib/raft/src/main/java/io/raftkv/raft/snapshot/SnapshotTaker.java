@@ -68,6 +68,10 @@ public final class SnapshotTaker {
     private final SnapshotSchedule schedule;
 
     private boolean isTaking;
+
+    /** The size of the newest snapshot when the present one began. */
+    private long previousBytes;
+
     /** The newest snapshot is damaged. Another one is due even if no entry was applied since. */
     private boolean isNewestDamaged;
 
@@ -260,6 +264,7 @@ public final class SnapshotTaker {
 
     private void take(SnapshotMeta meta) {
         isTaking = true;
+        previousBytes = node.store().newestBytes(replica.groupId());
         served = takeWaiting();
         schedule.begun();
         boolean hasState = durable == null || !receivers.isEmpty();
@@ -372,7 +377,10 @@ public final class SnapshotTaker {
         if (!isNewestDamaged) {
             // Keeps the previous snapshot in case the new one gets damaged. The log start may not move for a while, and
             // snapshots must not accumulate until it does.
-            retention.replacedBefore(durable == null ? core.snapshot().index() : meta.index());
+            // After a large deletion, the space of the previous one is worth more than that.
+            boolean hasShrunk = previousBytes > 2 * written.totalBytes() + node.thresholdBytes();
+            retention.replacedBefore(
+                    durable == null && !hasShrunk ? core.snapshot().index() : meta.index());
         }
         isNewestDamaged = false;
         replica.input(new Input.SnapshotStored(meta));

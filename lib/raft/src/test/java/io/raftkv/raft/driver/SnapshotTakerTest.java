@@ -76,6 +76,25 @@ class SnapshotTakerTest {
         assertThat(text.text.toString()).isEqualTo("a");
     }
 
+    @Test
+    void keepsThePreviousSnapshotUnlessTheStateHasShrunkMuch() throws IOException {
+        nodes.raft = nodes.raft.with(options -> options.tailBytes = 1 << 20); // So the start of the log stays.
+        Text text = new Text();
+        RaftGroup group = open(start(), 7, text);
+        nodes.propose(group, "x".repeat(5000));
+        nodes.propose(group, "a");
+        take(group);
+        nodes.run();
+        assertThat(disk.list("snapshots/0000000000000007"))
+                .containsExactly("0000000000000002.snap", "0000000000000003.snap");
+
+        text.text.setLength(0);
+        nodes.propose(group, "b");
+        take(group);
+        nodes.run();
+        assertThat(disk.list("snapshots/0000000000000007")).containsExactly("0000000000000004.snap");
+    }
+
     /** Large states are written rarely. A restart must not trigger a snapshot. */
     @Test
     void theSizeOfTheLastSnapshotCountsAfterARestart() throws IOException {
