@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * with the next read.
  */
 public final class PageEngine implements Engine {
+    /** A compaction needs as long for a leaf as it takes to free so many pages. Only a shortage of memory lets it hurry. */
+    private static final int STEPS_PER_LEAF = 12;
+
     /** The steps in which each command frees memory of earlier ones. */
     private static final int TIDY_STEPS_PER_COMMAND = 16;
 
@@ -292,7 +295,7 @@ public final class PageEngine implements Engine {
         int steps = free(maxSteps);
         pages.dropSpares();
         if (steps > 0 && compaction.isUseful()) {
-            compaction.run(databases, steps);
+            compaction.run(databases, pages.room().isShort() ? steps : Math.max(1, steps / STEPS_PER_LEAF));
             pages.dropSpares();
         }
         pages.settle();

@@ -86,6 +86,25 @@ class ReplicaRoomTest {
     }
 
     @Test
+    void aCompactionTakesSmallStepsUnlessMemoryIsShort() {
+        int calm = callsToCompact();
+        memory.heldRequests.add(memory.ledger().freeBytes());
+        assertThat(callsToCompact()).isPositive().isLessThan(calm / 8);
+    }
+
+    private int callsToCompact() {
+        write(KEYS / 4);
+        for (int i = 0; i < KEYS / 4; i += 2) {
+            engine.begin(0, ++index, 0).remove(Key.of("k" + i));
+        }
+        int calls = 0;
+        while (engine.tidy(24)) {
+            calls++;
+        }
+        return calls;
+    }
+
+    @Test
     void theSlotsOfAFewRandomKeysReturnToAShortPool() {
         write(KEYS);
         long free = memory.ledger().freeBytes();
