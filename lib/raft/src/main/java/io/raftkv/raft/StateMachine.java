@@ -73,7 +73,8 @@ public interface StateMachine {
 
     /**
      * Announces some commands that {@link #apply} receives next, in their order. A state machine can use this to load their data together.
-     * It must change nothing: not every command is announced, and one may be announced twice. An exception is logged, and has no other effect. Threads: that of {@link #apply}.
+     * It must change nothing: not every command is announced, and one may be announced twice. An exception is logged, and has no other
+     * effect. Threads: that of {@link #apply}.
      *
      * @param commands valid only during the call
      */

@@ -30,6 +30,11 @@ public final class UserCode {
     /** Causes can form a cycle. */
     private static final int MAX_CAUSES = 100;
 
+    private static final Method<Completion, @Nullable Object, String, String> SUCCEED = (completion, result, none) -> {
+        completion.succeeded(result);
+        return none;
+    };
+
     private UserCode() {}
 
     /** User code without a result. */
@@ -68,31 +73,30 @@ public final class UserCode {
      * because that would close its files on one replica only.
      */
     public static <T extends @Nullable Object> T get(Callable<T> code) throws Threw {
-        boolean wasInterrupted = Thread.interrupted();
-        try {
-            return code.call();
-        } catch (Throwable thrown) {
-            throw new Threw(thrown);
-        } finally {
-            restore(wasInterrupted);
-        }
-    }
-
-    private static void restore(boolean wasInterrupted) {
-        if (wasInterrupted) {
-            Thread.currentThread().interrupt();
-        }
+        return guard((callee, first, second) -> callee.call(), code, "", "");
     }
 
     /** Like {@link #get}, without an object for each command. */
     public static @Nullable Object apply(StateMachine machine, EntryInfo entry, Bytes command) throws Threw {
+        return guard(StateMachine::apply, machine, entry, command);
+    }
+
+    /** A method with up to two arguments. They are passed separately, so that a call needs no lambda that captures them. */
+    private interface Method<C, A extends @Nullable Object, B, T extends @Nullable Object> {
+        T call(C callee, A first, B second) throws Exception;
+    }
+
+    private static <C, A extends @Nullable Object, B, T extends @Nullable Object> T guard(
+            Method<C, A, B, T> method, C callee, A first, B second) throws Threw {
         boolean wasInterrupted = Thread.interrupted();
         try {
-            return machine.apply(entry, command);
+            return method.call(callee, first, second);
         } catch (Throwable thrown) {
             throw new Threw(thrown);
         } finally {
-            restore(wasInterrupted);
+            if (wasInterrupted) {
+                Thread.currentThread().interrupt();
+            }
         }
     }
 
@@ -115,13 +119,10 @@ public final class UserCode {
 
     /** Like {@link #call}, without an object for each command. */
     public static void succeed(Completion completion, @Nullable Object result) {
-        boolean wasInterrupted = Thread.interrupted();
         try {
-            completion.succeeded(result);
-        } catch (Throwable thrown) {
-            log(completion, new Threw(thrown).unlessFatal());
-        } finally {
-            restore(wasInterrupted);
+            guard(SUCCEED, completion, result, "");
+        } catch (Threw e) {
+            log(completion, e.unlessFatal());
         }
     }
 
