@@ -3,6 +3,7 @@ package io.raftkv.kvserver.apply;
 import io.raftkv.kvserver.command.Queued;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.session.SessionCommand;
+import java.util.Collections;
 import java.util.List;
 
 /**
@@ -45,9 +46,8 @@ final class LoggedCommand {
 
     /** Encodes a command with free bytes before it, see {@link SessionCommand#plainAround}. */
     static byte[] encode(int level, int number, int database, byte[][] args, int roomBytes) {
-        Writer out = new Writer(new byte[Math.toIntExact(roomBytes + sizeOf(number, database, args))], roomBytes);
-        out.command(level, number, database, args.length - 1, args);
-        return out.bytes;
+        return encode(
+                level, number, database, args, Collections.emptyList(), roomBytes); // Its iterator is no new object.
     }
 
     /** Like {@link #encode(int, int, int, byte[][], int)}, with a further argument for each of the nested commands. */

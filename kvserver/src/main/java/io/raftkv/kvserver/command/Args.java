@@ -157,9 +157,7 @@ public final class Args {
         }
         for (int i = 0; i < arg.length; i++) {
             int letter = arg[i];
-            if (letter < 0) {
-                return option(arg).equals(option);
-            } else if ((letter >= 'a' && letter <= 'z' ? letter - 'a' + 'A' : letter) != option.charAt(i)) {
+            if ((letter >= 'a' && letter <= 'z' ? letter - 'a' + 'A' : letter) != option.charAt(i)) {
                 return false;
             }
         }

@@ -1,7 +1,6 @@
 package io.raftkv.kvserver.engine;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -52,7 +51,7 @@ final class TreeBuilder {
             close(leaf);
         }
         if (leaf.isEmpty()) {
-            leaf.separator = height == 1 ? NO_KEY : separator(lastKey, key);
+            leaf.separator = height == 1 ? NO_KEY : TreeEditor.separator(lastKey, key);
         }
         lastKey = key;
         if (!leaf.hasRoom(rowBytes)) {
@@ -84,11 +83,6 @@ final class TreeBuilder {
             return Pages.NONE;
         }
         return top.level > 0 && Page.count(top.bytes, 0) == 1 ? Page.child(top.bytes, 0, 0) : store(top);
-    }
-
-    /** Returns the shortest beginning of {@code high} that is above {@code low}. */
-    private static byte[] separator(byte[] low, byte[] high) {
-        return Arrays.copyOf(high, Arrays.mismatch(low, high) + 1);
     }
 
     /** Adds a row that is longer than the buffer of a leaf. */

@@ -400,7 +400,7 @@ final class TreeEditor {
         byte[] separator = first;
         if (depth == leaf) {
             byte[] last = i == middle && !right ? Arrays.copyOf(key, keyLength) : Page.key(a, page, middle - 1);
-            separator = Arrays.copyOf(first, Math.min(first.length, 1 + commonBytes(last, first)));
+            separator = separator(last, first);
         }
 
         int at = depth;
@@ -436,9 +436,9 @@ final class TreeEditor {
         }
     }
 
-    private static int commonBytes(byte[] low, byte[] high) {
-        int mismatch = Arrays.mismatch(low, high);
-        return mismatch < 0 ? high.length : mismatch;
+    /** Returns the shortest beginning of {@code high} that is above {@code low}. In a tree without keys, all three are empty. */
+    static byte[] separator(byte[] low, byte[] high) {
+        return Arrays.copyOf(high, Arrays.mismatch(low, high) + 1);
     }
 
     /** Adds a level above the root. */

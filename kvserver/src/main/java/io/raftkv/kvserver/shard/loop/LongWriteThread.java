@@ -20,7 +20,10 @@ public final class LongWriteThread implements LongWork {
     /** Each write may take all free memory of the process, so one at a time may take much. */
     private static final Semaphore MEMORY = new Semaphore(1, true);
 
-    /** A restart repeats so many steps in a few seconds. */
+    /**
+     * A restart repeats so many steps in a few seconds. Raft also takes a snapshot after slow commands, but not for a shard on disk, and
+     * it does not count a write that runs while a snapshot is written.
+     */
     private static final long STEPS_PER_SNAPSHOT = 20_000_000;
 
     /** A snapshot writes so many bytes in the time of a step. */
