@@ -252,6 +252,16 @@ public final class ServerMemory {
         return ledger.freeBytes() < workBytes / 4 && passingBytes() > workBytes / 4;
     }
 
+    /** Returns by how much old pages can grow before {@link #pausesWrites}. May be negative. */
+    public long bytesUntilPause() {
+        return ledger.freeBytes() - workBytes / 4;
+    }
+
+    /** Returns the memory that only frozen states keep. */
+    public long oldPageBytes() {
+        return oldPages.usedBytes();
+    }
+
     /** Returns how urgently frozen states should end: from 0, to 1 when the passing memory is half of the free memory. */
     public double pressure() {
         return isShort() ? 1 : Math.min(1, 2.0 * passingBytes() / Math.max(1, ledger.freeBytes()));

@@ -246,6 +246,9 @@ public final class ShardService {
             refusal =
                     instead == WriteProposer.LATER ? "earlier commands take long" : "eviction frees too little memory";
             hold(request);
+        } else if (instead == WriteProposer.SLOWED) {
+            refusal = "a snapshot or a long read keeps old pages, which use up the memory";
+            hold(request);
         } else if (instead != null) {
             reply(request, instead);
         }

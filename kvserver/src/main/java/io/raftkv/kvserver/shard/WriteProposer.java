@@ -29,6 +29,9 @@ final class WriteProposer {
     /** The same, for a write that must wait for memory. */
     static final RespValue AFTER_EVICTION = RespValue.error("TRYAGAIN keys are being evicted");
 
+    /** The same, for a write that would copy pages while little memory is left for them. */
+    static final RespValue SLOWED = RespValue.error("TRYAGAIN old pages use up the memory");
+
     /** The copies that a request has reserved for its execution: the arguments of the replica, and the new value. */
     private static final long EXECUTED_COPIES = 2;
 
@@ -38,6 +41,7 @@ final class WriteProposer {
     private final PartProposals parts;
     private final KeyEviction eviction;
     private final StepThrottle slow = new StepThrottle();
+    private final WriteBrake brake = new WriteBrake();
 
     WriteProposer(
             RaftGroup group,
@@ -55,7 +59,7 @@ final class WriteProposer {
     /**
      * Proposes a write. {@link #applied} or {@link #refused} must follow its completion.
      *
-     * @return null; or, if nothing was proposed, the reply, {@link #LATER} or {@link #AFTER_EVICTION}
+     * @return null; or, if nothing was proposed, the reply, {@link #LATER}, {@link #SLOWED} or {@link #AFTER_EVICTION}
      */
     @Nullable
     RespValue propose(Request request, Bytes write, Completion completion) {
@@ -78,6 +82,8 @@ final class WriteProposer {
             group.propose(refused, completion);
         } else if (WriteParts.isNeeded(write)) {
             parts.propose(write, allowance(room, write), completion);
+        } else if (request.task.blocking() == null && isSlowed()) {
+            return SLOWED;
         } else if (request.task.blocking() == null && !slow.begin(request)) {
             return LATER; // A blocking command has its place among the others that wait, and takes few steps.
         } else if (takesMemory) {
@@ -95,6 +101,14 @@ final class WriteProposer {
         } else {
             group.proposeUsingReserve(command, completion);
         }
+    }
+
+    private boolean isSlowed() {
+        if (state.engine().isFrozen() && memory.isShort()) {
+            return brake.holds(group.loop().nowNanos(), memory.oldPageBytes(), memory.bytesUntilPause());
+        }
+        brake.release();
+        return false;
     }
 
     /** A leader whose shards are on disk also evicts for followers that keep them in memory. */
