@@ -116,9 +116,14 @@ final class DeletedValues {
         return steps;
     }
 
-    private void addValue(byte[] a, int at) {
-        if (StoredValue.hasTree(StoredValue.number(a, at))) {
-            add(StoredValue.number(a, at + StoredValue.HEAD_BYTES));
+    /** Adds the tree of a {@link StoredValue}, if it has one. A string of one piece is a leaf, which a shard on disk then need not read. */
+    void addValue(byte[] a, int at) {
+        long head = StoredValue.number(a, at);
+        long root = StoredValue.hasTree(head) ? StoredValue.number(a, at + StoredValue.HEAD_BYTES) : Pages.NONE;
+        if (root != Pages.NONE) {
+            boolean isLeaf = StoredValue.type(head) == Type.STRING
+                    && StoredValue.number(a, at + StoredValue.HEAD_BYTES + Long.BYTES) <= LongStrings.PIECE_BYTES;
+            places.add(isLeaf ? root | LEAF : root);
         }
     }
 }

@@ -208,7 +208,7 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
         wroteTree(key, 0, 0);
         if (StoredValue.hasTree(old)) {
             account(0, 0, -StoredValue.number(a, payload + Long.BYTES));
-            deleted.add(StoredValue.number(a, payload));
+            deleted.addValue(a, at);
         } else {
             account(
                     0,

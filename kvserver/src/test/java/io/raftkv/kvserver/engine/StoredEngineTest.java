@@ -401,6 +401,21 @@ class StoredEngineTest {
         engine.close();
     }
 
+    @Test
+    void aStringOfOnePieceIsReplacedWithoutReadingIt() throws Exception {
+        CacheMemory memory = new CacheMemory(500_000);
+        StoredEngine engine = new StoredEngine(new CrashingStore(), memory, background, in -> {});
+        int keys = 3_000;
+        setAll(engine, keys, 1);
+        engine.checkpoint(out -> {}).get();
+        engine.tidy(1); // Evicts most pages.
+        long misses = memory.misses();
+        setAll(engine, keys, 2);
+        engine.tidy(keys);
+        assertThat(memory.misses() - misses).as("only pages of keys").isLessThan(keys / 2);
+        engine.close();
+    }
+
     private static void readAll(View view, int keys) {
         for (int i = 0; i < keys; i++) {
             assertThat(view.get(Key.of("key " + i))).hasSize(1_501);
