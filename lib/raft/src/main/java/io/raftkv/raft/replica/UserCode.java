@@ -77,6 +77,7 @@ public final class UserCode {
     }
 
     /** Like {@link #get}, without an object for each command. */
+    @SuppressWarnings("NullAway") // It does not see that the result type of the method is nullable.
     public static @Nullable Object apply(StateMachine machine, EntryInfo entry, Bytes command) throws Threw {
         return guard(StateMachine::apply, machine, entry, command);
     }
@@ -118,6 +119,7 @@ public final class UserCode {
     }
 
     /** Like {@link #call}, without an object for each command. */
+    @SuppressWarnings("NullAway") // It does not see that the first argument of SUCCEED is nullable.
     public static void succeed(Completion completion, @Nullable Object result) {
         try {
             guard(SUCCEED, completion, result, "");
