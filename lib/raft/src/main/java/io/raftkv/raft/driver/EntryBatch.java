@@ -12,7 +12,6 @@ import io.raftkv.raft.core.CommandBatch;
 import io.raftkv.raft.core.Entry;
 import io.raftkv.raft.replica.UserCode;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -90,7 +89,8 @@ final class EntryBatch {
         for (int announced = commands; commands < all.size(); ) {
             if (commands == announced) {
                 announced = Math.min(all.size(), announced + COMMANDS_AHEAD);
-                announce(all.subList(commands, announced), machine);
+                List<Bytes> next = withoutRemoved(all.subList(commands, announced));
+                UserCode.run(() -> machine.lookAhead(next));
             }
             int position = commands;
             Bytes command = all.get(position);
@@ -102,12 +102,14 @@ final class EntryBatch {
         }
     }
 
-    /** A window in which an operator has removed a command is rare, and is not announced. */
-    @SuppressWarnings("NullAway") // The list has no null.
-    private static void announce(List<@Nullable Bytes> next, StateMachine machine) throws UserCode.Threw {
-        if (!next.contains(null)) {
-            UserCode.run(() -> machine.lookAhead(Collections.unmodifiableList(next)));
+    private static List<Bytes> withoutRemoved(List<@Nullable Bytes> commands) {
+        List<Bytes> present = new ArrayList<>(commands.size());
+        for (Bytes command : commands) {
+            if (command != null) {
+                present.add(command);
+            }
         }
+        return present;
     }
 
     /** Returns the index of the last entry that was applied. */

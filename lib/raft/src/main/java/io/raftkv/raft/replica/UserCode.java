@@ -30,11 +30,6 @@ public final class UserCode {
     /** Causes can form a cycle. */
     private static final int MAX_CAUSES = 100;
 
-    private static final Method<Completion, @Nullable Object, String, String> SUCCEED = (completion, result, none) -> {
-        completion.succeeded(result);
-        return none;
-    };
-
     private UserCode() {}
 
     /** User code without a result. */
@@ -73,31 +68,31 @@ public final class UserCode {
      * because that would close its files on one replica only.
      */
     public static <T extends @Nullable Object> T get(Callable<T> code) throws Threw {
-        return guard((callee, first, second) -> callee.call(), code, "", "");
-    }
-
-    /** Like {@link #get}, without an object for each command. */
-    @SuppressWarnings("NullAway") // It does not see that the result type of the method is nullable.
-    public static @Nullable Object apply(StateMachine machine, EntryInfo entry, Bytes command) throws Threw {
-        return guard(StateMachine::apply, machine, entry, command);
-    }
-
-    /** A method with up to two arguments. They are passed separately, so that a call needs no lambda that captures them. */
-    private interface Method<C, A extends @Nullable Object, B, T extends @Nullable Object> {
-        T call(C callee, A first, B second) throws Exception;
-    }
-
-    private static <C, A extends @Nullable Object, B, T extends @Nullable Object> T guard(
-            Method<C, A, B, T> method, C callee, A first, B second) throws Threw {
         boolean wasInterrupted = Thread.interrupted();
         try {
-            return method.call(callee, first, second);
+            return code.call();
         } catch (Throwable thrown) {
             throw new Threw(thrown);
         } finally {
-            if (wasInterrupted) {
-                Thread.currentThread().interrupt();
-            }
+            restore(wasInterrupted);
+        }
+    }
+
+    private static void restore(boolean wasInterrupted) {
+        if (wasInterrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Like {@link #get}, without an object for each command. */
+    public static @Nullable Object apply(StateMachine machine, EntryInfo entry, Bytes command) throws Threw {
+        boolean wasInterrupted = Thread.interrupted();
+        try {
+            return machine.apply(entry, command);
+        } catch (Throwable thrown) {
+            throw new Threw(thrown);
+        } finally {
+            restore(wasInterrupted);
         }
     }
 
@@ -119,12 +114,14 @@ public final class UserCode {
     }
 
     /** Like {@link #call}, without an object for each command. */
-    @SuppressWarnings("NullAway") // It does not see that the first argument of SUCCEED is nullable.
     public static void succeed(Completion completion, @Nullable Object result) {
+        boolean wasInterrupted = Thread.interrupted();
         try {
-            guard(SUCCEED, completion, result, "");
-        } catch (Threw e) {
-            log(completion, e.unlessFatal());
+            completion.succeeded(result);
+        } catch (Throwable thrown) {
+            log(completion, new Threw(thrown).unlessFatal());
+        } finally {
+            restore(wasInterrupted);
         }
     }
 
