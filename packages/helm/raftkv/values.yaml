@@ -5,12 +5,19 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# The name of a secret with the files peers.pem, server.pem and password. See the README of this chart.
+# The name of a secret with the files cluster.key, server.pem and password. See the README of this chart.
 secret: raftkv
+
+# nodes, or separate: coordinator nodes and KV servers in pods of their own. Empty: as the release runs, else as the secret fits.
+mode: ""
+
+# Each three form a group. The others are spare nodes.
+nodes: 3
 
 # The number of shards has no effect once the cluster is formed.
 shards: 16
 
+# Only for mode separate.
 coordinator:
   replicas: 3 # has no effect once the cluster is formed: see docs/coordinator.md
   storage: 2Gi
@@ -21,6 +28,7 @@ coordinator:
   nodeSelector: {}
   tolerations: []
 
+# The pods with the data. The first four values are only for mode separate.
 server:
   groups: 1 # the groups in the first StatefulSet; several are spread only as a whole
   moreGroups: [] # the numbers of further groups, such as [2, 3]; each is spread on its own
@@ -32,7 +40,7 @@ server:
   resources:
     requests: {cpu: 500m, memory: 3Gi}
     limits: {memory: 3Gi}
-  settings: [] # further options of `raftkv server`, such as --keyspace-events=KEA
+  settings: [] # further options of `raftkv node` or `raftkv server`, such as --keyspace-events=KEA
   nodeSelector: {}
   tolerations: []
 

@@ -27,6 +27,17 @@ app.kubernetes.io/component: {{ .component }}
 {{- end -}}
 {{- end }}
 
+{{- define "raftkv.nodeHost" -}}
+{{ .pod }}.{{ include "raftkv.name" .root }}-node.{{ .root.Release.Namespace }}.svc.{{ .root.Values.clusterDomain }}
+{{- end }}
+
+{{/* One port of each of the first nodes. */}}
+{{- define "raftkv.nodes" -}}
+{{- range $i := until (int .count) -}}
+{{- if $i }},{{ end }}{{ include "raftkv.nodeHost" (dict "root" $.root "pod" (printf "%s-node-%d" (include "raftkv.name" $.root) $i)) }}:{{ $.port }}
+{{- end -}}
+{{- end }}
+
 {{- define "raftkv.secretFiles" -}}
 - --peer-key=/etc/raftkv/peers.pem
 - --tls-cert-file=/etc/raftkv/server.pem

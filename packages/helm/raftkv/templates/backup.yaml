@@ -32,10 +32,23 @@ spec:
             - name: backup
               image: {{ include "raftkv.image" . }}
               imagePullPolicy: {{ .Values.image.pullPolicy }}
+              {{- if eq (include "raftkv.mode" .) "nodes" }}
+              # The peer key is a part of the key file.
+              command:
+                - /bin/sh
+                - -ec
+                - umask 077; sed -n '/^file peers.pem/,/^file /{/^file /!p}' /etc/raftkv/cluster.key > /tmp/peers.pem; exec raftkv "$@"
+                - sh
+              args:
+                - backup
+                - --coordinators={{ include "raftkv.nodes" (dict "root" . "count" .Values.nodes "port" 8379) }}
+                - --peer-key=/tmp/peers.pem
+              {{- else }}
               args:
                 - backup
                 - --coordinators={{ include "raftkv.coordinators" . }}
                 - --peer-key=/etc/raftkv/peers.pem
+              {{- end }}
                 - --spool=/tmp/spool
                 - --keep={{ .Values.backup.keep }}
                 - {{ .Values.backup.target | quote }}

@@ -15,6 +15,14 @@
 {{- end }}
 {{- end }}
 
+{{- if eq (include "raftkv.mode" .) "nodes" }}
+{{- if or (ne (int $server.groups) 1) $server.moreGroups (ne (int $server.groupSize) 3) $server.spares (ne (int .Values.coordinator.replicas) 3) }}
+{{- fail "nodes form groups of three by themselves, so server.groups, moreGroups, groupSize, spares and coordinator.replicas have no effect; set nodes to their number, or mode=separate" }}
+{{- end }}
+{{- else if ne (int (.Values.nodes | default 3)) 3 }}
+{{- fail "nodes has no effect with mode=separate; set server.moreGroups" }}
+{{- end }}
+
 {{- /* A cluster that exists keeps its sizes. */}}
 {{- if .Release.IsInstall }}
 {{- range $name, $size := dict "server.groupSize" $server.groupSize "coordinator.replicas" .Values.coordinator.replicas }}

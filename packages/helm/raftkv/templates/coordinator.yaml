@@ -1,3 +1,4 @@
+{{- if eq (include "raftkv.mode" .) "separate" }}
 {{- $name := include "raftkv.name" . }}
 {{- $pods := dict "root" . "component" "coordinator" "set" "coordinator" }}
 {{- $selector := include "raftkv.selector" $pods }}
@@ -95,3 +96,4 @@ spec:
         {{- include "raftkv.volumes" . | nindent 8 }}
   volumeClaimTemplates:
     {{- include "raftkv.claim" .Values.coordinator | nindent 4 }}
+{{- end }}

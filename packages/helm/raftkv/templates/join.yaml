@@ -9,6 +9,7 @@
 grep -qF -e {{ join " -e " $servers }} /tmp/map || ctl join {{ .group }} {{ join "," $servers }}
 {{- if ne (.root.Values.spread).zones "required" }} --force{{ end }}
 {{- end }}
+{{- if eq (include "raftkv.mode" .) "separate" }}
 {{- $name := include "raftkv.name" . }}
 # Makes the groups of servers. A group that exists stays as it is.
 apiVersion: batch/v1
@@ -62,3 +63,4 @@ spec:
             - {name: tmp, mountPath: /tmp}
       volumes:
         {{- include "raftkv.volumes" . | nindent 8 }}
+{{- end }}

@@ -7,6 +7,6 @@ metadata:
     {{- include "raftkv.labels" . | nindent 4 }}
 spec:
   selector:
-    {{- include "raftkv.selector" (dict "root" . "component" "server") | nindent 4 }}
+    {{- include "raftkv.selector" (dict "root" . "component" (eq (include "raftkv.mode" .) "nodes" | ternary "node" "server")) | nindent 4 }}
   ports:
     - {name: redis, port: {{ .Values.plain.port }}, targetPort: plain}

@@ -1,3 +1,4 @@
+{{- if eq (include "raftkv.mode" .) "separate" }}
 {{- $name := include "raftkv.name" . }}
 {{- $selector := include "raftkv.selector" (dict "root" . "component" "server") }}
 # The names of the pods. They must exist before the pods are ready, because the pods need each other to become ready.
@@ -123,5 +124,6 @@ spec:
         {{- include "raftkv.volumes" . | nindent 8 }}
   volumeClaimTemplates:
     {{- include "raftkv.claim" .Values.server | nindent 4 }}
+{{- end }}
 {{- end }}
 {{- end }}
