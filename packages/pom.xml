@@ -15,6 +15,9 @@
     <!-- Java with the modules that RaftKV needs comes from this JDK. -->
     <image.jdk>${java.home}</image.jdk>
     <image.architecture>amd64</image.architecture>
+    <!-- The tests of the manual build a package of their own. -->
+    <deb.folder>${project.build.directory}</deb.folder>
+    <deb.compression>gzip</deb.compression>
   </properties>
 
   <dependencies>
@@ -49,7 +52,9 @@
             <goals><goal>jdeb</goal></goals>
             <configuration>
               <name>raftkv</name>
-              <deb>${project.build.directory}/raftkv_[[version]]_all.deb</deb>
+              <deb>${deb.folder}/raftkv_[[version]]_all.deb</deb>
+              <changesOut>${deb.folder}/raftkv_[[version]]_all.changes</changesOut>
+              <compression>${deb.compression}</compression>
               <controlDir>${project.basedir}/debian/control</controlDir>
               <attach>false</attach>
               <dataSet>
@@ -169,13 +174,17 @@
           </extraDirectories>
           <container>
             <entrypoint>/opt/raftkv/bin/raftkv</entrypoint>
+            <args><arg>node</arg></args>
             <environment>
               <PATH>/opt/raftkv/bin:/opt/java/bin:/bin</PATH>
               <JAVA_HOME>/opt/java</JAVA_HOME>
+              <!-- A published port does not reach loopback. Clients on other hosts still need a password. -->
+              <RAFTKV_BIND>*</RAFTKV_BIND>
             </environment>
             <workingDirectory>/var/lib/raftkv</workingDirectory>
             <user>10001:10001</user>
-            <ports><port>7001</port><port>50000</port></ports>
+            <volumes><volume>/var/lib/raftkv</volume></volumes>
+            <ports><port>6379</port><port>7001</port><port>50000</port></ports>
           </container>
         </configuration>
       </plugin>

@@ -32,6 +32,7 @@
         <include>LICENSE*</include>
         <include>docs/**</include>
         <include>examples/src/main/**</include>
+        <include>packages/compose.yaml</include>
         <include>packages/helm/**</include>
         <include>packages/monitoring/**</include>
       </includes>
