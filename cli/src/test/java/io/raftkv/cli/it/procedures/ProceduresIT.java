@@ -1,14 +1,13 @@
 package io.raftkv.cli.it.procedures;
 
+import static io.raftkv.cli.it.procedures.Manual.blocks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.cli.it.Processes;
 import io.raftkv.cli.it.Processes.Result;
-import io.raftkv.testkit.Project;
 import io.raftkv.testkit.Tools;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
@@ -25,35 +24,23 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Installs a cluster on three machines, and operates it. The commands are those of the manual, word for word. */
+/** Installs the separate programs on three machines, and operates them. The commands are those of the manual, word for word. */
 @Tag("full")
 @Timeout(600)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ProceduresIT {
-    private static final String FIRST = Machines.ADDRESSES.get(0);
-    /** Indented lines, with the empty lines between them. */
-    private static final Pattern BLOCK = Pattern.compile("(?m)^    .*\n(?:\n*    .*\n)*");
+    private static final String FIRST = "10.0.0.1";
+    private static final List<String> ADDRESSES = List.of(FIRST, "10.0.0.2", "10.0.0.3");
 
     private static final String REDIS_CLI =
             "redis-cli --tls --cacert /etc/raftkv/ca.pem -h $me --user ada --pass 'a long password' ";
 
     private Machines machines;
 
-    /** Returns the blocks of commands under a heading. */
-    private static List<String> blocks(String page, String heading) throws IOException {
-        String text = Files.readString(Project.ROOT.resolve("docs").resolve(page));
-        assertThat(text).contains("# " + heading + "\n");
-        String section = text.substring(text.indexOf("# " + heading + "\n")).split("\n#", -1)[0];
-        return BLOCK.matcher(section)
-                .results()
-                .map(block -> block.group().replaceAll("(?m)^    ", ""))
-                .toList();
-    }
-
     /** Runs commands in a shell that has the variables of the installation. */
     private Result attempt(String address, String commands) throws Exception {
-        String variables = blocks("install.md", "1. Install the package").get(0).replaceAll("(?m)^apt-get .*$", "");
+        String variables = blocks("large-clusters.md", "1. Install the package").get(0).replaceAll("(?m)^apt-get .*$", "");
         return machines.run(address, variables.replace("me=" + FIRST, "me=" + address) + commands);
     }
 
@@ -61,23 +48,15 @@ class ProceduresIT {
     private String run(String address, String commands) throws Exception {
         Result result = attempt(address, "set -e\n" + commands);
         if (result.code() != 0) {
-            throw new AssertionError(commands + result + "\n" + logs());
+            throw new AssertionError(commands + result + "\n" + machines.logs());
         }
         return result.out();
     }
 
     private void runOnEach(String commands) throws Exception {
-        for (String address : Machines.ADDRESSES) {
+        for (String address : ADDRESSES) {
             run(address, commands);
         }
-    }
-
-    private String logs() throws Exception {
-        StringBuilder all = new StringBuilder();
-        for (String address : Machines.ADDRESSES) {
-            all.append(machines.logs(address));
-        }
-        return all.toString();
     }
 
     private void assertHasData() throws Exception {
@@ -106,13 +85,13 @@ class ProceduresIT {
     @Timeout(600)
     void install(@TempDir Path folder) throws Exception {
         Tools.require("redis-cli", "redis-cli", "--version");
-        machines = new Machines(folder);
-        runOnEach(blocks("install.md", "1. Install the package").get(0));
-        run(FIRST, blocks("install.md", "2. Make the keys").get(0));
-        runOnEach(blocks("install.md", "3. Write the settings").get(0));
-        runOnEach(blocks("install.md", "4. Start the cluster").get(0));
-        run(FIRST, blocks("install.md", "4. Start the cluster").get(1));
-        assertThat(run(FIRST, String.join("", blocks("install.md", "5. Make users"))))
+        machines = new Machines(folder, ADDRESSES);
+        runOnEach(blocks("large-clusters.md", "1. Install the package").get(0));
+        run(FIRST, blocks("large-clusters.md", "2. Make the keys").get(0));
+        runOnEach(blocks("large-clusters.md", "3. Write the settings").get(0));
+        runOnEach(blocks("large-clusters.md", "4. Start the cluster").get(0));
+        run(FIRST, blocks("large-clusters.md", "4. Start the cluster").get(1));
+        assertThat(run(FIRST, String.join("", blocks("large-clusters.md", "5. Make users"))))
                 .isEqualTo("OK\n".repeat(5));
         assertThat(run(FIRST, REDIS_CLI + "-p 6379 set plain world")).isEqualTo("OK\n");
     }
@@ -132,7 +111,7 @@ class ProceduresIT {
                 .orElseThrow();
         assertThat(run(FIRST, status)).contains("all serving", "10.0.0.3:7001");
 
-        String logs = logs();
+        String logs = machines.logs();
         assertThat(logs.lines().filter(line -> line.contains(" INFO ")))
                 .isNotEmpty()
                 .allMatch(line -> line.matches("\\d{4}-\\d\\d-\\d\\d \\d\\d:.*"));
@@ -171,7 +150,7 @@ class ProceduresIT {
     private void renewTheCertificate() throws Exception {
         String expiry = "raftkv_certificate_expiry_timestamp_seconds{certificate=\"server\"}";
         String failed = "raftkv_certificate_reload_failed{certificate=\"server\"}";
-        String last = Machines.ADDRESSES.get(2);
+        String last = ADDRESSES.get(2);
         double before = metric(last, 9110, expiry);
         assertThat(metric(last, 9110, expiry.replace("server", "ca"))).isGreaterThan(before);
         run(last, "chmod 600 /etc/raftkv/server.pem");
@@ -187,7 +166,7 @@ class ProceduresIT {
     private void replaceThePeerKey() throws Exception {
         String before = run(FIRST, "openssl x509 -in /etc/raftkv/peers.pem");
         run(FIRST, blocks("security.md", "Replace keys and certificates").get(1));
-        for (String address : Machines.ADDRESSES) {
+        for (String address : ADDRESSES) {
             assertThat(run(address, "cat /etc/raftkv/peers.pem"))
                     .doesNotContain(before)
                     .containsOnlyOnce("BEGIN CERTIFICATE");
@@ -206,7 +185,7 @@ class ProceduresIT {
 
         run(FIRST, blocks("operations.md", "Restart servers").get(1));
 
-        for (String address : Machines.ADDRESSES) {
+        for (String address : ADDRESSES) {
             assertThat(machines.logs(address).lines().filter(line -> line.matches("(server|coordinator) \\S+ closed")))
                     .hasSize(2);
         }
@@ -223,7 +202,7 @@ class ProceduresIT {
     @Test
     @Order(5)
     void replaceAServerThatLostItsData() throws Exception {
-        String lost = Machines.ADDRESSES.get(1);
+        String lost = ADDRESSES.get(1);
         run(lost, "kill -9 $(cat /run/raftkv-server.pid); systemctl stop raftkv-server; rm -r /var/lib/raftkv/server");
 
         assertThat(run(FIRST, blocks("recovery.md", "A data folder is lost").get(0)))
@@ -245,5 +224,6 @@ class ProceduresIT {
                 .isEqualTo("1\n1\n");
         run(FIRST, steps.get(2));
         assertHasData();
+        run(FIRST, "systemctl start raftkv-backup");
     }
 }
