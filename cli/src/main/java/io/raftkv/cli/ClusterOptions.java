@@ -60,7 +60,12 @@ public final class ClusterOptions {
 
     /** Returns the configuration from the options, the file, the environment and the defaults, in this order. */
     public ClientConfig resolve(Console console) {
-        return resolve(console, LocalNode.clientConfig(LocalNode.FOLDERS).orElse(Path.of(DEFAULT_FILE)));
+        Path defaultFile = Path.of(DEFAULT_FILE);
+        return resolve(
+                console,
+                LocalNode.clientConfig(LocalNode.FOLDERS)
+                        .or(() -> LocalNode.ofPackage(LocalNode.OF_PACKAGES, defaultFile))
+                        .orElse(defaultFile));
     }
 
     ClientConfig resolve(Console console, Path defaultFile) {

@@ -21,8 +21,11 @@ public final class LocalNode {
     /** The file in it with the configuration for clients. */
     public static final String CLIENT_CONFIG = "client.yaml";
 
+    /** Where the packages keep data. */
+    static final Path OF_PACKAGES = Path.of("/var/lib/raftkv");
+
     /** The default folder, and that of the packages. */
-    static final List<Path> FOLDERS = List.of(Path.of(FOLDER), Path.of("/var/lib/raftkv", FOLDER));
+    static final List<Path> FOLDERS = List.of(Path.of(FOLDER), OF_PACKAGES.resolve(FOLDER));
 
     private LocalNode() {}
 
@@ -33,6 +36,24 @@ public final class LocalNode {
                 .map(folder -> folder.resolve(CLIENT_CONFIG))
                 .filter(Files::isReadable)
                 .findFirst();
+    }
+
+    /**
+     * Returns the configuration of the package's node, also while it is stopped or restarts, unless this machine has another cluster: in an
+     * edited default file, or as a separate coordinator.
+     */
+    static Optional<Path> ofPackage(Path data, Path defaultFile) {
+        return Optional.of(data.resolve(FOLDER).resolve(CLIENT_CONFIG))
+                .filter(Files::isReadable)
+                .filter(file -> !Files.exists(data.resolve("coordinator")) && isAsPackaged(defaultFile));
+    }
+
+    private static boolean isAsPackaged(Path defaultFile) {
+        try {
+            return Files.readString(defaultFile).replaceAll("#.*|\\s", "").equals("ip:-127.0.0.1:50000");
+        } catch (IOException noPackage) {
+            return false;
+        }
     }
 
     private static boolean runs(Path folder) {
