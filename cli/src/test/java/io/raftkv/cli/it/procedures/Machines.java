@@ -43,7 +43,13 @@ final class Machines implements AutoCloseable {
     /** Packs the jars of this build. The module of the packages comes too late for these tests, and only with its profile. */
     private Path buildPackage() throws IOException, InterruptedException {
         ProcessBuilder builder = new ProcessBuilder(
-                        Project.ROOT.resolve("mvnw").toString(), "-B", "-q", "--file=packages/pom.xml", "-Ddeb.folder=" + folder, "-Ddeb.compression=none", "jdeb:jdeb@debian")
+                        Project.ROOT.resolve("mvnw").toString(),
+                        "-B",
+                        "-q",
+                        "--file=packages/pom.xml",
+                        "-Ddeb.folder=" + folder,
+                        "-Ddeb.compression=none",
+                        "jdeb:jdeb@debian")
                 .directory(Project.ROOT.toFile())
                 .redirectErrorStream(true);
         builder.environment().merge("MAVEN_OPTS", Processes.QUICK_COMPILER, (theirs, ours) -> theirs + " " + ours);
@@ -51,7 +57,9 @@ final class Machines implements AutoCloseable {
         String output = new String(maven.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(maven.waitFor()).as(output).isZero();
         try (Stream<Path> files = Files.list(folder)) {
-            return files.filter(file -> file.toString().endsWith(".deb")).findFirst().orElseThrow();
+            return files.filter(file -> file.toString().endsWith(".deb"))
+                    .findFirst()
+                    .orElseThrow();
         }
     }
 

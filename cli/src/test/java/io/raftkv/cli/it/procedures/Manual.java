@@ -32,6 +32,10 @@ final class Manual {
                 .filter(line -> line.startsWith("| " + firstCell + " |"))
                 .findFirst()
                 .orElseThrow();
-        return Pattern.compile("`(.*?)`").matcher(row).results().map(code -> code.group(1)).toList();
+        return Pattern.compile("`(.*?)`")
+                .matcher(row)
+                .results()
+                .map(code -> code.group(1))
+                .toList();
     }
 }

@@ -7,11 +7,11 @@ import io.raftkv.cli.it.Processes;
 import io.raftkv.cli.it.Processes.Result;
 import io.raftkv.testkit.Tools;
 import java.nio.file.Path;
-import java.util.List;
-import org.awaitility.core.ConditionTimeoutException;
 import java.time.Duration;
-import java.util.stream.Stream;
+import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -23,7 +23,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("full")
 @Timeout(600)
 class NodeProceduresIT {
-    private static final List<String> NODES = IntStream.rangeClosed(1, 6).mapToObj(n -> "10.0.0." + n).toList();
+    private static final List<String> NODES =
+            IntStream.rangeClosed(1, 6).mapToObj(n -> "10.0.0." + n).toList();
     private static final String FIRST = NODES.get(0);
     private static final String LAST = NODES.get(5);
     private static final String CLIENT = "10.0.0.100";
@@ -53,7 +54,8 @@ class NodeProceduresIT {
     @Timeout(600)
     void switchOn(@TempDir Path folder) throws Exception {
         Tools.requireRedis();
-        machines = new Machines(folder, Stream.concat(NODES.stream(), Stream.of(CLIENT)).toList());
+        machines = new Machines(
+                folder, Stream.concat(NODES.stream(), Stream.of(CLIENT)).toList());
     }
 
     @AfterEach
@@ -76,7 +78,9 @@ class NodeProceduresIT {
         assertThat(machines.logs()).doesNotContain(" ERROR ");
 
         // The clients use this node, and it has founded the cluster. It must not found another one.
-        run(FIRST, "kill -9 $(cat /run/raftkv-node.pid); systemctl stop raftkv-node; rm -r /var/lib/raftkv /var/log/raftkv-node.log");
+        run(
+                FIRST,
+                "kill -9 $(cat /run/raftkv-node.pid); systemctl stop raftkv-node; rm -r /var/lib/raftkv /var/log/raftkv-node.log");
         awaitWrites("one node is lost");
         run(FIRST, Step.START.commands());
         awaitSafe(FIRST);
@@ -97,7 +101,8 @@ class NodeProceduresIT {
         }
         assertHasDataOfRedis();
         assertThat(run(LAST, Step.CHECK.commands())).contains("all serving").endsWith("OK\n");
-        run(LAST, "systemctl start raftkv-backup");
+        // The commands of a machine also find the cluster while its node is stopped.
+        run(LAST, "systemctl stop raftkv-node; systemctl start raftkv-backup");
     }
 
     /** Returns the output of commands, each of which must succeed. */
@@ -112,7 +117,10 @@ class NodeProceduresIT {
 
     private void await(String address, String condition) throws Exception {
         try {
-            Processes.patiently().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(300)).until(() -> machines.run(address, condition).code() == 0);
+            Processes.patiently()
+                    .pollDelay(Duration.ZERO)
+                    .pollInterval(Duration.ofMillis(300))
+                    .until(() -> machines.run(address, condition).code() == 0);
         } catch (ConditionTimeoutException e) {
             throw new AssertionError(address + " waits in vain for: " + condition + "\n" + machines.logs(), e);
         }
@@ -141,8 +149,11 @@ class NodeProceduresIT {
     }
 
     private void assertHasDataOfRedis() throws Exception {
-        assertThat(run(LAST, LOG_IN + "redis-cli mget $(seq -f old:%g " + KEYS_OF_REDIS + ")").lines())
-                .isEqualTo(IntStream.rangeClosed(1, KEYS_OF_REDIS).mapToObj(String::valueOf).toList());
+        assertThat(run(LAST, LOG_IN + "redis-cli mget $(seq -f old:%g " + KEYS_OF_REDIS + ")")
+                        .lines())
+                .isEqualTo(IntStream.rangeClosed(1, KEYS_OF_REDIS)
+                        .mapToObj(String::valueOf)
+                        .toList());
         assertThat(run(LAST, LOG_IN + "redis-cli -n 3 lrange queue 0 -1")).isEqualTo("a\nb\nc\n");
     }
 
@@ -164,7 +175,13 @@ class NodeProceduresIT {
     private void awaitWrites(String state) throws Exception {
         for (int port : PORTS) {
             String count = "$(wc -l < /run/written-%d)".formatted(port);
-            await(CLIENT, "[ %s -ge %s ]".formatted(count, run(CLIENT, "echo $((%s + 20))".formatted(count)).strip()));
+            await(
+                    CLIENT,
+                    "[ %s -ge %s ]"
+                            .formatted(
+                                    count,
+                                    run(CLIENT, "echo $((%s + 20))".formatted(count))
+                                            .strip()));
         }
         System.out.printf("%3d s: %s%n", (System.currentTimeMillis() - begunMs) / 1_000, state);
     }
@@ -181,6 +198,8 @@ class NodeProceduresIT {
                 .mapToLong(i -> Long.parseLong(writes.get(i)[1]) - Long.parseLong(writes.get(i - 1)[1]))
                 .max()
                 .orElseThrow();
-        System.out.printf("port %d: %d of %s writes acknowledged, longest pause %d ms%n", port, writes.size(), writes.get(writes.size() - 1)[0], pauseMs);
+        System.out.printf(
+                "port %d: %d of %s writes acknowledged, longest pause %d ms%n",
+                port, writes.size(), writes.get(writes.size() - 1)[0], pauseMs);
     }
 }

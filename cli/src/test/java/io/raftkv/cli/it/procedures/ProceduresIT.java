@@ -40,7 +40,8 @@ class ProceduresIT {
 
     /** Runs commands in a shell that has the variables of the installation. */
     private Result attempt(String address, String commands) throws Exception {
-        String variables = blocks("large-clusters.md", "1. Install the package").get(0).replaceAll("(?m)^apt-get .*$", "");
+        String variables =
+                blocks("large-clusters.md", "1. Install the package").get(0).replaceAll("(?m)^apt-get .*$", "");
         return machines.run(address, variables.replace("me=" + FIRST, "me=" + address) + commands);
     }
 
