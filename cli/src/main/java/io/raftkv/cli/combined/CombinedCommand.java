@@ -176,7 +176,17 @@ public final class CombinedCommand implements Callable<Integer> {
                         + plan.founding().address());
         console.err().println("data in " + folder.path() + (state == null ? "" : " (" + state + ")"));
         console.err()
-                .println(admin == null ? "no dashboard, because admin is off" : "dashboard at http://" + admin + "/");
+                .println(
+                        admin == null
+                                ? "no dashboard, because admin is off"
+                                : "dashboard at http://"
+                                        + (admin.isWildcard()
+                                                ? plan.founding()
+                                                        .address()
+                                                        .server()
+                                                        .withPort(admin.port())
+                                                : admin)
+                                        + "/");
     }
 
     private int init(NodeSettings settings) throws IOException {

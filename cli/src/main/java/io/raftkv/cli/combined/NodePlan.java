@@ -7,6 +7,7 @@ import io.raftkv.client.ClientAccess;
 import io.raftkv.config.ConfigBuilder;
 import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
+import io.raftkv.config.MemoryLimit;
 import io.raftkv.config.NodeAddress;
 import io.raftkv.config.Secret;
 import io.raftkv.config.ServerConfig;
@@ -56,6 +57,7 @@ record NodePlan(
                 .setIfAbsent("admin", founding.onLoopback().withPort(address.adminPort()))
                 // Nobody may be the default user until the cluster has its rules.
                 .set("requirepass", users.definesDefault() ? randomPassword() : password);
+        leaveRoomForCoordinator(server);
         allowOtherHosts(settings, founding, users, server);
 
         NodeKeys keys = keys(settings, folder, founding, users);
@@ -118,6 +120,15 @@ record NodePlan(
         });
         return new NodePlan(
                 founding, server, coordinator.build(), ports, users, settings.isYes(NodeOption.DASHBOARD_KEYS, false));
+    }
+
+    /** A percentage refers to the heap of the server. Otherwise the data would take the room for its clients. */
+    private static void leaveRoomForCoordinator(ConfigBuilder<ServerConfig> server) {
+        MemoryLimit limit = server.get("maxmemory", MemoryLimit.class);
+        long heapBytes = Runtime.getRuntime().maxMemory();
+        if (limit.percent() > 0) {
+            server.set("maxmemory", limit.of(heapBytes - NodeCoordinator.bytesOf(heapBytes)));
+        }
     }
 
     private static Secret randomPassword() {

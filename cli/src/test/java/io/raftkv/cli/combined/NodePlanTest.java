@@ -79,7 +79,8 @@ class NodePlanTest {
                 .containsEntry("timeout", "5")
                 .containsEntry("maxValueBytes", Long.toString(512 << 20))
                 .containsEntry("zone", "a");
-        assertThat(plan("--maxmemory 0").server().maxMemory()).hasToString("70%");
+        long heap = Runtime.getRuntime().maxMemory();
+        assertThat(plan("--maxmemory 0").server().maxMemory().of(heap)).isBetween(heap / 100 * 60, heap / 100 * 69);
     }
 
     @ParameterizedTest

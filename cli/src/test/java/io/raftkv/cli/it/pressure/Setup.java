@@ -28,6 +28,9 @@ record Setup(
     /** Small heaps are filled sooner. The length has no factor in common with the other periods of {@link #of}. */
     private static final List<Integer> HEAPS_MB = List.of(128, 160, 128, 256, 128, 192, 512);
 
+    /** What the smallest heap of a node has beyond that of a server. */
+    private static final int COORDINATOR_MB = 16;
+
     private static final List<String> POLICIES = List.of("allkeys-lru", "allkeys-lfu", "allkeys-random");
 
     static Setup of(int seed) {
@@ -51,7 +54,15 @@ record Setup(
     }
 
     Setup withNodes() {
-        return new Setup(heapMb, lastHeapMb, engine, policy, shards, databases, javaOptions, true);
+        return new Setup(
+                heapMb + COORDINATOR_MB,
+                lastHeapMb + COORDINATOR_MB,
+                engine,
+                policy,
+                shards,
+                databases,
+                javaOptions,
+                true);
     }
 
     boolean isCache() {
