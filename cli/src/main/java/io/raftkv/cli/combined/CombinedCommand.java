@@ -175,18 +175,13 @@ public final class CombinedCommand implements Callable<Integer> {
                 .println("listening on " + plan.ports() + "; nodes and cluster clients use "
                         + plan.founding().address());
         console.err().println("data in " + folder.path() + (state == null ? "" : " (" + state + ")"));
-        console.err()
-                .println(
-                        admin == null
-                                ? "no dashboard, because admin is off"
-                                : "dashboard at http://"
-                                        + (admin.isWildcard()
-                                                ? plan.founding()
-                                                        .address()
-                                                        .server()
-                                                        .withPort(admin.port())
-                                                : admin)
-                                        + "/");
+        if (admin == null) {
+            console.err().println("no dashboard, because admin is off");
+        } else {
+            HostPort reachable =
+                    admin.isWildcard() ? plan.founding().address().server().withPort(admin.port()) : admin;
+            console.err().println("dashboard at http://" + reachable + "/");
+        }
     }
 
     private int init(NodeSettings settings) throws IOException {

@@ -214,7 +214,8 @@ record NodePlan(
     void requireFreePorts() throws IOException {
         ports.requireFree();
         NodeAddress node = founding.address();
-        for (HostPort address : List.of(node.server(), node.coordinator(), node.jgroups())) {
+        for (HostPort address :
+                List.of(node.server(), node.coordinator(), node.server().withPort(coordinator.jgroupsPort()))) {
             Hosts.requireFree(
                     address,
                     "this port follows from the node's address " + node

@@ -38,11 +38,6 @@ public record NodeAddress(HostPort server) {
         return server.withPort(server.port() + COORDINATOR_OFFSET);
     }
 
-    /** Returns where the coordinator node listens for its peers. */
-    public HostPort jgroups() {
-        return server.withPort(CoordinatorConfig.jgroupsPortOf(coordinator().port()));
-    }
-
     /** Returns the port for operators. */
     public int adminPort() {
         return server.port() + ADMIN_OFFSET;
