@@ -127,6 +127,8 @@ public final class FakeStore implements AutoCloseable {
                 RespValue.array(
                         RespValue.bulk("user ada on #5e88 #0a1b ~app:* resetchannels -@all +@read"),
                         RespValue.bulk("user default off ~* &* +@all"));
+            case "LEVEL" -> RespValue.integer(levels.cluster());
+            case "NODE.LIST" -> RespValue.array();
             case "UPGRADE" -> levels.toReply();
             case "UPGRADE.FINISH" -> {
                 if (!levels.older().isEmpty()) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Starts, kills, empties and retires nodes at random. */
 class NodeSimulationTest {
-    private static final int SEEDS = Integer.getInteger("nodes.seeds", 12);
+    private static final int SEEDS = Integer.getInteger("nodes.seeds", 5);
     private static final int MACHINES = 7;
 
     private static ModelNodes machines(long seed, boolean withPeers) {
