@@ -110,7 +110,7 @@ public final class CombinedCommand implements Callable<Integer> {
             NodePlan plan = NodePlan.of(settings, folder, console);
             plan.requireFreePorts();
             warn(settings, plan);
-            refuseSecondCluster(plan, folder);
+            prepareFounding(plan, folder);
             new FirstImport(settings, folder, console).runIfDue(plan);
             folder.storeClientConfig(plan.founding().coordinators(), plan.peerKey());
 
@@ -121,15 +121,19 @@ public final class CombinedCommand implements Callable<Integer> {
         }
     }
 
-    /** An operator may run init for a node that has lost its folder. */
-    private static void refuseSecondCluster(NodePlan plan, NodeFolder folder) throws IOException {
-        Optional<NodeAddress> member =
-                plan.founding().foundsAlone() && folder.state().stage() == NodeFolder.Stage.FOUNDER
-                        ? new Neighbours(plan).inOtherCluster("")
-                        : Optional.empty();
+    /** A node that has begun to found a cluster alone may be started again with another line, or after others have founded one. */
+    private static void prepareFounding(NodePlan plan, NodeFolder folder) throws IOException {
+        NodeFolder.Stage stage = folder.state().stage();
+        boolean hasBegun = stage == NodeFolder.Stage.FOUNDER || stage == NodeFolder.Stage.IMPORTING;
+        if (!plan.founding().foundsAlone()) {
+            if (hasBegun) {
+                folder.beginAgain(NodeFolder.Stage.NEW);
+            }
+            return;
+        }
+        Optional<NodeAddress> member = new Neighbours(plan).inOtherCluster("");
+        folder.beginAgain(member.isPresent() ? NodeFolder.Stage.NEW : NodeFolder.Stage.FOUNDER);
         if (member.isPresent()) {
-            folder.delete(folder.coordinator());
-            folder.store(NodeFolder.State.NEW);
             throw new IllegalStateException(
                     member.get() + " has a cluster already, so init is cancelled; start this node again to join it");
         }

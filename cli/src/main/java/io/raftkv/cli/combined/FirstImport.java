@@ -30,11 +30,7 @@ record FirstImport(NodeSettings settings, NodeFolder folder, Console console) {
 
     /** Returns when the node has all data of Redis, or there are none to import. */
     void runIfDue(NodePlan plan) throws IOException, InterruptedException, ExecutionException {
-        if (folder.state().stage() == NodeFolder.Stage.IMPORTING) {
-            folder.delete(folder.server());
-            folder.delete(folder.coordinator());
-            folder.store(NodeFolder.State.of(NodeFolder.Stage.FOUNDER));
-        }
+
         Path keyFolder = folder.path().resolve("import-keys");
         folder.delete(keyFolder); // Not right after the import: its node still watches the files.
         Path source = folder.state().stage() == NodeFolder.Stage.MEMBER ? null : source(settings);

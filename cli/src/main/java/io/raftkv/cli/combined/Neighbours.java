@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * <p>Threads: any, which it blocks for some seconds.
  */
 record Neighbours(NodePlan plan) {
-    private static final int REQUEST_MS = 1_500;
+    private static final int REQUEST_MS = 5_000;
 
     /**
      * @param cluster empty if the node has none, or has not replied

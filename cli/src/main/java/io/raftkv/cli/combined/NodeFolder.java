@@ -45,7 +45,7 @@ final class NodeFolder implements AutoCloseable {
     /** How far a node has come. */
     enum Stage {
         NEW,
-        /** The operator has allowed it to found a cluster at any address. */
+        /** It founds a cluster alone, at any address, and has served no client. */
         FOUNDER,
         /** It founds a cluster, and has a part of the data of Redis. It has served no client. */
         IMPORTING,
@@ -149,6 +149,20 @@ final class NodeFolder implements AutoCloseable {
             WholeFile.write(path.resolve(STATE), format(next));
             state = next;
         }
+    }
+
+    /** Notes that the node belongs to a cluster, unless that is known. Must precede its first client. */
+    synchronized void markMember(Founding founding) throws IOException {
+        if (state.stage() != Stage.MEMBER) {
+            store(new State(Stage.MEMBER, founding.address(), founding.coordinators()));
+        }
+    }
+
+    /** Deletes what a founding has left that served no client. */
+    synchronized void beginAgain(Stage stage) throws IOException {
+        delete(server());
+        delete(coordinator());
+        store(State.of(stage));
     }
 
     /** Lets the commands of this machine find the cluster. */

@@ -139,6 +139,7 @@ final class RunningNode implements AutoCloseable {
                     + stranger.get() + " to another one; to join that, name an empty folder by --data");
         }
         if (folder.state().stage() != NodeFolder.Stage.IMPORTING) {
+            folder.markMember(plan.founding());
             long version = new UserSender(
                             plan.users(),
                             folder.users(),

@@ -185,6 +185,13 @@ class NodeIT {
         second.launch("--insecure", "--join", first.address).says("name an empty folder");
         assertThat(second.process.onExit().join().exitValue()).isEqualTo(2);
         assertThat(second.log).content().doesNotContain("listening");
+
+        // As if it had been killed while it founded its cluster, before its first client.
+        Files.deleteIfExists(second.data.resolve("server/cluster"));
+        Files.writeString(second.data.resolve("node"), "node 1\nstage FOUNDER\naddress \ncoordinators \n");
+        assertThat(first.call("SET", "k", "v")).isEqualTo("OK");
+        assertThat(second.start("--insecure", "--join", first.address).call("GET", "k"))
+                .isEqualTo("v");
     }
 
     @Test
