@@ -75,8 +75,23 @@ final class ClusterWaiter {
     ClusterInfo forLeader() {
         return until(() -> {
             ClusterInfo info = coordinator().info();
+            if (info.clusterId().isEmpty()) {
+                turnToMember();
+            }
             return info.leader() == null ? Attempt.notYet("the coordinator has no leader") : Attempt.ready(info);
         });
+    }
+
+    /** A coordinator node that is no member never has a leader. It refuses a read, so the client connects to another one. */
+    private void turnToMember() {
+        try {
+            session.coordinator().withRequestTimeoutMs(MIN_REQUEST_MS).level();
+        } catch (CoordinatorException e) {
+            if (e.is(CoordinatorException.INTERRUPTED)) {
+                throw e;
+            }
+            // There may be no cluster yet. The next attempt shows that.
+        }
     }
 
     /** Returns a client whose requests end by the deadline. */

@@ -192,6 +192,9 @@ class NodeIT {
         assertThat(first.call("SET", "k", "v")).isEqualTo("OK");
         assertThat(second.start("--insecure", "--join", first.address).call("GET", "k"))
                 .isEqualTo("v");
+        // Its coordinator node is no member.
+        Processes.run("", "ctl", "--coordinators", "127.0.0.1:" + (second.base + 1_000), "wait")
+                .succeeded();
     }
 
     @Test
