@@ -55,7 +55,7 @@ record NodePlan(
         ConfigBuilder<ServerConfig> server = settings.server()
                 .set("plain", settings.plainPort())
                 .setIfAbsent("admin", founding.onLoopback().withPort(address.adminPort()))
-                // Nobody may be the default user until the cluster has its rules.
+                // A random password locks the default user until the cluster has the rules of that user.
                 .set("requirepass", users.definesDefault() ? randomPassword() : password);
         leaveRoomForCoordinator(server);
         allowOtherHosts(settings, founding, users, server);

@@ -1,7 +1,6 @@
 package io.raftkv.cli.ctl;
 
 import io.raftkv.callback.CoordinatorException;
-import io.raftkv.cli.ClusterOptions;
 import io.raftkv.cli.ExitCode;
 import io.raftkv.cli.Failures;
 import io.raftkv.config.HostPort;
@@ -36,8 +35,7 @@ final class CanStopCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         String server = HostPort.parse(address).toString();
-        StopCheck check = new StopCheck(
-                session, new ClusterWaiter(session, ClusterOptions.duration("--for", longest), WaitProgress.none()));
+        StopCheck check = new StopCheck(session, ClusterWaiter.silent(session, longest));
         try {
             session.print("yes: " + check.check(server));
             return ExitCode.OK;

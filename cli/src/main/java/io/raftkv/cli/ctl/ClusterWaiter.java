@@ -2,6 +2,7 @@ package io.raftkv.cli.ctl;
 
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.callback.CoordinatorException;
+import io.raftkv.cli.ClusterOptions;
 import io.raftkv.cli.Failures;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.ShardList;
@@ -36,6 +37,11 @@ final class ClusterWaiter {
         this.longest = longest;
         this.deadline = System.nanoTime() + longest.toNanos();
         this.progress = progress;
+    }
+
+    /** Returns a waiter that shows no progress. {@code longest} is the value of the option {@code --for}. */
+    static ClusterWaiter silent(CtlSession session, String longest) {
+        return new ClusterWaiter(session, ClusterOptions.duration("--for", longest), WaitProgress.none());
     }
 
     /** Decides whether a shard is ready. */

@@ -1,6 +1,5 @@
 package io.raftkv.cli.ctl;
 
-import io.raftkv.cli.ClusterOptions;
 import io.raftkv.cli.ExitCode;
 import io.raftkv.cli.Table;
 import io.raftkv.cli.Units;
@@ -47,8 +46,7 @@ final class RestartPlanCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        ClusterWaiter waiting =
-                new ClusterWaiter(session, ClusterOptions.duration("--for", longest), WaitProgress.none());
+        ClusterWaiter waiting = ClusterWaiter.silent(session, longest);
         String obstacle = obstacle(() -> awaitAll(waiting));
         RestartPlan plan = RestartPlan.of(session.processes(session.view()), since);
         ProcessStatus next = plan.next();

@@ -1,6 +1,5 @@
 package io.raftkv.cli.ctl;
 
-import io.raftkv.cli.ClusterOptions;
 import io.raftkv.cli.ExitCode;
 import io.raftkv.config.HostPort;
 import io.raftkv.protocol.ClusterNode;
@@ -42,8 +41,7 @@ final class RetireCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        ClusterWaiter waiter =
-                new ClusterWaiter(session, ClusterOptions.duration("--for", longest), WaitProgress.none());
+        ClusterWaiter waiter = ClusterWaiter.silent(session, longest);
         String node = find();
         if (cancels) {
             session.coordinator().cancelRetirement(HostPort.parse(node));

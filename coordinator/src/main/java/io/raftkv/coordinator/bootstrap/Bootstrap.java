@@ -57,7 +57,7 @@ public final class Bootstrap {
 
     private MemberList members;
 
-    /** Whether a placed node has received the announcement of a member. It founds no cluster then, whoever is present later. */
+    /** Whether this placed node has received the announcement of a member. After that, the node never founds a cluster. */
     private boolean hasSeenCluster;
 
     /** Since when all founders are present; null while one is missing. */
