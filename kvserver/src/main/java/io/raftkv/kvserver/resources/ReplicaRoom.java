@@ -27,9 +27,13 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
     private final Tab oldPages;
     private final Tab rest;
     private final Tab longWrite;
+    private final Tab growth;
     private final Tab command;
     private final Tab base;
     private final Tab dropped;
+
+    /** The data before the present long write; {@link Long#MAX_VALUE} without one. */
+    private long lastingBytes = Long.MAX_VALUE;
 
     private int readers;
     /** The size of the engine when it was dropped. */
@@ -48,6 +52,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
         this.oldPages = memory.oldPages.tab();
         this.rest = memory.data.tab();
         this.longWrite = memory.longWrites.tab();
+        this.growth = memory.longWrites.tab();
         this.command = memory.longWrites.tab();
         this.base = memory.base.tab();
         this.dropped = memory.droppedStates.tab();
@@ -57,7 +62,8 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
     @Override
     public synchronized void count(long dataBytes, long freeSlotBytes, long passingBytes) {
         if (!isClosed) {
-            data.set(dataBytes);
+            data.set(Math.min(dataBytes, lastingBytes));
+            growth.set(dataBytes - data.bytes());
             freeSlots.set(freeSlotBytes);
             oldPages.set(passingBytes);
         }
@@ -69,12 +75,23 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
     }
 
     /**
-     * States what the present long write has outside the engine.
+     * States what the present long write has outside the engine. The write may still be undone. So what it adds to the engine from now on
+     * lets other writes wait, and refuses none.
      *
      * @throws NoRoomException if the heap lacks that
      */
     public synchronized void countLongWrite(long bytes) {
+        if (lastingBytes == Long.MAX_VALUE) {
+            lastingBytes = data.bytes();
+        }
         count(longWrite, bytes);
+    }
+
+    /** Counts what the long write has left in the engine as data. */
+    public synchronized void endLongWrite() {
+        lastingBytes = Long.MAX_VALUE;
+        longWrite.set(0);
+        count(data.bytes() + growth.bytes(), freeSlots.bytes(), oldPages.bytes());
     }
 
     /**
@@ -143,6 +160,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
                     + oldPages.bytes()
                     + rest.bytes()
                     + longWrite.bytes()
+                    + growth.bytes()
                     + command.bytes();
             throw new NoRoomException(own, own + left);
         }
@@ -150,7 +168,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
 
     /** The engine is dropped. Its memory returns to the ledger when its last reader has ended. */
     public synchronized void dropEngine() {
-        droppedBytes += data.bytes() + freeSlots.bytes() + oldPages.bytes();
+        droppedBytes += data.bytes() + growth.bytes() + freeSlots.bytes() + oldPages.bytes();
         countDropped();
         count(0, 0, 0);
     }

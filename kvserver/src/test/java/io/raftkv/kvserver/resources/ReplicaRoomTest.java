@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 /** An engine in a heap of 16 MiB. */
 class ReplicaRoomTest {
     private static final int KEYS = 15_000;
+    private static final int FULL_KEYS = 20_000;
 
     private final ServerMemory memory = new ServerMemory(11 << 20, 16 << 20);
     private final ReplicaRoom room = new ReplicaRoom(memory, () -> true);
@@ -40,6 +41,31 @@ class ReplicaRoomTest {
         room.close();
         assertThat(memory.ledger().freeBytes())
                 .isEqualTo(new ServerMemory(11 << 20, 16 << 20).ledger().freeBytes());
+    }
+
+    @Test
+    void aLongWriteThatIsUndoneNeverMakesTheServerFull() {
+        Engine.Savepoint savepoint = engine.save();
+        room.countLongWrite(0);
+        write(FULL_KEYS);
+        assertThat(memory.state()).isEqualTo(MemoryState.FREE);
+
+        savepoint.undo();
+        room.endLongWrite();
+        assertThat(memory.state()).isEqualTo(MemoryState.FREE);
+        assertThat(memory.dataBytes()).isLessThan(1 << 20);
+    }
+
+    @Test
+    void aLongWriteThatIsKeptCountsAsData() {
+        Engine.Savepoint savepoint = engine.save();
+        room.countLongWrite(0);
+        write(FULL_KEYS);
+
+        savepoint.keep();
+        room.endLongWrite();
+        assertThat(memory.state()).isNotEqualTo(MemoryState.FREE);
+        assertThat(memory.longWrites.usedBytes()).isZero();
     }
 
     @Test

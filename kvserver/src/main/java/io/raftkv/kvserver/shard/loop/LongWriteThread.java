@@ -98,7 +98,7 @@ public final class LongWriteThread implements LongWork {
         endedNanos = OptionalLong.of(loop.nowNanos());
         if (hasMemory) {
             hasMemory = false;
-            room.get().countLongWrite(0);
+            room.get().endLongWrite();
             MEMORY.release();
         }
         stepsSinceSnapshot += steps;
