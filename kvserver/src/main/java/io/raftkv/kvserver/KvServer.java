@@ -235,6 +235,7 @@ public final class KvServer implements AutoCloseable {
                 address(),
                 table.groups().size());
         link.start();
+        handler.startRecovery(loops.next());
         handler.sentinel().start(loops.next());
     }
 

@@ -71,6 +71,7 @@ class ArchitectureTest {
                         // No result depends on the order of these maps.
                         "access.AllowedCommands: hash order",
                         "access.CommandCatalog: hash order",
+                        "kvserver.apply.Footprints: hash order",
                         "kvserver.engine.PageWriter: hash order",
                         "lua.Addresses: hash order",
                         "lua.Code: hash order",
@@ -101,6 +102,7 @@ class ArchitectureTest {
                 "service",
                 "tools",
                 "route",
+                "across",
                 "plain",
                 "shard.delivery",
                 "shard",
@@ -132,7 +134,7 @@ class ArchitectureTest {
                     @Override
                     public SliceIdentifier getIdentifierOf(JavaClass type) {
                         return type.getPackageName()
-                                        .matches(".*\\.kvserver\\.(service|tools|route|plain|shard.*|resources)")
+                                        .matches(".*\\.kvserver\\.(service|tools|route|across|plain|shard.*|resources)")
                                 ? SliceIdentifier.of(type.getName().replaceFirst("\\$.*", ""))
                                 : SliceIdentifier.ignore();
                     }

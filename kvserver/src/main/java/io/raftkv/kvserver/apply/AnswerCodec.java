@@ -28,7 +28,7 @@ public final class AnswerCodec implements ResultCodec {
 
     @Override
     public boolean isKept(Object answer) {
-        return answer != WriteParts.INCOMPLETE;
+        return answer != WriteParts.INCOMPLETE && answer != AcrossEntries.LOCKED && answer != Sharing.PAUSED;
     }
 
     @Override

@@ -158,7 +158,8 @@ public final class CommandEncoder {
             args.add(key.key().bytes());
             args.add(Decimal.bytesOf(key.version()));
         }
-        return together(LoggedCommand.TRANSACTION, level, inOneDatabase, args.toArray(byte[][]::new), commands, limits);
+        return together(
+                LoggedCommand.TRANSACTION, level, inOneDatabase ? 1 : 0, args.toArray(byte[][]::new), commands, limits);
     }
 
     /**
@@ -171,18 +172,17 @@ public final class CommandEncoder {
     public static Bytes pipelineOnce(
             int level, boolean inOneDatabase, List<Queued> commands, Limits limits, long session, long sequence)
             throws CommandException {
-        byte[] encoded = together(LoggedCommand.PIPELINE, level, inOneDatabase, NO_ARGS, commands, limits);
+        byte[] encoded = together(LoggedCommand.PIPELINE, level, inOneDatabase ? 1 : 0, NO_ARGS, commands, limits);
         return SessionCommand.commandAround(encoded, session, sequence, sequence);
     }
 
-    private static byte[] together(
-            int number, int level, boolean inOneDatabase, byte[][] args, List<Queued> commands, Limits limits)
+    /** @param mode stands in the place of the database */
+    static byte[] together(int number, int level, int mode, byte[][] args, List<Queued> commands, Limits limits)
             throws CommandException {
         for (Queued queued : commands) {
             limits.checkCommand(queued.args());
         }
-        byte[] encoded =
-                LoggedCommand.encode(level, number, inOneDatabase ? 1 : 0, args, commands, SessionCommand.ROOM_BYTES);
+        byte[] encoded = LoggedCommand.encode(level, number, mode, args, commands, SessionCommand.ROOM_BYTES);
         limits.checkEncoded(encoded.length, level);
         return encoded;
     }

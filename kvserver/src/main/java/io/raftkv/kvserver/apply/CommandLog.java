@@ -47,6 +47,8 @@ public final class CommandLog {
     private static final int SECOND_VERSION = -2;
     /** Stands before the {@link Ownership}, if that has changed, and before the second version. */
     private static final int WITH_SLOTS = -3;
+    /** Stands before the {@link Sharing} and the {@link OpenTransactions}, if there are any, and before the slots. */
+    private static final int WITH_TRANSACTIONS = -4;
 
     /** Users whose rights are kept, because the next script often has the same user. */
     private static final int MAX_USERS = 100;
@@ -127,11 +129,14 @@ public final class CommandLog {
 
     private final Ownership first;
     private Runnable onOwnership = () -> {};
+    private Runnable onUnlocked = () -> {};
 
     // The state outside the engine.
     private volatile Scripts scripts = new Scripts();
     private ReplicaChecksum checksum = new ReplicaChecksum();
     private volatile Ownership ownership;
+    private volatile Sharing sharing = Sharing.NONE;
+    private volatile OpenTransactions transactions = new OpenTransactions();
 
     /** The last result of TIME, or 0. */
     private long lastMicros;
@@ -229,9 +234,28 @@ public final class CommandLog {
         return ownership;
     }
 
-    /** Sets a task that runs after each change of {@link #ownership}, before the next command. It must not use the engine. */
+    /** Sets a task that runs after each change of {@link #ownership} or {@link #sharing}, before the next command. It must not use the engine. */
     public void onOwnership(Runnable task) {
         onOwnership = task;
+    }
+
+    /** Threads: any. */
+    public Sharing sharing() {
+        return sharing;
+    }
+
+    /** Returns the locks and commits of transactions across shards. A snapshot replaces the object. */
+    public OpenTransactions transactions() {
+        return transactions;
+    }
+
+    /** Sets a task that runs after the end of each lock, before the next command. It must not use the engine. */
+    public void onUnlocked(Runnable task) {
+        onUnlocked = task;
+    }
+
+    void unlocked() {
+        onUnlocked.run();
     }
 
     private void own(Ownership next) {
@@ -326,20 +350,15 @@ public final class CommandLog {
                 int removed = Evictions.apply(
                         engine.begin(database, entry.index(), entry.clusterTimeMs(), Long.MAX_VALUE),
                         in.args(),
+                        transactions.locked(),
                         evictionListener);
                 if (active != null) {
                     changes.reportEvicted(active);
                 }
                 yield RespValue.integer(removed);
             }
-            case LoggedCommand.FLUSH -> {
-                engine.begin(database, entry.index(), entry.clusterTimeMs()).clear();
-                engine.end();
-                if (active != null) {
-                    changes.reportReplaced(active);
-                }
-                yield RespValue.ok();
-            }
+            case LoggedCommand.FLUSH ->
+                transactions.locked().isEmpty() ? flush(entry, database, engine, active) : AcrossEntries.LOCKED;
             case LoggedCommand.MARK -> {
                 byte[][] args = in.args();
                 checksum.mark(entry.index(), Decimal.valueOf(args[1]), Decimal.valueOf(args[2]));
@@ -351,8 +370,30 @@ public final class CommandLog {
             case LoggedCommand.PIPELINE -> execution.pipeline(database == 1, in);
             case LoggedCommand.PARTS -> parts(entry, in.args(), allowance, engine);
             case LoggedCommand.SLOTS -> slots(entry, in.args(), engine, active);
+            case LoggedCommand.ACROSS ->
+                new AcrossSteps(this, entry, level, engine, active).apply(database, in.args(), allowance, length);
+            case LoggedCommand.SHARING -> share(entry, database, in.args(), engine, active);
             default -> throw unknown(level, number);
         };
+    }
+
+    private RespValue flush(EntryInfo entry, int database, Engine engine, @Nullable Observer active) {
+        engine.begin(database, entry.index(), entry.clusterTimeMs()).clear();
+        engine.end();
+        if (active != null) {
+            changes.reportReplaced(active);
+        }
+        return RespValue.ok();
+    }
+
+    private RespValue share(EntryInfo entry, int database, byte[][] args, Engine engine, @Nullable Observer active) {
+        boolean wasShared = sharing.isShared(database);
+        sharing = sharing.after(database, args, engine.size(database) == 0);
+        if (sharing.isShared(database) && !wasShared) {
+            flush(entry, database, engine, active);
+            onOwnership.run();
+        }
+        return sharing.toReply();
     }
 
     private Execution executionFor(
@@ -370,7 +411,9 @@ public final class CommandLog {
     /** Returns the number of removed keys. If there were fields too, it returns both numbers. */
     private RespValue expire(EntryInfo entry, Engine engine, @Nullable Observer active) {
         int[] fields = {0};
-        int removed = engine.removeExpired(entry.index(), entry.clusterTimeMs(), MAX_EXPIRED, (tx, key, most) -> {
+        // The commit of a lock needs the keys that its trial has seen.
+        long timeMs = Math.min(entry.clusterTimeMs(), transactions.counts().oldestMs());
+        int removed = engine.removeExpired(entry.index(), timeMs, MAX_EXPIRED, (tx, key, most) -> {
             if (active != null) {
                 changes.losesFields(tx.database(), key);
             }
@@ -393,10 +436,19 @@ public final class CommandLog {
             RespValue result = wanted.isEmpty() || wanted.intersects(served)
                     ? apply(entry, Bytes.wrap(args[2]), Allowance.DEFAULT, engine)
                     : RespValue.nil();
-            return new SlotEntries.Report(result, ownership.owners(), served).toReply();
+            return result == AcrossEntries.LOCKED
+                    ? result
+                    : new SlotEntries.Report(result, ownership.owners(), served).toReply();
         }
         Consumer<Set<Key>> departed = active == null ? keys -> {} : active::departed;
-        Ownership next = new SlotChanges(entry, engine, longWork, ownership, departed, received -> scripts = received)
+        Ownership next = new SlotChanges(
+                        entry,
+                        engine,
+                        longWork,
+                        ownership,
+                        transactions.locked(),
+                        departed,
+                        received -> scripts = received)
                 .apply(args);
         checksum.add(RespValue.ok(), engine.size(), engine.bytes());
         own(next);
@@ -490,9 +542,17 @@ public final class CommandLog {
         long micros = lastMicros;
         long added = addedBytes;
         Ownership slots = ownership;
+        Sharing shared = sharing;
+        OpenTransactions.Output open = transactions.isEmpty() && shared.database() == 0 ? null : transactions.freeze();
         return target -> {
             DataOutputStream out = new DataOutputStream(target);
             sum.writeTo(out);
+            if (open != null) {
+                out.writeInt(WITH_TRANSACTIONS);
+                out.writeByte(shared.database());
+                out.writeByte(shared.phase().ordinal());
+                open.writeTo(out);
+            }
             if (slots.hasChanged()) {
                 out.writeInt(WITH_SLOTS);
                 SlotCodec.write(out, slots);
@@ -515,6 +575,8 @@ public final class CommandLog {
         lastMicros = 0;
         addedBytes = 0;
         ownership = first;
+        sharing = Sharing.NONE;
+        transactions = new OpenTransactions();
         difference = null;
     }
 
@@ -526,7 +588,12 @@ public final class CommandLog {
     public Runnable read(InputStream source) throws IOException {
         DataInputStream in = new DataInputStream(source);
         ReplicaChecksum sum = ReplicaChecksum.read(in);
-        int head = in.readInt();
+        int start = in.readInt();
+        boolean hasTransactions = start == WITH_TRANSACTIONS;
+        Sharing shared =
+                hasTransactions ? new Sharing(in.readByte(), Sharing.Phase.values()[in.readByte()]) : Sharing.NONE;
+        OpenTransactions open = hasTransactions ? OpenTransactions.read(in) : new OpenTransactions();
+        int head = hasTransactions ? in.readInt() : start;
         Ownership slots = head == WITH_SLOTS ? SlotCodec.ownership(in) : first;
         int next = head == WITH_SLOTS ? in.readInt() : head;
         long micros = next == SECOND_VERSION ? in.readLong() : 0;
@@ -538,6 +605,8 @@ public final class CommandLog {
             scripts = stored;
             lastMicros = micros;
             addedBytes = added;
+            sharing = shared;
+            transactions = open;
             difference = null;
             own(slots);
         };

@@ -3,6 +3,7 @@ package io.raftkv.kvserver.apply;
 import io.raftkv.kvserver.command.Callee;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.dump.DumpCommands;
+import io.raftkv.kvserver.command.dump.TransferredKeys;
 import io.raftkv.kvserver.command.geo.GeoCommands;
 import io.raftkv.kvserver.command.hash.FieldCommands;
 import io.raftkv.kvserver.command.hash.HashCommands;
@@ -77,9 +78,12 @@ public final class DataCommands {
         add(StreamCommands.rows()); // 210 to 228
         add(ScriptCommands.rows()); // 229 to 234
         add(KeylessCommands.rows()); // 235 to 238
-        Command restricted = ScriptCommands.restricted(239);
-        number(restricted);
-        byName.put(restricted.spec().name(), restricted);
+        // 239, 267 and 268
+        for (Command internal :
+                List.of(ScriptCommands.restricted(239), TransferredKeys.RENAMED, TransferredKeys.RECEIVE)) {
+            number(internal);
+            byName.put(internal.spec().name(), internal);
+        }
         for (Command command : DatabaseCommands.rows()) { // from 256 on
             number(command);
             onDatabases.put(command.spec().name(), command);

@@ -109,12 +109,13 @@ public final class Evictions {
     }
 
     /** Returns the number of removed keys. */
-    static int apply(Tx tx, byte[][] args, Listener listener) {
+    static int apply(Tx tx, byte[][] args, Footprints locked, Listener listener) {
         int removed = 0;
         long bytes = 0;
         for (int i = 1; i + 1 < args.length; i += 2) {
             Key key = Key.of(args[i]);
-            if (tx.contains(key) && tx.version(key) == Decimal.valueOf(args[i + 1])) {
+            boolean isLocked = tx.database() == 0 && locked.contains(key);
+            if (!isLocked && tx.contains(key) && tx.version(key) == Decimal.valueOf(args[i + 1])) {
                 bytes += tx.bytes(key);
                 tx.remove(key);
                 removed++;

@@ -4,6 +4,7 @@ import io.raftkv.access.MissingRight;
 import io.raftkv.access.User;
 import io.raftkv.kvserver.apply.CommandLog.Observer;
 import io.raftkv.kvserver.apply.CommandLog.ScriptListener;
+import io.raftkv.kvserver.apply.WriteAttempts.Undo;
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.Callee;
 import io.raftkv.kvserver.command.Calls;
@@ -37,6 +38,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -46,9 +48,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threads: the loop of the shard.
  */
-sealed class Execution permits EarlyExecution {
+sealed class Execution permits EarlyExecution, PartExecution {
     /** Replies of a pipeline after which it ends early. All replicas keep the replies in the session of the client. */
-    private static final long PIPELINE_REPLY_BYTES = 256 << 10;
+    static final long PIPELINE_REPLY_BYTES = 256 << 10;
 
     /** A write with more bytes is too long for the loop, whatever its keys contain. */
     private static final int QUICK_WRITE_BYTES = 1 << 20;
@@ -72,7 +74,7 @@ sealed class Execution permits EarlyExecution {
     private MemoryState memory = MemoryState.FREE;
 
     /** Whether the present command was called by a script. */
-    private boolean isInScript;
+    boolean isInScript;
 
     Execution(
             CommandLog log,
@@ -95,7 +97,7 @@ sealed class Execution permits EarlyExecution {
         return entry == ofWrite && level == itsLevel && allowance == allowed && engine == data && observer == active;
     }
 
-    private Queued call(int number, int database, byte[][] args) {
+    private static Queued call(int level, int number, int database, byte[][] args) {
         Command command = DataCommands.find(number);
         if (command == null) {
             throw CommandLog.unknown(level, number);
@@ -104,12 +106,36 @@ sealed class Execution permits EarlyExecution {
     }
 
     final Queued decode(byte[] encoded) {
-        return decode(new LoggedCommand.Reader(Bytes.wrap(encoded)));
+        return decode(encoded, level);
     }
 
-    private Queued decode(LoggedCommand.Reader in) {
+    static Queued decode(byte[] encoded, int level) {
+        return decode(new LoggedCommand.Reader(Bytes.wrap(encoded)), level);
+    }
+
+    private static Queued decode(LoggedCommand.Reader in, int level) {
         in.u8();
-        return call(in.varint(), in.varint(), in.args());
+        return call(level, in.varint(), in.varint(), in.args());
+    }
+
+    /** Returns the cluster time of the commands. */
+    long timeMs() {
+        return entry.clusterTimeMs();
+    }
+
+    /** Returns the index from which the random numbers of commands follow. */
+    long seedIndex() {
+        return entry.index();
+    }
+
+    /** See {@link Calls#sharedDatabase}. */
+    int sharedDatabase() {
+        return Calls.NOT_SHARED;
+    }
+
+    /** Returns the limits of the next write. */
+    Allowance allowed() {
+        return log.growth.isTooFast() ? allowance.with(MemoryState.EXHAUSTED) : allowance;
     }
 
     /** Returns how much the writes of the entry may add together, see {@link EntryGrowth}. */
@@ -140,7 +166,7 @@ sealed class Execution permits EarlyExecution {
     /** @param length the bytes of the command in the log */
     RespValue command(int number, int database, byte[][] args, int length) {
         isInOneDatabase = false;
-        Queued call = call(number, database, args);
+        Queued call = call(level, number, database, args);
         RespValue refusal = gate(call);
         return refusal != null ? refusal : unmistakable(Objects.requireNonNull(alone(call, length, true)));
     }
@@ -152,14 +178,23 @@ sealed class Execution permits EarlyExecution {
     }
 
     private @Nullable RespValue gate(Queued call) {
-        return log.ownership().hasGate(level) ? gate(slotOf(call)) : null;
+        if (call.database() != 0) {
+            return log.sharing().refusal(call);
+        }
+        return log.ownership().hasGate(level) || !log.transactions().locked().isEmpty() ? gate(slotOf(call)) : null;
     }
 
-    /** Returns the refusal of a hash slot that the shard does not serve, or null. */
+    /**
+     * Returns the refusal of a hash slot that the shard does not serve, or null. Any lock in the slot refuses the write too, because the
+     * pipelined writes of a slot keep their order.
+     */
     private @Nullable RespValue gate(int slot) {
         Ownership ownership = log.ownership();
         SlotRange owner = slot >= 0 && ownership.hasGate(level) ? ownership.elsewhere(slot) : null;
-        return owner == null ? null : WrongShard.of(owner);
+        if (owner != null) {
+            return WrongShard.of(owner);
+        }
+        return slot >= 0 && log.transactions().locked().touches(slot) ? AcrossEntries.LOCKED : null;
     }
 
     /** A script can return any error. If that looked like a refusal, the script would be executed again. */
@@ -181,14 +216,14 @@ sealed class Execution permits EarlyExecution {
                 || allowance.memory() == MemoryState.EXHAUSTED
                         && command.isWrite()
                         && Feature.GROWTH_AT_THE_LIMIT.isIn(level);
-        return whole(command.spec().name(), isUnit, length, mayBeLong, () -> execute(call));
+        return whole(
+                command.spec().name(), isUnit ? Undo.AT_LIMIT : Undo.NEVER, length, mayBeLong, () -> execute(call));
     }
 
-    private @Nullable RespValue whole(
-            String name, boolean isUnit, int length, boolean mayBeLong, Supplier<RespValue> body) {
-        Allowance allowed = log.growth.isTooFast() ? allowance.with(MemoryState.EXHAUSTED) : allowance;
+    final @Nullable RespValue whole(String name, Undo undo, long length, boolean mayBeLong, Supplier<RespValue> body) {
+        Allowance allowed = allowed();
         memory = allowed.memory();
-        WriteAttempts.Write write = new WriteAttempts.Write(name, isUnit, length > QUICK_WRITE_BYTES, body);
+        WriteAttempts.Write write = new WriteAttempts.Write(name, undo, length > QUICK_WRITE_BYTES, body);
         RespValue reply = mayBeLong
                 ? log.writes.execute(write, allowed, log.addedBytes(), engine)
                 : log.writes.executeQuickly(write, allowed, engine);
@@ -218,6 +253,7 @@ sealed class Execution permits EarlyExecution {
         if (refusal != null) {
             return refusal.reply();
         }
+        log.sharing().check(call);
         RespValue reply = run(call, maxSteps);
         publish(call);
         log.checksum().add(reply, engine.size(), engine.bytes());
@@ -232,9 +268,9 @@ sealed class Execution permits EarlyExecution {
         Command command = call.command();
         engine.listen(observer == null ? null : log.changes);
         if (observer != null && command.isWrite()) {
-            observer.executing(call.database(), command, call.args(), entry.clusterTimeMs());
+            observer.executing(call.database(), command, call.args(), timeMs());
         }
-        Tx tx = engine.begin(call.database(), entry.index(), entry.clusterTimeMs(), maxSteps);
+        Tx tx = engine.begin(call.database(), entry.index(), timeMs(), maxSteps);
         long lookups = tx.lookups();
         long hits = tx.hits();
         RespValue reply = command.run(tx, argsOf(call));
@@ -248,16 +284,20 @@ sealed class Execution permits EarlyExecution {
     }
 
     private Args argsOf(Queued call) {
-        long seed = entry.index() * 0x9E3779B97F4A7C15L + log.place;
+        long seed = seedIndex() * 0x9E3779B97F4A7C15L + log.place;
         boolean hasCalls = call.command().isScript() || call.command().number() == KeylessCommands.TIME;
         return new Args(
                 call.args(), level, seed, hasCalls ? new ScriptCalls(call.database()) : null, maxBytes(), isInScript);
     }
 
+    static boolean isMessage(Command command) {
+        return command.number() == MessageCommands.PUBLISH || command.number() == MessageCommands.SHARD_PUBLISH;
+    }
+
     private void publish(Queued call) {
         int number = call.command().number();
         ScriptListener listener = log.scriptListener();
-        if (listener != null && (number == MessageCommands.PUBLISH || number == MessageCommands.SHARD_PUBLISH)) {
+        if (listener != null && isMessage(call.command())) {
             byte[] channel = call.args()[1];
             byte[] message = call.args()[2];
             log.whenKept(
@@ -271,6 +311,10 @@ sealed class Execution permits EarlyExecution {
     RespValue transaction(boolean inOneDatabase, byte[][] args, int length) {
         isInOneDatabase = inOneDatabase;
         RespValue refusal = gate(slotOfTransaction(args));
+        int first = 2 + 3 * (int) Decimal.valueOf(args[1]);
+        for (int i = first; refusal == null && i < args.length && log.sharing().database() != 0; i++) {
+            refusal = log.sharing().refusal(decode(args[i]));
+        }
         if (refusal != null) {
             return refusal;
         }
@@ -279,7 +323,8 @@ sealed class Execution permits EarlyExecution {
         int at = 2;
         for (long watched = Decimal.valueOf(args[1]); watched > 0; watched--, at += 3) {
             tx.select((int) Decimal.valueOf(args[at]));
-            if (tx.version(Key.of(args[at + 1])) != Decimal.valueOf(args[at + 2])) {
+            if (log.sharing().isShared(tx.database())
+                    || tx.version(Key.of(args[at + 1])) != Decimal.valueOf(args[at + 2])) {
                 return RespValue.nullArray();
             }
         }
@@ -288,7 +333,8 @@ sealed class Execution permits EarlyExecution {
 
     /** Executes the commands of a transaction whose watched keys are unchanged. */
     RespValue unit(List<byte[]> commands, int length) {
-        return Objects.requireNonNull(whole("exec", true, length, true, () -> executeAll(commands)));
+        return Objects.requireNonNull(
+                whole("exec", Undo.AT_LIMIT, length, true, () -> executeAll(commands, this::decode, Long.MAX_VALUE)));
     }
 
     /** All keys of a cluster client's transaction have one hash slot. Returns -1 without any. */
@@ -310,14 +356,21 @@ sealed class Execution permits EarlyExecution {
         return -1;
     }
 
-    private RespValue executeAll(List<byte[]> commands) {
+    /** @param maxReplyBytes larger replies end the write with {@link AcrossEntries#TOO_MUCH} */
+    final <T> RespValue executeAll(List<T> commands, Function<T, Queued> decoder, long maxReplyBytes) {
         List<RespValue> replies = new ArrayList<>(commands.size());
         Meter meter = log.writes.meter();
-        for (byte[] command : commands) {
-            RespValue reply = execute(decode(command));
+        long replyBytes = 0;
+        for (T command : commands) {
+            RespValue reply = execute(decoder.apply(command));
             replies.add(reply);
             meter.step(1);
-            meter.hold(reply == RespValue.ok() ? Long.BYTES : REPLY_COPIES * ReplySize.of(reply));
+            long bytes = reply == RespValue.ok() ? Long.BYTES : REPLY_COPIES * ReplySize.of(reply);
+            meter.hold(bytes);
+            replyBytes += bytes / REPLY_COPIES;
+            if (replyBytes > maxReplyBytes) {
+                throw new LimitException(AcrossEntries.TOO_MUCH + " the replies are too large");
+            }
             log.place++;
         }
         return RespValue.array(replies);
@@ -337,7 +390,7 @@ sealed class Execution permits EarlyExecution {
             boolean isFirst = replies.isEmpty();
             LoggedCommand.Reader part = in.nested();
             int length = part.left();
-            Queued call = decode(part);
+            Queued call = decode(part, level);
             RespValue refusal = gate(call);
             if (refusal != null) {
                 return isFirst ? refusal : RespValue.array(replies);
@@ -408,6 +461,11 @@ sealed class Execution permits EarlyExecution {
         @Override
         public int database() {
             return database;
+        }
+
+        @Override
+        public int sharedDatabase() {
+            return Execution.this.sharedDatabase();
         }
 
         @Override

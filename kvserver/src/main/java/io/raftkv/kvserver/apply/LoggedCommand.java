@@ -37,6 +37,8 @@ final class LoggedCommand {
     static final int PARTS = 249;
     static final int EVICT = 250;
     static final int SLOTS = 251;
+    static final int ACROSS = 252;
+    static final int SHARING = 253;
 
     private static final byte[] NO_NAME = {};
 

@@ -36,6 +36,7 @@ final class SlotChanges {
     private final Consumer<Set<Key>> departed;
     private final Consumer<Scripts> scripts;
     private final Ownership before;
+    private final Footprints locked;
 
     /**
      * @param departed receives keys that the shard serves no longer
@@ -46,12 +47,14 @@ final class SlotChanges {
             Engine engine,
             LongWork longWork,
             Ownership before,
+            Footprints locked,
             Consumer<Set<Key>> departed,
             Consumer<Scripts> scripts) {
         this.entry = entry;
         this.engine = engine;
         this.longWork = longWork;
         this.before = before;
+        this.locked = locked;
         this.departed = departed;
         this.scripts = scripts;
     }
@@ -83,6 +86,8 @@ final class SlotChanges {
         SlotRange own = before.owners().runFrom(slots.first());
         boolean isOwn = own.shard() == before.shard() && own.last() >= slots.last();
         if (!isOwn || before.outgoing() != null || slots.epoch() <= Math.max(before.closed(), own.epoch())) {
+            return before;
+        } else if (locked.overlaps(Footprint.ofSlots(slots.first(), slots.last()))) {
             return before;
         }
         run(

@@ -53,13 +53,22 @@ final class WriteAttempts {
         this.rest = rest;
     }
 
+    /** When the changes of a write are taken back. */
+    enum Undo {
+        /** A single command. */
+        NEVER,
+        /** A unit. */
+        AT_LIMIT,
+        /** A trial. */
+        ALWAYS
+    }
+
     /**
      * A write that can be executed several times from the same state.
      *
-     * @param isUnit whether it consists of several commands
      * @param isLong whether it is known to be too long for the loop
      */
-    record Write(String name, boolean isUnit, boolean isLong, Supplier<RespValue> body) {}
+    record Write(String name, Undo undo, boolean isLong, Supplier<RespValue> body) {}
 
     /** Returns the counts of the present or the last attempt. */
     Meter meter() {
@@ -121,7 +130,7 @@ final class WriteAttempts {
         engine.measure(meter);
         try {
             meter.begin(steps, bytes);
-            if (!write.isUnit()) {
+            if (write.undo() == Undo.NEVER) {
                 return write.body().get();
             }
             RespValue reply = runUnit(write, allowance, true, engine);
@@ -157,9 +166,9 @@ final class WriteAttempts {
         } finally {
             effectsWait = false;
         }
-        if (effectBytes > MAX_WAITING_BYTES) {
+        if (write.undo() == Undo.ALWAYS || effectBytes > MAX_WAITING_BYTES) {
             undo(savepoint, restore);
-            return null;
+            return write.undo() == Undo.ALWAYS ? reply : null;
         }
         savepoint.keep();
         effects.forEach(Runnable::run);

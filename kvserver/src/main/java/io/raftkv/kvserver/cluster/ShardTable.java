@@ -1,9 +1,11 @@
 package io.raftkv.kvserver.cluster;
 
 import io.raftkv.config.HostPort;
+import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.shard.ShardDirectory;
 import io.raftkv.kvserver.shard.ShardFinder;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.protocol.AcrossSlots;
 import io.raftkv.protocol.Genesis;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.SlotOwners;
@@ -71,6 +73,8 @@ public final class ShardTable implements ShardFinder {
     private volatile @Nullable Topology topology;
 
     private volatile boolean isAddressTaken;
+    /** See {@link #sharedDatabase}. */
+    private volatile int sharedDatabase;
 
     /**
      * Creates a table of a server without TLS.
@@ -149,6 +153,10 @@ public final class ShardTable implements ShardFinder {
             if (!next.servers().equals(state.servers()) || !next.genesis().equals(state.genesis())) {
                 addresses = addressesOf(next);
             }
+            String shared = next.settings().values().getOrDefault(AcrossSlots.SETTING, "");
+            if (shared.matches("\\d|1[0-5]")) {
+                sharedDatabase = PlainDatabases.inEngine(Integer.parseInt(shared));
+            }
             state = next;
             changed();
             if (isNewMap) {
@@ -193,6 +201,21 @@ public final class ShardTable implements ShardFinder {
     public int shardsWithDatabases() {
         ClusterState known = state;
         return known.databases().shardsUsed(known.map().founders());
+    }
+
+    /** Returns the database of the plain port that shows the keys of the cluster, as the engine numbers it. 0 if this server knows none. */
+    public int sharedDatabase() {
+        return sharedDatabase;
+    }
+
+    /** Notes that the log of its shard has shared a database. That never changes again. */
+    public void share(int database) {
+        sharedDatabase = database;
+    }
+
+    /** Returns whether clients without cluster support may use a shard. */
+    public boolean servesPlainClients(int shard) {
+        return sharedDatabase != 0 || shard < shardsWithDatabases();
     }
 
     private void resize(int shards) {

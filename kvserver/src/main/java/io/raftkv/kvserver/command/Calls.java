@@ -14,6 +14,14 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loop of the shard.
  */
 public interface Calls {
+    /** See {@link #sharedDatabase}. */
+    int NOT_SHARED = -1;
+
+    /** Returns the number under which the client uses the cluster's keys as a shared database, or {@link #NOT_SHARED}. */
+    default int sharedDatabase() {
+        return NOT_SHARED;
+    }
+
     /** Returns the command with a name in any case, or null if this build has none. It may be later than the entry. */
     @Nullable
     Callee find(byte[] name);

@@ -109,6 +109,11 @@ public final class ScanRequest implements KeyWalk {
         }
     }
 
+    /** Returns how many keys one call looks at. */
+    public int count() {
+        return count;
+    }
+
     /** The first position to look at. */
     public long cursor() {
         return cursor;

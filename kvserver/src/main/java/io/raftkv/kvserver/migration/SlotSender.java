@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.migration;
 
+import io.raftkv.kvserver.apply.Footprint;
 import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.apply.SlotEntries;
 import io.raftkv.kvserver.cluster.Reconciler;
@@ -121,6 +122,8 @@ final class SlotSender extends Stepper {
         spaceNanos = shortage.isEmpty() ? now() : spaceNanos;
         if (first < 0 || migration.isCancelled() || !migration.isMerge() && now() - spaceNanos > SPACE_NANOS) {
             shard.propose(SlotEntries.close(migration.id()), begin());
+        } else if (shard.keepsSlots()) {
+            stepAfter(RETRY_NANOS);
         } else if (pauseLeft() > 0) {
             stepAfter(pauseLeft());
         } else {
@@ -187,7 +190,10 @@ final class SlotSender extends Stepper {
             begunNanos = now();
             requestsBefore = shard.requests();
             SlotRange slots = new SlotRange(batch.first(), batch.last(), migration.target(), migration.id());
-            shard.propose(SlotEntries.detach(shard.view().term(), slots), begin());
+            shard.proposeWhenFree(
+                    Footprint.ofSlots(slots.first(), slots.last()),
+                    SlotEntries.detach(shard.view().term(), slots),
+                    begin());
         }
     }
 }

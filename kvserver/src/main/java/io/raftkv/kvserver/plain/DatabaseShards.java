@@ -57,33 +57,39 @@ public final class DatabaseShards {
     /** Connects to each new leader, because the client gets invalidations for keys that only others have read. */
     private void keepConnected(PlainCache cache) {
         if (cache.isCurrent()) {
-            for (int shard = 0; shard < table.shardsWithDatabases(); shard++) {
+            for (int shard = 0; shard < table.shards() && contains(shard); shard++) {
                 client(shard).connect();
             }
             loop.schedule(() -> keepConnected(cache), CHECK_MS, TimeUnit.MILLISECONDS);
         }
     }
 
-    /** Returns whether a shard has databases. Threads: any. */
+    /** Returns whether a shard has keys of databases. Threads: any. */
     public boolean contains(int shard) {
-        return shard < table.shardsWithDatabases();
+        return table.servesPlainClients(shard);
     }
 
-    /**
-     * Returns the shard of a database.
-     *
-     * @param database as the engine numbers it
-     * @throws CommandException if this server does not know the shards yet
-     */
-    public ShardClient of(int database) throws CommandException {
+    /** Fails if this server does not know the shards yet. */
+    public void checkKnown() throws CommandException {
         if (table.shards() == 0) {
             throw new CommandException(table.redirect(0).errorMessage());
         }
-        return client(shardOf(PlainDatabases.forClients(database)));
     }
 
-    private int shardOf(int database) {
-        return table.state().databases().shardOf(database, table.state().map().founders());
+    /** Returns the access to the shard of a database, see {@link #shardOf}. */
+    public ShardClient of(int database) {
+        return client(shardOf(database));
+    }
+
+    /**
+     * Returns the shard of a database while that is whole.
+     *
+     * @param database as the engine numbers it
+     */
+    public int shardOf(int database) {
+        return table.state()
+                .databases()
+                .shardOf(PlainDatabases.forRights(database), table.state().map().founders());
     }
 
     /** Returns the access to any shard. */
@@ -98,8 +104,8 @@ public final class DatabaseShards {
      */
     public void countElsewhere(Reply reply, Consumer<long[]> result) {
         long[] sums = new long[2 * PlainDatabases.COUNT];
-        List<CompletableFuture<Void>> counts = IntStream.range(0, table.shardsWithDatabases())
-                .filter(shard -> table.group(shard) == null)
+        List<CompletableFuture<Void>> counts = IntStream.range(0, table.shards())
+                .filter(shard -> contains(shard) && table.group(shard) == null)
                 .mapToObj(shard -> count(shard, reply, sums))
                 .toList();
         CompletableFuture<Void> all = CompletableFuture.allOf(counts.toArray(CompletableFuture[]::new));

@@ -36,7 +36,7 @@ abstract class LeaderCall extends RetriedCall {
     }
 
     LeaderCall(LeaderLink link, EventLoop loop, int timeoutMs, Supplier<ShardWork> work, Reply reply) {
-        super(loop, timeoutMs, System.identityHashCode(reply));
+        super(loop, timeoutMs, reply.connection().id());
         this.link = link;
         this.work = work;
         this.reply = reply;
@@ -48,7 +48,8 @@ abstract class LeaderCall extends RetriedCall {
 
     @Override
     protected final void attempt() {
-        if (MeasuredClient.of(reply.connection()).isDismissed()) {
+        if (reply.connection().<@Nullable Object>attachment() instanceof MeasuredClient client
+                && client.isDismissed()) {
             // A late write would undo those that the client has made at another server since then.
             giveUp(new RaftException.OutcomeUnknown("the client was sent to another server"));
         } else {

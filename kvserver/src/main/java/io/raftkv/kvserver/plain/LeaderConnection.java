@@ -51,7 +51,7 @@ final class LeaderConnection {
     private final CompletableFuture<RespClient> opening;
     /** Completes when all earlier work has been handed to the connection. */
     private CompletableFuture<RespClient> sent;
-    /** Commands that wait for their keys, by their ids. */
+    /** Commands that wait for their keys, by their ids; and work that waits for locks, by negative ids. */
     private final Map<Long, Completion> waiting = new HashMap<>();
 
     private boolean isClosed;
@@ -141,7 +141,9 @@ final class LeaderConnection {
         if (work instanceof ShardWork.Wait wait && (isAccepted || waiting.remove(wait.id()) == null)) {
             return; // The result arrives later, or has arrived.
         }
-        if (value != null) {
+        if (value instanceof RespValue.Int id) {
+            waiting.put(id.value(), completion); // The work waits for a lock, and its result arrives in a message.
+        } else if (value != null) {
             completion.succeeded(decoded(value));
         } else {
             completion.failed(explained(failure));

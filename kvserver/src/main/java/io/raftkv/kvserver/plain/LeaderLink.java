@@ -91,10 +91,6 @@ public final class LeaderLink {
         return new LeaderLink(table, shard, loop, local, ofClient);
     }
 
-    boolean isForCache() {
-        return cache != null;
-    }
-
     /** Lets the client of this link drop its whole cache, if it has one. */
     void invalidateCache() {
         if (cache != null) {

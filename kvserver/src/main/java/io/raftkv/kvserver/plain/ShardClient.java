@@ -1,20 +1,20 @@
 package io.raftkv.kvserver.plain;
 
 import io.netty.channel.EventLoop;
+import io.raftkv.kvserver.apply.TransactionId;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.plain.Sessions.Session;
 import io.raftkv.kvserver.pubsub.PlainCache;
+import io.raftkv.kvserver.shard.SessionToken;
 import io.raftkv.kvserver.shard.delivery.PipelineOrder;
 import io.raftkv.kvserver.shard.request.ShardRead;
 import io.raftkv.raft.transport.netty.NettyLoop;
 import io.raftkv.resp.Reply;
-import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /**
  * Executes commands in one shard, wherever its leader is. A write is executed once, even if the leader changes or replies are lost.
@@ -55,11 +55,6 @@ public final class ShardClient {
         link.connect();
     }
 
-    /** Returns whether the client has a cache. */
-    public boolean isForCache() {
-        return link.isForCache();
-    }
-
     /**
      * Executes commands that only read, in one database.
      *
@@ -67,16 +62,26 @@ public final class ShardClient {
      * @param result receives an array with the replies to the first commands, or an error for all
      */
     public void read(List<Queued> commands, Reply reply, Consumer<RespValue> result) {
-        // No memory is reserved for these bytes. So they shrink with the number of reads that may all end at once.
-        long bytes = Math.max(LEAST_READ_BYTES, ShardWork.Read.SMALL_BYTES / (1 + reads / READS_OF_FULL_SIZE));
-        read(new ShardWork.Read(bytes, commands), reply, result);
+        read(new ShardWork.Read(smallReplyBytes(), commands), reply, result);
+    }
+
+    /** Returns the size of a reply for which no memory is reserved. It shrinks with the number of reads that may all end at once. */
+    public long smallReplyBytes() {
+        return Math.max(LEAST_READ_BYTES, ShardWork.Read.SMALL_BYTES / (1 + reads / READS_OF_FULL_SIZE));
+    }
+
+    /** Executes work that reads. The caller reserves the memory for a large reply. */
+    public void look(ShardWork work, Reply reply, Consumer<RespValue> result) {
+        reads++;
+        LeaderCall.repeat(link, loop, work, reply, value -> {
+            reads--;
+            result.accept(value);
+        });
     }
 
     /** Reserves the memory for a large reply before the leader sends it. */
     private void read(ShardWork.Read work, Reply reply, Consumer<RespValue> result) {
-        reads++;
-        LeaderCall.repeat(link, loop, work, reply, value -> {
-            reads--;
+        look(work, reply, value -> {
             long bytes = ShardWork.Read.bytesOfLarge(value);
             if (bytes == 0) {
                 result.accept(value);
@@ -102,12 +107,12 @@ public final class ShardClient {
 
     /** Executes commands in their order. The parameters are those of {@link #read}. */
     public void write(List<Queued> commands, Reply reply, Consumer<RespValue> result) {
-        write(session -> new ShardWork.Write(session.token, session.sequence, commands), reply, result);
+        once((session, sequence) -> new ShardWork.Write(session, sequence, commands), reply, result);
     }
 
     /** Executes a transaction. The result is null if a watched key has changed. */
     public void execute(List<Watched> watched, List<Queued> commands, Reply reply, Consumer<RespValue> result) {
-        write(session -> new ShardWork.Exec(session.token, session.sequence, watched, commands), reply, result);
+        once((session, sequence) -> new ShardWork.Exec(session, sequence, watched, commands), reply, result);
     }
 
     /**
@@ -116,35 +121,64 @@ public final class ShardClient {
      * @param timeoutMs the longest time to wait, or {@link io.raftkv.kvserver.command.Command.Timeout#NONE}
      */
     public void await(PipelineOrder order, Queued command, long timeoutMs, Reply reply) {
-        RespConnection connection = reply.connection();
-        connection.pauseInput();
-        connection.watchEnd();
-        Runnable[] whenDone = {() -> {}};
-        WaitingCommand waiting = new WaitingCommand(sessions, loop, link, command, timeoutMs, reply, value -> {
-            reply.send(value);
-            whenDone[0].run();
-            connection.resumeInput();
-        });
-        order.barrier(
-                reply::nil,
-                done -> {
-                    whenDone[0] = done;
-                    waiting.start();
-                },
-                waiting::end);
+        FollowingWait.start(
+                order, (next, leftMs, result) -> waiting(next, leftMs, reply, result), command, timeoutMs, reply);
     }
 
-    private void write(Function<Session, ShardWork> work, Reply reply, Consumer<RespValue> result) {
-        sessions.take(
-                link,
+    /** Returns a command that will wait in this shard. */
+    public WaitingCommand waiting(Queued command, long timeoutMs, Reply reply, Consumer<RespValue> result) {
+        return new WaitingCommand(sessions, loop, link, command, timeoutMs, reply, result);
+    }
+
+    /** Creates work with its number in a session. */
+    public interface NumberedWork {
+        ShardWork of(SessionToken session, long sequence);
+    }
+
+    /** Executes work once. */
+    public void once(NumberedWork work, Reply reply, Consumer<RespValue> result) {
+        takeTurn(
                 reply,
-                session -> {
-                    session.sequence++;
-                    ShardWork numbered = work.apply(session);
-                    Runnable again = () -> write(work, reply, result);
-                    new SessionCall(sessions, session, link, loop, () -> numbered, reply, again, result).start();
-                },
+                turn -> turn.send(
+                        work.of(turn.session(), turn.sequence()), reply, () -> once(work, reply, result), result),
                 result);
+    }
+
+    /** Reserves the number of a write. The receiver must send the write, or give the turn back. */
+    public void takeTurn(Reply reply, Consumer<Turn> taken, Consumer<RespValue> refused) {
+        sessions.take(link, reply, session -> taken.accept(new Turn(session)), refused);
+    }
+
+    /** The next number in a session, which no other write uses meanwhile. */
+    public final class Turn {
+        private final Session session;
+        private final long sequence;
+
+        private Turn(Session session) {
+            this.session = session;
+            this.sequence = ++session.sequence;
+        }
+
+        public SessionToken session() {
+            return session.token;
+        }
+
+        public long sequence() {
+            return sequence;
+        }
+
+        public TransactionId id() {
+            return new TransactionId(session.token.group(), session.token.session(), sequence);
+        }
+
+        /** @param onExpired called instead of {@code result} if the session had expired, so that nothing was executed */
+        public void send(ShardWork work, Reply reply, Runnable onExpired, Consumer<RespValue> result) {
+            new SessionCall(sessions, session, link, loop, () -> work, reply, onExpired, result).start();
+        }
+
+        public void giveBack() {
+            sessions.release(session, false);
+        }
     }
 
     /** Receives the result of {@link #executeForAll}. */

@@ -37,11 +37,12 @@ import org.jspecify.annotations.Nullable;
  * watched = database key version
  * </pre>
  *
- * <p>The result is an array of replies. It is shorter than the list of commands if the reply would be large.
+ * <p>The result is an array of replies. It is shorter than the list of commands if the reply would be large. {@code AcrossWork} has
+ * further kinds.
  *
  * <p>Threads: immutable.
  */
-public sealed interface ShardWork {
+public interface ShardWork {
     /** Opens a session. */
     record Open() implements ShardWork {}
 
@@ -63,7 +64,7 @@ public sealed interface ShardWork {
         }
 
         /** Returns the bytes that {@link #large} has named, or 0 for another result. */
-        static long bytesOfLarge(RespValue result) {
+        public static long bytesOfLarge(RespValue result) {
             return result instanceof RespValue.Error error && error.code().equals(LARGE)
                     ? Long.parseLong(error.message().substring(LARGE.length() + 1))
                     : 0;
@@ -163,7 +164,7 @@ public sealed interface ShardWork {
             out.commands(exec.commands());
         } else if (this instanceof Wait wait) {
             out.text("WAIT").number(wait.id()).session(wait.session(), wait.sequence());
-            out.number(wait.isRepeated() ? 1 : 0)
+            out.flag(wait.isRepeated())
                     .number(wait.waitedMs())
                     .number(wait.timeoutMs())
                     .commands(List.of(wait.command()));
@@ -183,7 +184,7 @@ public sealed interface ShardWork {
             out.text("COUNT");
         } else if (this instanceof Track track) {
             TrackedClient.Options options = track.options();
-            out.text("TRACK").number(options.noLoop() ? 1 : 0);
+            out.text("TRACK").flag(options.noLoop());
             out.args.addAll(options.prefixes());
         } else {
             out.text("OPEN");
@@ -218,7 +219,7 @@ public sealed interface ShardWork {
                 return new Count();
             }
             case "TRACK" -> {
-                boolean noLoop = in.number(1) == 1;
+                boolean noLoop = in.flag();
                 List<byte[]> prefixes = in.isAtEnd() ? List.of() : List.of(in.rest());
                 return new Track(new TrackedClient.Options(0, !prefixes.isEmpty(), false, false, noLoop, prefixes));
             }
@@ -229,13 +230,13 @@ public sealed interface ShardWork {
                 return new Write(in.session(), in.number(Long.MAX_VALUE), in.commands());
             }
             case "EXEC" -> {
-                return new Exec(in.session(), in.number(Long.MAX_VALUE), in.watched(), in.commands());
+                return new Exec(in.session(), in.number(Long.MAX_VALUE), in.watched(false), in.commands());
             }
             case "WAIT" -> {
                 long id = in.number(Long.MAX_VALUE);
                 SessionToken session = in.session();
                 long sequence = in.number(Long.MAX_VALUE);
-                boolean isRepeated = in.number(1) == 1;
+                boolean isRepeated = in.flag();
                 long waitedMs = in.number(MAX_WAITED_MS);
                 long timeoutMs = in.number(Long.MAX_VALUE);
                 return new Wait(id, session, sequence, isRepeated, waitedMs, timeoutMs, in.blockingCommand());

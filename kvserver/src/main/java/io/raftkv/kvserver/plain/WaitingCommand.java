@@ -162,6 +162,16 @@ public final class WaitingCommand {
         return new ShardWork.Wait(id, session.token, sequence, isRepeated, waitedMs(), ms, command);
     }
 
+    /** Returns the command, without arguments that mean the present state if it has waited. */
+    Queued command() {
+        return command;
+    }
+
+    /** Returns the time-out with which the command continues at another shard. */
+    long timeoutLeftMs() {
+        return hasDeadline ? Math.max(1, remainingMs()) : Command.Timeout.NONE;
+    }
+
     private long waitedMs() {
         return TimeUnit.NANOSECONDS.toMillis(loop.nowNanos() - startNanos);
     }

@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.plain;
 
 import io.raftkv.kvserver.apply.DataCommands;
+import io.raftkv.kvserver.apply.TransactionId;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
@@ -14,6 +15,7 @@ import io.raftkv.resp.CommandSpec;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Reads {@link ShardWork} from the arguments of a command, which any client may have sent.
@@ -21,6 +23,9 @@ import java.util.List;
  * <p>Threads: one.
  */
 final class WorkReader {
+    /** The commands on databases that a shard executes for the cluster's keys too. */
+    private static final Set<String> ON_DATABASE = Set.of("flushdb", "watch");
+
     private final byte[][] args;
     private final Limits limits;
     private int at = 2;
@@ -56,7 +61,9 @@ final class WorkReader {
         if (at == args.length) {
             throw malformed();
         }
-        return Arrays.copyOfRange(args, at, args.length);
+        int from = at;
+        at = args.length;
+        return Arrays.copyOfRange(args, from, at);
     }
 
     long number(long most) throws CommandException {
@@ -66,6 +73,14 @@ final class WorkReader {
             throw malformed();
         }
         return number;
+    }
+
+    boolean flag() throws CommandException {
+        return number(1) == 1;
+    }
+
+    TransactionId id() throws CommandException {
+        return new TransactionId(number(Long.MAX_VALUE), number(Long.MAX_VALUE), number(Long.MAX_VALUE));
     }
 
     private int database() throws CommandException {
@@ -80,11 +95,11 @@ final class WorkReader {
         return session;
     }
 
-    List<Watched> watched() throws CommandException {
+    List<Watched> watched(boolean areOfCluster) throws CommandException {
         List<Watched> watched = new ArrayList<>();
         for (long left = number(args.length); left > 0; left--) {
             int database = database();
-            if (!PlainDatabases.isPlain(database)) {
+            if (PlainDatabases.isPlain(database) == areOfCluster) {
                 throw malformed();
             }
             watched.add(new Watched(database, limits.key(next()), number(Long.MAX_VALUE)));
@@ -94,7 +109,7 @@ final class WorkReader {
 
     /** Reads the last command, which may wait for its keys. */
     Queued blockingCommand() throws CommandException {
-        List<Queued> commands = commands();
+        List<Queued> commands = commands(InCluster.ONE_SLOT);
         if (commands.size() != 1 || commands.get(0).command().blocking() == null) {
             throw malformed();
         }
@@ -103,7 +118,7 @@ final class WorkReader {
 
     /** Reads the last command, a write of keys in one hash slot. */
     Queued writeOfCluster() throws CommandException {
-        List<Queued> commands = commands(true);
+        List<Queued> commands = commands(InCluster.ONE_SLOT);
         if (commands.size() != 1
                 || commands.get(0).database() != 0
                 || !commands.get(0).command().isWrite()) {
@@ -113,10 +128,26 @@ final class WorkReader {
     }
 
     List<Queued> commands() throws CommandException {
-        return commands(false);
+        return commands(InCluster.READS);
     }
 
-    private List<Queued> commands(boolean mayWriteInCluster) throws CommandException {
+    /** Reads commands on the cluster's keys, in any hash slots. */
+    List<Queued> commandsOfClusterKeys() throws CommandException {
+        List<Queued> commands = commands(InCluster.ANY_SLOTS);
+        if (commands.stream().anyMatch(queued -> queued.database() != 0)) {
+            throw malformed();
+        }
+        return commands;
+    }
+
+    /** What commands may do in database 0. */
+    private enum InCluster {
+        READS,
+        ONE_SLOT,
+        ANY_SLOTS
+    }
+
+    private List<Queued> commands(InCluster allowed) throws CommandException {
         List<Queued> commands = new ArrayList<>();
         while (at < args.length) {
             int database = database();
@@ -128,12 +159,15 @@ final class WorkReader {
             }
             String name = CommandSpec.lowerCase(ofCommand[0]);
             boolean isPlain = PlainDatabases.isPlain(database);
-            Command command = isPlain ? DataCommands.findOnDatabase(name) : DataCommands.find(name);
+            boolean spansSlots = !isPlain && allowed == InCluster.ANY_SLOTS;
+            Command command = isPlain || spansSlots && ON_DATABASE.contains(name)
+                    ? DataCommands.findOnDatabase(name)
+                    : DataCommands.find(name);
             if (command == null || !command.spec().accepts(count)) {
                 throw malformed();
-            } else if (isPlain) {
+            } else if (isPlain || spansSlots) {
                 command.anyKeys(ofCommand, limits);
-            } else if (mayWriteInCluster || ScriptRights.onlyReads(command, ofCommand)) {
+            } else if (allowed == InCluster.ONE_SLOT || ScriptRights.onlyReads(command, ofCommand)) {
                 command.keys(ofCommand, limits);
             } else {
                 throw malformed();

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.plain;
 
+import io.raftkv.kvserver.apply.TransactionId;
 import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.shard.SessionToken;
@@ -31,6 +32,14 @@ final class WorkWriter {
     WorkWriter number(long number) {
         args.add(number >= 0 && number < SMALL_NUMBERS.length ? SMALL_NUMBERS[(int) number] : textOf(number));
         return this;
+    }
+
+    WorkWriter flag(boolean isSet) {
+        return number(isSet ? 1 : 0);
+    }
+
+    WorkWriter id(TransactionId id) {
+        return number(id.group()).number(id.session()).number(id.sequence());
     }
 
     private static byte[] textOf(long number) {

@@ -37,7 +37,7 @@ public final class ChangeNotifier {
         this.pubsub = pubsub;
 
         this.scripts = scripts;
-        this.events = new KeyspaceEvents(pubsub, peers);
+        this.events = new KeyspaceEvents(pubsub, peers, table::sharedDatabase);
         table.onLeaderChange(this::leaderChanged);
         table.onSlotsChange(group -> leaveSlots(table, pubsub));
         table.onRemoval(group -> group.execute(() -> left(group)));

@@ -5,6 +5,7 @@ import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.engine.Key;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.function.IntSupplier;
 
 /**
  * Publishes changes of keys as Redis does, to the clients of this server, and to those of all servers if events are shared. The setting
@@ -16,11 +17,14 @@ import java.util.Arrays;
 public final class KeyspaceEvents {
     private final PubSub pubsub;
     private final PeerMessages peers;
+    private final IntSupplier sharedDatabase;
     private volatile EventClasses classes = EventClasses.NONE;
     private volatile boolean isShared;
     private volatile boolean hasPlainClients;
 
-    KeyspaceEvents(PubSub pubsub, PeerMessages peers) {
+    /** @param sharedDatabase see {@link io.raftkv.kvserver.cluster.ShardTable#sharedDatabase} */
+    KeyspaceEvents(PubSub pubsub, PeerMessages peers, IntSupplier sharedDatabase) {
+        this.sharedDatabase = sharedDatabase;
         this.pubsub = pubsub;
         this.peers = peers;
     }
@@ -49,7 +53,13 @@ public final class KeyspaceEvents {
     /** Returns whether there are events to publish. */
     boolean isOn() {
         EventClasses selected = classes;
-        return (selected.has('K') || selected.has('E')) && (isShared || hasPlainClients || pubsub.hasSubscribers());
+        return (selected.has('K') || selected.has('E'))
+                && (isShared || hasPlainClients || hasSharedDatabase() || pubsub.hasSubscribers());
+    }
+
+    /** Returns whether clients without cluster support see the keys of the cluster too. */
+    boolean hasSharedDatabase() {
+        return sharedDatabase.getAsInt() != 0;
     }
 
     /** Returns whether events of this class are selected. */
@@ -63,7 +73,16 @@ public final class KeyspaceEvents {
         if (!selected.has(type)) {
             return;
         }
-        byte[] name = ascii(event);
+        int shared = database == 0 ? sharedDatabase.getAsInt() : 0;
+        if (shared != 0) {
+            publish(selected, shared, ascii(event), key);
+        }
+        if (shared != PlainDatabases.inEngine(0)) { // Both kinds of clients have the channels of database 0.
+            publish(selected, database, ascii(event), key);
+        }
+    }
+
+    private void publish(EventClasses selected, int database, byte[] name, Key key) {
         boolean isPlain = database != 0;
         String place = "@" + (isPlain ? PlainDatabases.forClients(database) : 0) + "__:";
         if (selected.has('K')) {

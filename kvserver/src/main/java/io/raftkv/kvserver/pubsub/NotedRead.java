@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.pubsub;
 
+import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.shard.request.ShardRead;
@@ -31,9 +32,14 @@ final class NotedRead implements ShardRead {
     public RespValue read(View view) {
         ShardChanges changes = shard.get();
         if (changes != null) {
-            changes.read(client, keys);
+            changes.read(client, view.database(), keys);
         }
         return read.read(view);
+    }
+
+    @Override
+    public void servedBy(Ownership server) {
+        read.servedBy(server);
     }
 
     @Override

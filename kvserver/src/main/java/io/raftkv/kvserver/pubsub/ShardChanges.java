@@ -53,6 +53,9 @@ final class ShardChanges implements CommandLog.Observer {
 
     private final ReadsOfWrite reads = new ReadsOfWrite();
 
+    /** Whether the last command has used a whole database of the plain port. */
+    private boolean isLastPlain;
+
     private boolean leads;
     private boolean isRelieving;
     /** The last entry before this replica became the leader. Earlier leaders have reported its effects. */
@@ -138,7 +141,7 @@ final class ShardChanges implements CommandLog.Observer {
     }
 
     /** Notes that a client reads keys now. */
-    void read(TrackedClient client, Key[] keys) {
+    void read(TrackedClient client, int database, Key[] keys) {
         if (!group.leads()) {
             // The read was in time, but later changes are not seen here. The task runs after the reply.
             group.group().loop().execute(() -> client.invalidate(List.of(keys)));
@@ -146,7 +149,7 @@ final class ShardChanges implements CommandLog.Observer {
         } else if (client.isBroadcast()) {
             return; // It gets an invalidation for each change.
         }
-        readers(client.isPlain()).add(client, keys);
+        readers(PlainDatabases.isPlain(database)).add(client, keys);
     }
 
     /** Invalidates the oldest keys while the ledger needs their memory, some thousand in each task of the loop. */
@@ -181,10 +184,14 @@ final class ShardChanges implements CommandLog.Observer {
                 .filter(client -> client.isPlain() == isPlain)
                 .forEach(clients::add);
         due.removeIf(invalidation -> invalidation.client.isPlain() == isPlain);
-        caches.broadcasts().stream()
-                .filter(client -> client.isPlain() == isPlain && client.uses(group.shard()))
-                .forEach(clients::add);
+        caches.broadcasts().stream().filter(client -> sees(client, isPlain)).forEach(clients::add);
         clients.forEach(client -> client.invalidate(null));
+    }
+
+    /** Returns whether a client sees the keys of the plain port in this shard, or else those of the cluster. */
+    private boolean sees(TrackedClient client, boolean isPlain) {
+        return (client.isPlain() == isPlain || client.isPlain() && events.hasSharedDatabase())
+                && client.uses(group.shard());
     }
 
     /** Notes which keys are absent, or have expired and were not removed yet. */
@@ -210,6 +217,7 @@ final class ShardChanges implements CommandLog.Observer {
     @Override
     public void executed(int database, Command command, byte[][] args, Set<Key> changed) {
         if (caches.hasClients()) {
+            isLastPlain = PlainDatabases.isPlain(database);
             reads.executed(group.appliedIndex(), command, args);
         }
         reads.changed(changed);
@@ -293,7 +301,7 @@ final class ShardChanges implements CommandLog.Observer {
             readers(isPlain).remove(key).forEach(client -> due.add(new Invalidation(client, List.of(key))));
         }
         for (TrackedClient client : caches.broadcasts()) {
-            if (client.isPlain() != isPlain || !client.uses(group.shard())) {
+            if (!sees(client, isPlain)) {
                 continue;
             }
             List<Key> keys = changed.stream().filter(client::hasPrefixOf).toList();
@@ -323,7 +331,7 @@ final class ShardChanges implements CommandLog.Observer {
         if (keys.isEmpty()) {
             return;
         }
-        readers(client.isPlain())
+        readers(isLastPlain)
                 .add(client, keys.stream().filter(key -> !reads.isOutdated(key)).toArray(Key[]::new));
         Set<Key> outdated =
                 keys.stream().filter(reads::isOutdated).collect(Collectors.toCollection(LinkedHashSet::new));

@@ -73,7 +73,7 @@ public final class AllShards {
     }
 
     private boolean mayFail(int shard) {
-        return isForPlainClients && shard >= table.shardsWithDatabases();
+        return isForPlainClients && !table.servesPlainClients(shard);
     }
 
     private int timeoutMs(int shard) {

@@ -9,7 +9,6 @@ import io.raftkv.kvserver.command.script.ScriptRights;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.metrics.LoopStatistics;
 import io.raftkv.kvserver.metrics.MeasuredClient;
-import io.raftkv.kvserver.plain.PlainClient;
 import io.raftkv.kvserver.pubsub.PlainCache;
 import io.raftkv.kvserver.pubsub.Subscriptions;
 import io.raftkv.kvserver.pubsub.Subscriptions.Kind;
@@ -84,8 +83,8 @@ public final class ClientState implements MeasuredClient {
     public final List<Watched> watched = new ArrayList<>();
     /** Approximate memory of {@link #watched}. */
     public long watchedBytes;
-    /** The shard whose versions {@link #watched} has. Negative if they are of several shards. */
-    int watchedShard;
+    /** Whether the client has sent RKV.ACROSS. */
+    public boolean spansSlots;
     /** Whether the client has a session, and knows only the founding shards. See {@link ForeignWrites}. */
     public boolean knowsNoSplits;
     /** The writes that go to another shard than that of their session, by hash slot. The first of each is on its way. */
@@ -270,7 +269,7 @@ public final class ClientState implements MeasuredClient {
         return isCountedAsTracking || !subscriptions.isEmpty();
     }
 
-    /** Drops the transaction, and no longer counts the watched keys. The loop of a shard may still add to their list, see WATCH. */
+    /** Drops the transaction, and no longer counts the watched keys. */
     public void release() {
         releaseWatched();
         if (transaction != null) {

@@ -1,16 +1,13 @@
 package io.raftkv.kvserver.route;
 
 import io.raftkv.config.HostPort;
-import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.apply.DataCommands;
-import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.Queued;
-import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.PageEngine;
@@ -20,7 +17,6 @@ import io.raftkv.kvserver.pubsub.ChangeNotifier;
 import io.raftkv.kvserver.pubsub.TrackedClient;
 import io.raftkv.kvserver.shard.ShardDirectory;
 import io.raftkv.kvserver.shard.ShardGroup;
-import io.raftkv.kvserver.shard.delivery.ShardWrite;
 import io.raftkv.kvserver.shard.request.BlockingCall;
 import io.raftkv.kvserver.shard.request.ShardRead;
 import io.raftkv.kvserver.shard.request.ShardTask;
@@ -32,9 +28,7 @@ import io.raftkv.resp.ForwardedReply;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.time.Clock;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,8 +39,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterRoute implements Route {
     static final String CROSSSLOT = "CROSSSLOT Keys in request don't hash to the same slot";
-
-    private static final int SEVERAL_SHARDS = -2;
 
     private final LocalShards shards;
     private final ShardTable table;
@@ -81,7 +73,7 @@ public final class ClusterRoute implements Route {
         long timeoutMs = command.timeoutMs(args, level);
         ShardGroup replica = replicas.replicaFor(client, command, args, keys);
         if (blocking != null && timeoutMs != Command.Timeout.NO_WAIT) {
-            Bytes write = command.isWrite() ? CommandEncoder.encode(command, level, args, limits) : null;
+            Bytes write = command.isWrite() ? shards.writes.waiting(new Queued(0, command, args), null) : null;
             LocalShards.expectValue(command, args, reply);
             Reply waiting = client.waits(command, args, shards.memory, reply);
             if (replica != null && !replica.leads()) {
@@ -98,10 +90,7 @@ public final class ClusterRoute implements Route {
                 return;
             }
             int slot = keys.length == 0 ? table.ledSlot() : keys[0].hashSlot();
-            boolean needsMemory = keys.length > 0 && command.needsMemory();
-            ShardWrite.Encoder encoder = () -> CommandEncoder.encode(command, level, args, limits);
-            shards.writeInOrder(
-                    new ShardWrite(ShardTask.BY_SLOT, slot, keys, RequestSize.of(args), needsMemory, encoder), reply);
+            shards.writeInOrder(shards.writes.command(command, args, slot, keys, null), reply);
         } else {
             ShardRead read =
                     new DataRead(command, new Args(args, level).withKey(command.firstKey(args), keys[0]), statistics);
@@ -118,7 +107,8 @@ public final class ClusterRoute implements Route {
     }
 
     @Override
-    public Queued queue(Transaction transaction, Command command, byte[][] args) throws CommandException {
+    public Queued queue(ClientState client, Transaction transaction, Command command, byte[][] args)
+            throws CommandException {
         Key[] keys = command.keys(args, limits);
         if (keys.length > 0) {
             checkServed(keys[0].hashSlot());
@@ -159,32 +149,9 @@ public final class ClusterRoute implements Route {
     }
 
     @Override
-    public void watch(ClientState client, byte[][] args, List<Key> keys, Reply reply) {
-        int before = client.watched.size();
-        int earlierShard = client.watchedShard;
-        // The state belongs to the loop of the connection, which runs no command until the reply is sent.
-        ShardRead versions = new ShardRead() {
-            private @Nullable ShardGroup shard;
-
-            @Override
-            public void servedBy(Ownership server) {
-                shard = table.group(server.shard());
-                client.watchedShard = before == 0 || earlierShard == server.shard() ? server.shard() : SEVERAL_SHARDS;
-            }
-
-            @Override
-            public RespValue read(View view) {
-                client.watched.subList(before, client.watched.size()).clear(); // The read may be repeated.
-                for (Key key : keys) {
-                    long version = view.version(key);
-                    client.watched.add(new Watched(
-                            0, key, shard == null ? version : shard.absentKeys().ticket(0, key, version)));
-                }
-                return RespValue.ok();
-            }
-        };
-        shards.inOrder(ShardTask.read(keys.toArray(Key[]::new), versions), reply)
-                .submitAlone();
+    public void versions(ClientState client, byte[][] args, List<Key> keys, Reply reply) {
+        shards.inOrder(ShardTask.read(keys.toArray(Key[]::new), new WatchRead(table, args)), reply)
+                .submit();
     }
 
     @Override
@@ -205,43 +172,22 @@ public final class ClusterRoute implements Route {
             reply.inOrder(() -> messages.reply(transaction.messages, reply, runWithoutKeys(commands)));
             return;
         }
-        int level = shards.levels.check("exec", Feature.REDIS_7);
+        shards.levels.check("exec", Feature.REDIS_7);
         reply.expect(LocalShards.UNKNOWN_REPLY_BYTES);
         Reply result = results(client, transaction, reply);
         int slot = hasKeys ? transaction.hashSlot : table.ledSlot();
-        // Versions are indexes of one log. In another shard, a changed key could have the same one.
-        int shard = watched.isEmpty() ? ShardTask.BY_SLOT : client.watchedShard;
-        if (!watched.isEmpty() && shard != table.owners().shardOf(slot)) {
+        int shard = watched.isEmpty() ? ShardTask.BY_SLOT : table.owners().shardOf(slot);
+        if (!watched.stream().allMatch(key -> key.isValidIn(shard))) {
             result.send(RespValue.nullArray());
             return;
         }
-        boolean needsMemory =
-                hasKeys && commands.stream().anyMatch(queued -> queued.command().needsMemory());
-        RequestSize size = RequestSize.of(watched, commands);
-        Key[] keys = hasKeys && !size.isLarge() ? keysOf(watched, commands) : ShardWrite.NO_KEYS;
         shards.writeInOrder(
-                new ShardWrite(
-                        shard,
-                        slot,
-                        keys,
-                        size,
-                        needsMemory,
-                        () -> CommandEncoder.transaction(
-                                level, LocalShards.versions(table.groupOf(slot), watched), commands, limits)),
+                shards.writes.transaction(shard, slot, watched, commands, null),
                 watched.isEmpty()
                         ? null
                         : (redirection, then) -> then.accept(
                                 WrongShard.parse(redirection) == null ? redirection : RespValue.nullArray()),
                 result);
-    }
-
-    private Key[] keysOf(List<Watched> watched, List<Queued> commands) throws CommandException {
-        Set<Key> keys = new LinkedHashSet<>();
-        for (Queued queued : commands) {
-            keys.addAll(List.of(queued.command().keys(queued.args(), limits)));
-        }
-        watched.forEach(key -> keys.add(key.key()));
-        return keys.toArray(Key[]::new);
     }
 
     /** Returns a reply that also sends the messages of the transaction, and empties the cache of the client. */
@@ -256,7 +202,7 @@ public final class ClusterRoute implements Route {
                 reply.inOrder(() -> {
                     messages.reply(transaction.messages, reply, value);
                     if (cached != null) {
-                        cached.invalidate(transaction.keysRead());
+                        cached.invalidate(Queued.keysRead(transaction.commands));
                     }
                 });
             }

@@ -1,8 +1,6 @@
 package io.raftkv.kvserver.route;
 
-import io.raftkv.config.DatabaseLayout;
 import io.raftkv.kvserver.apply.CommandEncoder;
-import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.apply.SlotEntries;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Args;
@@ -11,14 +9,13 @@ import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.Queued;
-import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.metrics.CommandStatistics;
+import io.raftkv.kvserver.plain.AcrossWork;
 import io.raftkv.kvserver.plain.LeaderLink;
 import io.raftkv.kvserver.plain.ShardWork;
 import io.raftkv.kvserver.pubsub.PlainCache;
-import io.raftkv.kvserver.shard.AbsentKeys;
-import io.raftkv.kvserver.shard.SessionToken;
+import io.raftkv.kvserver.route.Writes.Turn;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.delivery.Delivery;
 import io.raftkv.kvserver.shard.delivery.ShardWrite;
@@ -30,7 +27,6 @@ import io.raftkv.raft.Bytes;
 import io.raftkv.raft.session.SessionCommand;
 import io.raftkv.raft.session.SessionLimits;
 import io.raftkv.resp.CommandSpec;
-import io.raftkv.resp.ForwardedReply;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
@@ -50,12 +46,14 @@ public final class LocalLeader implements LeaderLink.Leader {
     private final ShardTable table;
     private final Limits limits;
     private final CommandStatistics statistics;
+    private final AcrossLeader across;
 
     public LocalLeader(LocalShards shards, CommandStatistics statistics) {
         this.shards = shards;
         this.table = shards.table;
         this.limits = shards.limits;
         this.statistics = statistics;
+        this.across = new AcrossLeader(shards, statistics);
     }
 
     @Override
@@ -76,10 +74,8 @@ public final class LocalLeader implements LeaderLink.Leader {
         Command command = queued.command();
         Command.Blocking blocking = Objects.requireNonNull(command.blocking());
         int level = check(List.of(queued));
-        Bytes write = command.isWrite()
-                ? CommandEncoder.encodeOnce(
-                        queued, level, limits, sessionOf(shard, work.session()), checked(work.sequence()))
-                : null;
+        Bytes write =
+                command.isWrite() ? shards.writes.waiting(queued, new Turn(work.session(), work.sequence())) : null;
         Key[] keys = command.anyKeys(queued.args(), limits);
         BlockingCall call = new BlockingCall(
                 command, blocking, queued.database(), keys, queued.args(), level, Math.max(1, work.timeoutMs()));
@@ -91,14 +87,20 @@ public final class LocalLeader implements LeaderLink.Leader {
     @Override
     public void execute(int shard, ShardWork work, @Nullable PlainCache cache, Reply reply) {
         try {
+            shards.levels.check("rkv.forward", Feature.FORWARDING);
             if (work instanceof ShardWork.Read read) {
-                shards.submit(task(shard, read, cache, reply), withTickets(shard, read.commands(), reply));
+                shards.submit(task(shard, read, cache, reply), reply);
             } else if (work instanceof ShardWork.Write write) {
-                write(shard, write, withTickets(shard, write.commands(), reply));
+                Turn turn = new Turn(write.session(), write.sequence());
+                shards.write(shards.writes.pipeline(shard, slotOf(write.commands()), write.commands(), turn), reply);
+            } else if (work instanceof AcrossWork ofClusterKeys) {
+                across.execute(shard, ofClusterKeys, cache, reply);
             } else if (work instanceof ShardWork.Exec exec) {
-                write(shard, exec, reply);
+                Turn turn = new Turn(exec.session(), exec.sequence());
+                int slot = slotOf(exec.commands());
+                shards.write(shards.writes.transaction(shard, slot, exec.watched(), exec.commands(), turn), reply);
             } else if (work instanceof ShardWork.Once once) {
-                write(shard, once, reply);
+                write(once, reply);
             } else if (work instanceof ShardWork.Admit admit) {
                 propose(
                         shard,
@@ -165,103 +167,21 @@ public final class LocalLeader implements LeaderLink.Leader {
     private ShardTask task(int shard, ShardWork.Read read, @Nullable PlainCache cache, Reply reply)
             throws CommandException {
         int database = read.commands().isEmpty() ? 0 : read.commands().get(0).database();
-        ShardRead batch = new PipelinedReads(
-                read, check(read.commands()), reply.connection().maxReplyBytes(), statistics);
+        ShardRead batch = new PipelinedReads(read, shards, reply.connection().maxReplyBytes(), statistics);
         return ShardTask.readShard(
                         slotOf(read.commands()),
                         database,
-                        cache == null ? batch : cache.observed(shard, keysRead(read.commands()), batch))
+                        cache == null ? batch : cache.observed(shard, Queued.keysRead(read.commands()), batch))
                 .inShard(shard);
     }
 
-    /** Returns a reply with the tickets of {@link AbsentKeys}. A client waits for its WATCH, so that is the last of its commands. */
-    private Reply withTickets(int shard, List<Queued> commands, Reply reply) {
-        Queued watch = commands.isEmpty() ? null : commands.get(commands.size() - 1);
-        ShardGroup group = watch == null || watch.command() != DataCommands.versions() ? null : table.group(shard);
-        if (watch == null || group == null) {
-            return reply;
-        }
-        return new ForwardedReply(reply) {
-            @Override
-            public void send(RespValue value) {
-                if (!(value instanceof RespValue.Array replies
-                        && replies.items().size() == commands.size()
-                        && replies.items().get(commands.size() - 1) instanceof RespValue.Array versions)) {
-                    reply.send(value);
-                    return;
-                }
-                List<RespValue> tickets = new ArrayList<>();
-                for (RespValue version : versions.items()) {
-                    Key key = Key.of(watch.args()[1 + tickets.size()]);
-                    tickets.add(RespValue.integer(group.absentKeys().ticket(watch.database(), key, version.asLong())));
-                }
-                List<RespValue> all = new ArrayList<>(replies.items());
-                all.set(all.size() - 1, RespValue.array(tickets));
-                reply.send(RespValue.array(all));
-            }
-        };
-    }
-
-    private void write(int shard, ShardWork.Write write, Reply reply) throws CommandException {
-        List<Queued> commands = write.commands();
-        int level = check(commands);
-        long session = sessionOf(shard, write.session());
-        long sequence = checked(write.sequence());
-        ShardWrite.Encoder encoder =
-                () -> CommandEncoder.pipelineOnce(level, isInOneDatabase(), commands, limits, session, sequence);
-        RequestSize size =
-                commands.size() == 1 ? RequestSize.of(commands.get(0).args()) : RequestSize.of(List.of(), commands);
-        submit(shard, commands, size, encoder, reply);
-    }
-
-    private void write(int shard, ShardWork.Exec exec, Reply reply) throws CommandException {
-        List<Queued> commands = exec.commands();
-        int level = check(commands);
-        long session = sessionOf(shard, exec.session());
-        long sequence = checked(exec.sequence());
-        ShardWrite.Encoder encoder = () -> CommandEncoder.transactionOnce(
-                level,
-                isInOneDatabase(),
-                LocalShards.versions(table.group(shard), exec.watched()),
-                commands,
-                limits,
-                session,
-                sequence);
-        RequestSize size = RequestSize.of(exec.watched(), commands);
-        submit(shard, commands, size, encoder, reply);
-    }
-
-    private void write(int shard, ShardWork.Once once, Reply reply) throws CommandException {
+    private void write(ShardWork.Once once, Reply reply) throws CommandException {
         Queued write = once.command();
         shards.levels.check("rkv.forward", Feature.SPLITS); // Entries of earlier levels may have the keys of any slot.
-        int level = check(List.of(write));
-        long session = sessionOf(shard, once.session());
-        long sequence = checked(once.sequence(), once.ackedBelow());
-        submit(
-                shard,
-                List.of(write),
-                RequestSize.of(write.args()),
-                () -> CommandEncoder.encodeOnce(
-                        write.command(), level, write.args(), limits, session, sequence, once.ackedBelow()),
-                reply);
-    }
-
-    private void submit(int shard, List<Queued> commands, RequestSize size, ShardWrite.Encoder encoder, Reply reply)
-            throws CommandException {
+        Turn turn = new Turn(once.session(), once.sequence(), once.ackedBelow());
         shards.write(
-                new ShardWrite(shard, slotOf(commands), ShardWrite.NO_KEYS, size, needsMemory(commands), encoder),
+                shards.writes.command(write.command(), write.args(), slotOf(List.of(write)), ShardWrite.NO_KEYS, turn),
                 reply);
-    }
-
-    /** Returns the keys whose values the client gets. WATCH reads others. */
-    private List<Key> keysRead(List<Queued> commands) throws CommandException {
-        List<Key> keys = new ArrayList<>();
-        for (Queued queued : commands) {
-            if (queued.command().spec().flags().contains("readonly")) {
-                keys.addAll(List.of(queued.command().anyKeys(queued.args(), limits)));
-            }
-        }
-        return keys;
     }
 
     private Bytes entry(int shard, ShardWork.ForAllShards work) throws CommandException {
@@ -291,48 +211,17 @@ public final class LocalLeader implements LeaderLink.Leader {
         ShardGroup group = table.group(shard);
         List<RespValue> counts = new ArrayList<>();
         for (int database = 0; group != null && database < PlainDatabases.COUNT; database++) {
-            counts.add(RespValue.integer(group.engine().size(PlainDatabases.inEngine(database))));
-            counts.add(RespValue.integer(group.engine().expiringKeys(PlainDatabases.inEngine(database))));
+            int inEngine = PlainDatabases.inEngine(database);
+            int counted = inEngine == table.sharedDatabase() ? 0 : inEngine;
+            counts.add(RespValue.integer(group.engine().size(counted)));
+            counts.add(RespValue.integer(group.engine().expiringKeys(counted)));
         }
         return RespValue.array(counts);
     }
 
     /** Returns the level for the entry. */
     private int check(List<Queued> commands) throws CommandException {
-        int level = shards.levels.check("rkv.forward", Feature.FORWARDING);
-        for (Queued queued : commands) {
-            shards.levels.check(queued.command());
-        }
-        return level;
-    }
-
-    private boolean isInOneDatabase() {
-        return table.state().databases() == DatabaseLayout.SPREAD;
-    }
-
-    private static long checked(long sequence) throws CommandException {
-        return checked(sequence, sequence);
-    }
-
-    private static long checked(long sequence, long ackedBelow) throws CommandException {
-        if (!SessionCommand.areNumbers(sequence, ackedBelow)) {
-            throw new CommandException("ERR the number of the command is not valid");
-        }
-        return sequence;
-    }
-
-    private static boolean needsMemory(List<Queued> commands) {
-        for (Queued queued : commands) {
-            if (queued.command().needsMemory()) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    /** Returns 0, which is never a session, if the session belongs to an earlier group of the shard. */
-    private long sessionOf(int shard, SessionToken token) {
-        ShardGroup group = table.group(shard);
-        return group == null || group.group().id() == token.group() ? token.session() : 0;
+        shards.levels.check("rkv.forward", Feature.FORWARDING);
+        return shards.writes.levelOf(commands);
     }
 }

@@ -6,11 +6,8 @@ import io.raftkv.kvserver.cluster.Topology;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
-import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.resources.ServerDisk;
 import io.raftkv.kvserver.resources.ServerMemory;
-import io.raftkv.kvserver.shard.AbsentKeys;
-import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.delivery.Delivery;
 import io.raftkv.kvserver.shard.delivery.LargeRequestQueue;
 import io.raftkv.kvserver.shard.delivery.ShardWrite;
@@ -36,6 +33,7 @@ public final class LocalShards {
     public final BackgroundSave save = new BackgroundSave();
     public final Limits limits;
     public final UpgradeGate levels;
+    public final Writes writes;
     private final LargeRequestQueue large;
     private volatile @Nullable Topology withMasters;
 
@@ -47,6 +45,7 @@ public final class LocalShards {
         this.table = table;
         this.limits = limits;
         this.levels = new UpgradeGate(table);
+        this.writes = new Writes(table, limits, levels);
         this.large = new LargeRequestQueue(table);
     }
 
@@ -107,11 +106,6 @@ public final class LocalShards {
         } else {
             submit(write.toTask(), reply);
         }
-    }
-
-    /** See {@link AbsentKeys#versions}. */
-    static List<Watched> versions(@Nullable ShardGroup shard, List<Watched> watched) {
-        return AbsentKeys.versions(shard == null ? null : shard.absentKeys(), watched);
     }
 
     /** Returns the pacer for the background work of this server. */

@@ -1,5 +1,7 @@
 package io.raftkv.kvserver.route;
 
+import io.raftkv.kvserver.apply.DataCommands;
+import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Queued;
@@ -17,7 +19,9 @@ import java.util.List;
  * <p>Threads: as {@link ShardRead}.
  */
 final class PipelinedReads implements ShardRead {
-    private final List<DataRead> reads;
+    private final List<ShardRead> reads;
+    private final List<Args> args;
+    private final List<Queued> commands;
     private final long mostBytes;
 
     /** The number of commands that fit into the reply. */
@@ -27,9 +31,11 @@ final class PipelinedReads implements ShardRead {
     private long largeBytes;
 
     /** @param maxBytes the limit of a reply whose size is not known before */
-    PipelinedReads(ShardWork.Read work, int level, long maxBytes, CommandStatistics statistics)
+    PipelinedReads(ShardWork.Read work, LocalShards shards, long maxBytes, CommandStatistics statistics)
             throws CommandException {
-        List<Queued> commands = work.commands();
+        this.commands = work.commands();
+        int level = shards.writes.levelOf(commands);
+        this.args = new ArrayList<>(commands.size());
         this.reads = new ArrayList<>(commands.size());
         this.mostBytes = work.mostBytes();
         this.count = commands.size();
@@ -38,7 +44,19 @@ final class PipelinedReads implements ShardRead {
                     || queued.database() != commands.get(0).database()) {
                 throw new CommandException("ERR not all commands read the same database");
             }
-            reads.add(new DataRead(queued.command(), Args.ofRead(queued.args(), level, maxBytes), statistics));
+            Args given = Args.ofRead(queued.args(), level, maxBytes);
+            args.add(given);
+            reads.add(
+                    queued.command() == DataCommands.versions()
+                            ? new WatchRead(shards.table, queued.args())
+                            : new DataRead(queued.command(), given, statistics));
+        }
+    }
+
+    @Override
+    public void servedBy(Ownership shard) {
+        for (int i = 0; i < reads.size(); i++) { // For each request, so without an iterator.
+            reads.get(i).servedBy(shard);
         }
     }
 
@@ -81,10 +99,10 @@ final class PipelinedReads implements ShardRead {
         }
         long[] positions = new long[Math.min(View.KEYS_AHEAD, end - from)];
         int keys = 0;
-        for (DataRead read : reads.subList(from, from + positions.length)) {
-            int key = read.command().firstKey(read.args().all());
+        for (int i = from; i < from + positions.length; i++) {
+            int key = commands.get(i).command().firstKey(commands.get(i).args());
             if (key >= 0) {
-                positions[keys++] = read.args().key(key).position();
+                positions[keys++] = args.get(i).key(key).position();
             }
         }
         view.lookAhead(positions, keys);

@@ -2,6 +2,8 @@ package io.raftkv.kvserver.route;
 
 import io.netty.channel.EventLoop;
 import io.raftkv.config.DatabaseLayout;
+import io.raftkv.kvserver.across.ClusterKeys;
+import io.raftkv.kvserver.across.SharedDatabase;
 import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
@@ -11,11 +13,10 @@ import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.plain.DatabaseShards;
-import io.raftkv.kvserver.plain.PlainClient;
 import io.raftkv.kvserver.plain.ShardWork;
 import io.raftkv.kvserver.pubsub.TrackedClient;
+import io.raftkv.protocol.AcrossSlots;
 import io.raftkv.protocol.Feature;
-import io.raftkv.resp.ForwardedReply;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespLimits;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The route of clients without cluster support. They see one Redis with {@link PlainDatabases#COUNT} databases, whichever server they ask.
- * Their keys may have any hash slots.
+ * Their keys may have any hash slots. One database may be shared, and then has the keys of the cluster.
  *
  * <p>Threads: the loops of the connections.
  */
@@ -36,9 +37,11 @@ public final class PlainRoute implements Route {
     private final LocalShards shards;
     private final LocalLeader leader;
     private final PlainPubSub pubsub;
-    private final Map<EventLoop, DatabaseShards> byLoop = new ConcurrentHashMap<>();
+    private final SharedDatabase shared;
+    private final Map<EventLoop, ClusterKeys> byLoop = new ConcurrentHashMap<>();
 
-    public PlainRoute(LocalShards shards, LocalLeader leader, PlainPubSub pubsub) {
+    public PlainRoute(LocalShards shards, LocalLeader leader, PlainPubSub pubsub, SharedDatabase shared) {
+        this.shared = shared;
         this.shards = shards;
         this.leader = leader;
         this.pubsub = pubsub;
@@ -48,13 +51,19 @@ public final class PlainRoute implements Route {
     public void open(RespConnection connection) {
         ClientState client = ClientState.of(connection);
         if (client.plain == null) {
-            client.plain = new PlainClient(client.order, shardsOf(connection.eventLoop()));
+            client.plain = new PlainClient(client.order, keysOf(connection.eventLoop()), shared);
         }
     }
 
     /** Returns the access to the leaders that all clients of a loop share. */
     DatabaseShards shardsOf(EventLoop loop) {
-        return byLoop.computeIfAbsent(loop, added -> new DatabaseShards(shards.table, added, leader));
+        return keysOf(loop).shards();
+    }
+
+    /** Returns the access to the cluster's keys that all clients of a loop share. */
+    public ClusterKeys keysOf(EventLoop loop) {
+        return byLoop.computeIfAbsent(
+                loop, added -> new ClusterKeys(shards.table, added, new DatabaseShards(shards.table, added, leader)));
     }
 
     private static PlainClient plainOf(ClientState client) {
@@ -79,7 +88,8 @@ public final class PlainRoute implements Route {
     /** Executes a command on any database. */
     public void execute(ClientState client, Queued queued, Reply reply) throws CommandException {
         Command command = queued.command();
-        client.statistics().used(queued.database(), command.anyKeys(queued.args(), shards.limits), queued.args());
+        int database = shared.contains(queued.database()) ? 0 : queued.database();
+        client.statistics().used(database, command.anyKeys(queued.args(), shards.limits), queued.args());
         Feature needed = Feature.FORWARDING.isIn(command.level()) ? command.feature() : Feature.FORWARDING;
         int level = shards.levels.check(command.spec().name(), needed);
         LocalShards.expectValue(command, queued.args(), reply);
@@ -92,11 +102,14 @@ public final class PlainRoute implements Route {
     }
 
     @Override
-    public Queued queue(Transaction transaction, Command command, byte[][] args) throws CommandException {
+    public Queued queue(ClientState client, Transaction transaction, Command command, byte[][] args)
+            throws CommandException {
         command.anyKeys(args, shards.limits);
         CommandException refusal = isSpread() ? PlainDatabases.refusal(command, args) : null;
-        if (refusal != null) {
-            throw refusal;
+        String ofShared =
+                shared.contains(transaction.database) ? AcrossSlots.refusal(command.spec(), args, true) : null;
+        if (refusal != null || ofShared != null) {
+            throw refusal != null ? refusal : new CommandException(Objects.requireNonNull(ofShared));
         }
         Queued queued = new Queued(transaction.database, command, args);
         if (command.spec().name().equals("select")) {
@@ -110,27 +123,8 @@ public final class PlainRoute implements Route {
     }
 
     @Override
-    public void watch(ClientState client, byte[][] args, List<Key> keys, Reply reply) {
-        int database = client.database;
-        reply.connection().pauseInput(); // EXEC needs the versions.
-        Reply noted = new ForwardedReply(reply) {
-            @Override
-            public void send(RespValue versions) {
-                if (versions instanceof RespValue.Array array) {
-                    for (int i = 0; i < keys.size(); i++) {
-                        client.watched.add(new Watched(
-                                database, keys.get(i), array.items().get(i).asLong()));
-                    }
-                }
-                reply.connection().resumeInput();
-                reply.send(versions instanceof RespValue.Array ? RespValue.ok() : versions);
-            }
-        };
-        try {
-            plainOf(client).execute(new Queued(database, DataCommands.versions(), args), noted);
-        } catch (CommandException e) {
-            noted.send(e.reply());
-        }
+    public void versions(ClientState client, byte[][] args, List<Key> keys, Reply reply) throws CommandException {
+        plainOf(client).execute(new Queued(client.database, DataCommands.versions(), args), reply);
     }
 
     @Override
@@ -141,7 +135,9 @@ public final class PlainRoute implements Route {
         }
         checkArguments(transaction, watched, shards.levels.level());
         PlainClient plain = plainOf(client);
-        if (isSpread() && watched.stream().anyMatch(key -> key.database() != client.database)) {
+        if (isSpread()
+                && !shared.contains(client.database)
+                && watched.stream().anyMatch(key -> key.database() != client.database)) {
             throw new CommandException("ERR a transaction can watch only keys of its own database here, because the"
                     + " databases are spread over the shards of this cluster");
         }
@@ -166,7 +162,7 @@ public final class PlainRoute implements Route {
             }
             pubsub.reply(transaction.messages, reply, result, () -> {
                 if (cached != null) {
-                    cached.invalidate(transaction.keysRead());
+                    cached.invalidate(Queued.keysRead(transaction.commands));
                 }
             });
         });

@@ -24,7 +24,7 @@ public interface Route {
     void execute(ClientState client, Command command, byte[][] args, Reply reply) throws CommandException;
 
     /** Checks the keys of a command for a transaction, and returns what EXEC will execute. */
-    Queued queue(Transaction transaction, Command command, byte[][] args) throws CommandException;
+    Queued queue(ClientState client, Transaction transaction, Command command, byte[][] args) throws CommandException;
 
     /** Checks the channel of SPUBLISH for a transaction. */
     default void checkChannel(byte[] channel) throws CommandException {}
@@ -32,8 +32,8 @@ public interface Route {
     /** Checks the keys of WATCH. */
     default void checkWatched(ClientState client, List<Key> keys) throws CommandException {}
 
-    /** Adds the versions of keys to {@link ClientState#watched}. Later commands of the client wait for this, because EXEC needs them. */
-    void watch(ClientState client, byte[][] args, List<Key> keys, Reply reply);
+    /** Executes the {@link WatchRead} of some keys after the earlier commands of the client. */
+    void versions(ClientState client, byte[][] args, List<Key> keys, Reply reply) throws CommandException;
 
     /** Executes a transaction, and then publishes its messages. */
     void exec(ClientState client, Transaction transaction, List<Watched> watched, Reply reply) throws CommandException;

@@ -2,7 +2,6 @@ package io.raftkv.kvserver.route;
 
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
-import io.raftkv.kvserver.plain.PlainClient;
 import io.raftkv.kvserver.pubsub.ChangeNotifier;
 import io.raftkv.kvserver.pubsub.PubSub;
 import io.raftkv.kvserver.pubsub.TrackedClient;
@@ -51,7 +50,9 @@ final class TrackingCommands {
                 throw new CommandException("ERR syntax error");
             }
             ClientState state = ClientState.of(connection);
-            if (isOn) {
+            if (isOn && state.spansSlots) {
+                throw new CommandException("ERR CLIENT TRACKING does not work after RKV.ACROSS; use a shared database");
+            } else if (isOn) {
                 track(state, merge(wanted, optionsOf(connection)));
             } else if (state.tracked != null) {
                 notifier.track(state.tracked, null);

@@ -4,7 +4,6 @@ import io.raftkv.kvserver.apply.CallCounts;
 import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.command.script.ScriptRights;
-import io.raftkv.kvserver.engine.Key;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.RespValue;
@@ -79,22 +78,6 @@ public final class Transaction {
         Iterator<RespValue> reply = replies.iterator();
         forEach((ofCommand, name, args) -> counts.called(name, reply.next()));
         return counts;
-    }
-
-    /**
-     * Returns the keys of scripts, and of commands that only read. The client must not keep their values: the shard does not note which client has read them
-     * in a transaction.
-     */
-    List<Key> keysRead() {
-        List<Key> keys = new ArrayList<>();
-        for (Queued queued : commands) {
-            if (!queued.command().isWrite() || queued.command().isScript()) {
-                for (int place : queued.command().spec().keys(queued.args())) {
-                    keys.add(Key.of(queued.args()[place]));
-                }
-            }
-        }
-        return keys;
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.service;
 
 import io.raftkv.access.UserGate;
+import io.raftkv.kvserver.across.SharedDatabase;
 import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.apply.RightsEncoder;
 import io.raftkv.kvserver.command.Command;
@@ -9,6 +10,7 @@ import io.raftkv.kvserver.metrics.Monitors;
 import io.raftkv.kvserver.route.AllShards;
 import io.raftkv.kvserver.route.ClientMessages;
 import io.raftkv.kvserver.route.ClientState;
+import io.raftkv.kvserver.route.ClusterPortRoute;
 import io.raftkv.kvserver.route.ClusterRoute;
 import io.raftkv.kvserver.route.ForeignWrites;
 import io.raftkv.kvserver.route.Handlers;
@@ -54,18 +56,21 @@ final class CommandTables {
             ToolCommands tools,
             CommandStatistics statistics,
             Monitors monitors,
-            UserGate gate) {
+            UserGate gate,
+            SharedDatabase shared) {
         this.shards = shards;
         this.messages = messages;
         this.tools = tools;
         this.statistics = statistics;
         leader = new LocalLeader(shards, statistics);
-        plainRoute = new PlainRoute(shards, leader, messages.plain());
+        plainRoute = new PlainRoute(shards, leader, messages.plain(), shared);
         CommandTable ofSentinel = new CommandTable();
         tools.registerForSentinel(ofSentinel);
         plain = common(plainRoute, false);
-        cluster = common(new ClusterRoute(shards, statistics, messages, plainRoute), true);
-        DatabaseSelection databases = new DatabaseSelection(plainRoute, plain.commands, monitors);
+        cluster = common(
+                new ClusterPortRoute(new ClusterRoute(shards, statistics, messages, plainRoute), plainRoute), true);
+        DatabaseSelection databases =
+                new DatabaseSelection(plainRoute, plain.commands, monitors, shared, shards.levels);
         addPlain(plain.commands, databases);
         addCluster(cluster.commands, databases);
         ServerCommands.explainMissing(cluster.commands);
@@ -148,6 +153,8 @@ final class CommandTables {
         Handlers.add(rows, "flushdb", flush);
         Handlers.add(rows, "rkv.forward", new ForwardCommand(shards, leader, messages.notifier()));
         Handlers.add(rows, "rkv.plain", Handlers.checked(databases::once));
+        Handlers.add(rows, "rkv.across", Handlers.checked(databases::across));
+        Handlers.add(rows, "rkv.share", Handlers.checked(databases::share));
         SessionCommands.register(rows, shards, new ForeignWrites(shards.table, plainRoute));
         new ServerCommands(shards.table).registerForCluster(rows);
         messages.plain().registerForPeers(rows);
@@ -167,7 +174,7 @@ final class CommandTables {
         CommandSpec row = KvCommands.get("cluster");
         rows.register(CommandSpec.keyless(row.name(), row.arity(), row.group(), row.summary()), noCluster);
         rows.explain(
-                List.of("routing", "rkv.status"),
+                List.of("routing", "rkv.status", "rkv.across", "rkv.share"),
                 "this is the plain port; KvClient and raftkv need the cluster port of the server");
         messages.plain().register(rows, messages.commands());
     }

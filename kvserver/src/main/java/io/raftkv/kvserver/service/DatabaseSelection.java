@@ -1,13 +1,19 @@
 package io.raftkv.kvserver.service;
 
+import io.raftkv.kvserver.across.SharedDatabase;
 import io.raftkv.kvserver.apply.DataCommands;
+import io.raftkv.kvserver.apply.Sharing;
+import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.metrics.Monitors;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.PlainRoute;
+import io.raftkv.kvserver.route.UpgradeGate;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.CommandTable;
 import io.raftkv.resp.ForwardedReply;
@@ -19,8 +25,8 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * The commands that choose among the databases of the plain port: SELECT, FLUSHALL, and RKV.PLAIN, by which tools reach these databases from
- * the cluster port.
+ * The commands that choose among the databases of the plain port: SELECT and FLUSHALL. At the cluster port, tools reach these databases by
+ * RKV.PLAIN, and share one by RKV.SHARE. RKV.ACROSS gives a connection the behaviour of a shared database.
  *
  * <p>Threads: the loops of the connections.
  */
@@ -35,8 +41,17 @@ final class DatabaseSelection {
     private final PlainRoute route;
     private final CommandTable plainCommands;
     private final Monitors monitors;
+    private final SharedDatabase shared;
+    private final UpgradeGate levels;
 
-    DatabaseSelection(PlainRoute route, CommandTable plainCommands, Monitors monitors) {
+    DatabaseSelection(
+            PlainRoute route,
+            CommandTable plainCommands,
+            Monitors monitors,
+            SharedDatabase shared,
+            UpgradeGate levels) {
+        this.shared = shared;
+        this.levels = levels;
         this.monitors = monitors;
         this.route = route;
         this.plainCommands = plainCommands;
@@ -69,6 +84,34 @@ final class DatabaseSelection {
                         }
                     });
         }
+    }
+
+    void across(RespConnection connection, byte[][] args, Reply reply) throws CommandException {
+        ClientState client = ClientState.of(connection);
+        levels.check("rkv.across", Feature.ONE_KEYSPACE);
+        if (client.tracked != null) {
+            throw new CommandException("ERR RKV.ACROSS does not work after CLIENT TRACKING; use a shared database");
+        }
+        route.open(connection);
+        client.spansSlots = true;
+        reply.ok();
+    }
+
+    /** Executes {@code RKV.SHARE database step}. */
+    void share(RespConnection connection, byte[][] args, Reply reply) throws CommandException {
+        int database = PlainDatabases.parse(args[1]);
+        Sharing.Step step = Arrays.stream(Sharing.Step.values())
+                .filter(known -> Args.is(args[2], known.name()))
+                .findAny()
+                .orElseThrow(() -> new CommandException(Errors.SYNTAX));
+        levels.check("rkv.share", Feature.ONE_KEYSPACE);
+        ClientState.orderOf(connection)
+                .barrier(
+                        reply::nil,
+                        done -> shared.step(route.keysOf(connection.eventLoop()), database, step, state -> {
+                            reply.send(state);
+                            done.run();
+                        }));
     }
 
     /** Executes {@code RKV.PLAIN database command ...}. The user needs the right to the command, too. */

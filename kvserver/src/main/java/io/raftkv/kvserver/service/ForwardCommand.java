@@ -3,6 +3,8 @@ package io.raftkv.kvserver.service;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.command.RequestSize;
+import io.raftkv.kvserver.plain.AcrossWork;
 import io.raftkv.kvserver.plain.ShardWork;
 import io.raftkv.kvserver.pubsub.ChangeNotifier;
 import io.raftkv.kvserver.pubsub.PlainCache;
@@ -19,6 +21,7 @@ import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
@@ -27,6 +30,10 @@ import java.util.function.Consumer;
  * <p>Threads: the loop of the connection.
  */
 final class ForwardCommand implements CommandHandler {
+    /** A larger request or reply keeps its place among the replies, which counts its memory. */
+    private static final long MAX_LATE_BYTES = 1 << 20;
+
+    private final AtomicLong lateIds = new AtomicLong();
     private final ShardTable table;
     private final Limits limits;
     private final ChangeNotifier notifier;
@@ -47,7 +54,7 @@ final class ForwardCommand implements CommandHandler {
             return;
         }
         try {
-            ShardWork work = ShardWork.parse(args, limits);
+            ShardWork work = AcrossWork.parse(args, limits);
             if (work instanceof ShardWork.Wait wait) {
                 replyLater(Integer.parseInt(shard), wait, reply);
             } else if (work instanceof ShardWork.End end) {
@@ -62,21 +69,64 @@ final class ForwardCommand implements CommandHandler {
             } else {
                 PlainCache cache = ClientState.of(connection).forwardedCache;
                 reply.willBeCopied();
-                leader.execute(Integer.parseInt(shard), work, cache, new ForwardedReply(reply) {
-                    @Override
-                    public void send(RespValue value) {
-                        // For a cache, replies and invalidations must keep their order.
-                        if (cache == null && value.heapBytes() > Limits.ENTRY_BYTES) {
-                            CompletableFuture.runAsync(() -> reply.send(encoded(value))); // Too long for the loop.
-                        } else {
-                            reply.send(encoded(value));
-                        }
-                    }
-                });
+                boolean mayBeLate =
+                        connection.protocol() == 3 && RequestSize.of(args).heapBytes() <= MAX_LATE_BYTES;
+                leader.execute(Integer.parseInt(shard), work, cache, new Result(reply, cache != null, mayBeLate));
             }
         } catch (CommandException e) {
             reply.send(e.reply());
         }
+    }
+
+    /**
+     * The reply to work. If the work waits for a lock, the reply is a negative id, and the result follows in a message. Otherwise it would hold
+     * up the later replies, for which the owner of the lock may wait.
+     */
+    private final class Result extends ForwardedReply {
+        private final boolean isForCache;
+        private final boolean mayBeLate;
+        /** 0 while the reply is open. */
+        private volatile long id;
+
+        Result(Reply reply, boolean isForCache, boolean mayBeLate) {
+            super(reply);
+            this.isForCache = isForCache;
+            this.mayBeLate = mayBeLate;
+        }
+
+        @Override
+        public void willWait() {
+            if (mayBeLate && id == 0) {
+                id = lateIds.decrementAndGet();
+                reply.integer(id);
+            }
+        }
+
+        @Override
+        public boolean reserve(long bytes, Runnable retry, Consumer<RespValue> refuse) {
+            if (id == 0) {
+                return reply.reserve(bytes, retry, refuse);
+            } else if (bytes > MAX_LATE_BYTES) {
+                refuse.accept(RespValue.error("TRYAGAIN the read has waited for a lock"));
+            }
+            return bytes <= MAX_LATE_BYTES;
+        }
+
+        @Override
+        public void send(RespValue value) {
+            if (id != 0) {
+                connection().messageBehindReplies(message(id, value));
+            } else if (!isForCache && value.heapBytes() > Limits.ENTRY_BYTES) {
+                // Too long for the loop. For a cache, replies and invalidations must keep their order.
+                CompletableFuture.runAsync(() -> reply.send(encoded(value)));
+            } else {
+                reply.send(encoded(value));
+            }
+        }
+    }
+
+    private static RespValue.Push message(long id, RespValue result) {
+        return new RespValue.Push(List.of(RespValue.bulk("forwarded"), RespValue.integer(id), encoded(result)));
     }
 
     /** The protocol itself does not distinguish all types. */
@@ -106,8 +156,7 @@ final class ForwardCommand implements CommandHandler {
             @Override
             public void send(RespValue value) {
                 client.waiting.remove(work.id());
-                connection.push(new RespValue.Push(
-                        List.of(RespValue.bulk("forwarded"), RespValue.integer(work.id()), encoded(value))));
+                connection.push(message(work.id(), value));
             }
 
             /** The reply has been sent, so it cannot count memory. Messages have a limit of their own. */

@@ -5,6 +5,9 @@ import io.raftkv.access.AccessControl;
 import io.raftkv.access.User;
 import io.raftkv.access.UserGate;
 import io.raftkv.config.ServerConfig;
+import io.raftkv.kvserver.across.Recovery;
+import io.raftkv.kvserver.across.SharedDatabase;
+import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.cluster.SharedSettings;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.PlainDatabases;
@@ -28,6 +31,7 @@ import io.raftkv.resp.OpenConnections;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespHandler;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -40,6 +44,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KvHandler implements RespHandler {
     private static final int RELIEF_MS = 50;
+    private static final byte[] READ_SETTINGS = "RKV.SETTINGS".getBytes(StandardCharsets.US_ASCII);
 
     private final CommandStatistics statistics = new CommandStatistics();
     private final Monitors monitors = new Monitors();
@@ -54,6 +59,8 @@ public final class KvHandler implements RespHandler {
     private final ClientMessages messages;
     private final ToolCommands tools;
     private final CommandTables tables;
+    private final ShardTable table;
+    private final SharedDatabase sharedDatabase;
     private final int sentinelPort;
 
     /**
@@ -74,7 +81,10 @@ public final class KvHandler implements RespHandler {
         activity = new ServerActivity(statistics, shards.memory);
         messages = new ClientMessages(shards, access.log(), statistics, monitors);
         tools = new ToolCommands(shards, config, shared, statistics, activity, monitors, pause, messages, gate);
-        tables = new CommandTables(shards, messages, tools, statistics, monitors, gate);
+        table = shards.table;
+        sharedDatabase = new SharedDatabase(table, config.operation().sharedDatabase(), values -> shared.store(values)
+                .thenCompose(stored -> messages.peers().ask(READ_SETTINGS)));
+        tables = new CommandTables(shards, messages, tools, statistics, monitors, gate, sharedDatabase);
     }
 
     /** Closes a connection that waits for something to which its user has no right any more. Redis does so for messages. */
@@ -116,6 +126,11 @@ public final class KvHandler implements RespHandler {
     /** Lets the caches of clients give way when the ledger needs their memory. Ends with the loop. */
     public void startRelief(EventLoop loop) {
         loop.scheduleWithFixedDelay(messages.notifier()::relieve, RELIEF_MS, RELIEF_MS, TimeUnit.MILLISECONDS);
+    }
+
+    /** Lets the shards of this server end the transactions of servers that have failed. Ends with the loop. */
+    public void startRecovery(EventLoop loop) {
+        Recovery.start(table, loop, tables.plainRoute.keysOf(loop), sharedDatabase);
     }
 
     /** Sets the loop for connections to other servers, which a server without clients needs too. */

@@ -5,6 +5,7 @@ import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.KeyWalk;
 import io.raftkv.kvserver.command.ScanRequest;
+import io.raftkv.kvserver.command.key.KeyCount;
 import io.raftkv.kvserver.command.key.KeysRequest;
 import io.raftkv.kvserver.engine.Position;
 import io.raftkv.kvserver.engine.TooManyStepsException;
@@ -121,27 +122,6 @@ final class ScanCommands {
                         done);
             }
         });
-    }
-
-    /** Counts each slot once, after its shard has applied the acknowledged writes. */
-    private static final class KeyCount implements KeyWalk {
-        private long keys;
-
-        @Override
-        public boolean wantsMore() {
-            return true;
-        }
-
-        @Override
-        public long walk(View view, long from, long to) {
-            keys += view.count(from, to);
-            return to;
-        }
-
-        @Override
-        public RespValue answer(long next) {
-            return RespValue.integer(keys);
-        }
     }
 
     /** Scans shard after shard, each on its own loop. */

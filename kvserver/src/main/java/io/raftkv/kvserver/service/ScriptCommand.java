@@ -83,7 +83,7 @@ final class ScriptCommand implements CommandHandler {
     private List<ShardGroup> replicasOf(Port port) {
         List<ShardGroup> all = table.withScripts();
         List<ShardGroup> withDatabases = all.stream()
-                .filter(group -> group.shard() < table.shardsWithDatabases())
+                .filter(group -> table.servesPlainClients(group.shard()))
                 .toList();
         return port == Port.PLAIN && !withDatabases.isEmpty() ? withDatabases : all;
     }

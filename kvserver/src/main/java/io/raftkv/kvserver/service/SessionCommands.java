@@ -1,6 +1,5 @@
 package io.raftkv.kvserver.service;
 
-import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.apply.RightsEncoder;
 import io.raftkv.kvserver.cluster.ShardTable;
@@ -8,12 +7,12 @@ import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.Queued;
-import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.plain.ShardWork;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.ForeignWrites;
 import io.raftkv.kvserver.route.LocalShards;
+import io.raftkv.kvserver.route.Writes;
 import io.raftkv.kvserver.shard.SessionToken;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.delivery.Delivery;
@@ -107,14 +106,15 @@ final class SessionCommands {
                     key, SessionCommand.register(String.valueOf(connection.remoteAddress()), SessionLimits.DEFAULT));
         } else if (subcommand.equals("CLOSE") && args.length == 4) {
             SessionToken token = tokenOf(connection, args[3], key);
-            return write(key, SessionCommand.close(numberOf(token))).inShard(token.shard());
+            return write(key, SessionCommand.close(shards.writes.numberOf(token)))
+                    .inShard(token.shard());
         } else if (subcommand.equals("ACK") && args.length == 5) {
             long ackedBelow = numberOf(args[4]);
             if (!SessionCommand.areNumbers(ackedBelow, ackedBelow)) {
                 throw new CommandException("ERR ackedBelow '" + text(args[4]) + "': need 1 to 2^62");
             }
             SessionToken token = tokenOf(connection, args[3], key);
-            return write(key, SessionCommand.acknowledge(numberOf(token), ackedBelow))
+            return write(key, SessionCommand.acknowledge(shards.writes.numberOf(token), ackedBelow))
                     .inShard(token.shard());
         }
         throw new CommandException(
@@ -146,24 +146,19 @@ final class SessionCommands {
                         + "': need 1 <= ackedBelow <= sequence <= 2^62");
             }
             SessionToken token = tokenOf(connection, args[2], keys[0]);
-            long session = numberOf(token);
-            int level = shards.levels.check(command);
+            int slot = keys[0].hashSlot();
+            ShardWrite write =
+                    shards.writes.command(command, inner, slot, keys, new Writes.Turn(token, sequence, ackedBelow));
             ClientState.of(connection).statistics().used(0, keys, args);
-            ShardWrite.Encoder encoder =
-                    () -> CommandEncoder.encodeOnce(command, level, inner, limits, session, sequence, ackedBelow);
             LocalShards.expectValue(command, inner, reply);
 
-            int slot = keys[0].hashSlot();
             Delivery.Forwarding forwarding = null;
             ClientState.of(connection).knowsNoSplits = args[2][0] != WrongShard.HANDLED;
             if (args[2][0] != WrongShard.HANDLED) {
                 forwarding = foreign.of(
                         new ShardWork.Once(token, sequence, ackedBelow, new Queued(0, command, inner)), slot, reply);
             }
-            shards.writeInOrder(
-                    new ShardWrite(token.shard(), slot, keys, RequestSize.of(inner), command.needsMemory(), encoder),
-                    forwarding,
-                    reply);
+            shards.writeInOrder(write, forwarding, reply);
         } catch (CommandException e) {
             reply.send(e.reply());
         }
@@ -236,14 +231,6 @@ final class SessionCommands {
                     + ", but the key is in shard " + group.shard() + "; open a session for each shard");
         }
         return token;
-    }
-
-    /** Returns the number of a session in its group. Returns 0, which is never a session, if that is an earlier group of the shard. */
-    private long numberOf(SessionToken token) {
-        ShardGroup group = table.group(token.shard());
-        return group == null || group.group().id() == token.group()
-                ? token.session()
-                : 0; // Another server checks the group.
     }
 
     private static String text(byte[] arg) {

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SkippedWrites {
     /** The kinds of forwarded work that belong to a session. */
-    private static final Set<String> WRITES = Set.of("write", "exec", "once", "wait");
+    private static final Set<String> WRITES = Set.of("write", "exec", "once", "wait", "part", "share");
 
     private final LocalShards shards;
 

@@ -154,7 +154,8 @@ final class TransactionCommands {
                 }
             } else {
                 byte[][] logged = RightsEncoder.addTo(args, ClientState.userOf(connection), shards.levels.level());
-                Queued queued = check(logged == args ? name : CommandSpec.lowerCase(logged[0]), logged, transaction);
+                Queued queued =
+                        check(client, logged == args ? name : CommandSpec.lowerCase(logged[0]), logged, transaction);
                 if (!transaction.isBroken) {
                     client.queue(transaction, queued);
                 }
@@ -199,7 +200,8 @@ final class TransactionCommands {
         }
     }
 
-    private Queued check(String name, byte[][] args, Transaction transaction) throws CommandException {
+    private Queued check(ClientState client, String name, byte[][] args, Transaction transaction)
+            throws CommandException {
         Command command = route.find(name);
         if (command == null) {
             throw new CommandException("ERR '" + subcommand(args).name()
@@ -209,7 +211,7 @@ final class TransactionCommands {
             throw new CommandException(Errors.NO_MEMORY_REPLY.errorMessage()); // As in Redis, also if it needs none.
         }
         shards.levels.check(command);
-        Queued queued = route.queue(transaction, command, args);
+        Queued queued = route.queue(client, transaction, command, args);
         checkSize(args, transaction);
         return queued;
     }
@@ -278,16 +280,28 @@ final class TransactionCommands {
             throw new CommandException("ERR the watched keys would take more than " + most + " bytes");
         }
         client.countWatched(added);
-        route.watch(client, args, keys, new ForwardedReply(reply) {
+        int database = client.database;
+        reply.connection().pauseInput(); // EXEC needs the versions.
+        Reply noted = new ForwardedReply(reply) {
             @Override
             public void send(RespValue value) {
-                if (value.isError()) {
-                    client.countWatched(-Math.min(added, client.watchedBytes));
-                } else {
+                if (value instanceof RespValue.Array versions) {
+                    for (int i = 0; i < keys.size(); i++) {
+                        client.watched.add(Watched.of(
+                                database, keys.get(i), versions.items().get(i)));
+                    }
                     client.watches(keys);
+                } else {
+                    client.countWatched(-Math.min(added, client.watchedBytes));
                 }
-                reply.send(value);
+                reply.connection().resumeInput();
+                reply.send(value instanceof RespValue.Array ? RespValue.ok() : value);
             }
-        });
+        };
+        try {
+            route.versions(client, args, keys, noted);
+        } catch (CommandException e) {
+            noted.send(e.reply());
+        }
     }
 }

@@ -2,6 +2,7 @@ package io.raftkv.kvserver.shard;
 
 import io.raftkv.kvserver.resources.CacheBudget;
 import io.raftkv.kvserver.shard.request.Departures;
+import io.raftkv.kvserver.shard.request.LockWaits;
 import io.raftkv.kvserver.shard.request.Request;
 import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.raft.RaftException;
@@ -26,6 +27,7 @@ final class ReadsAtFollower {
     private final ShardReads reads;
     private final ReadBatches batches;
     private final Departures departures;
+    private final LockWaits locks;
     private final CacheBudget cache;
     private final Consumer<Request> toLeader;
     private long failedNanos;
@@ -35,6 +37,7 @@ final class ReadsAtFollower {
             ShardStateMachine state,
             ShardReads reads,
             Departures departures,
+            LockWaits locks,
             CacheBudget cache,
             Consumer<Request> toLeader) {
         this.group = group;
@@ -42,6 +45,7 @@ final class ReadsAtFollower {
         this.reads = reads;
         this.batches = new ReadBatches(group, state, ReadMode.ANY, this::read, this::failed);
         this.departures = departures;
+        this.locks = locks;
         this.cache = cache;
         this.toLeader = toLeader;
         this.failedNanos = group.loop().nowNanos() - PAUSE_NANOS;
@@ -63,6 +67,9 @@ final class ReadsAtFollower {
 
     private void read(Request request, long timeMs) {
         if (departures.takes(request)) {
+            return;
+        } else if (locks.isLocked(request)) {
+            toLeader.accept(request);
             return;
         }
         RespValue reply = reads.read(request, reads.view(request, timeMs));

@@ -1,8 +1,11 @@
 package io.raftkv.kvserver.shard;
 
 import io.raftkv.kvserver.apply.CommandLog;
+import io.raftkv.kvserver.apply.Footprint;
 import io.raftkv.kvserver.apply.Observers;
+import io.raftkv.kvserver.apply.OpenTransactions;
 import io.raftkv.kvserver.apply.Ownership;
+import io.raftkv.kvserver.apply.Sharing;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.dump.ShardDump;
 import io.raftkv.kvserver.command.script.Scripts;
@@ -46,6 +49,7 @@ public final class ShardGroup {
     private final RaftGroup group;
     private final ShardStateMachine state;
     private final AbsentKeys absentKeys = new AbsentKeys();
+    private final KeyStamps stamps;
     private final SessionMachine sessions;
     private final ShardService service;
     private final KeyExpiry keyExpiry;
@@ -59,6 +63,8 @@ public final class ShardGroup {
     private volatile String migrationNote = "";
     private volatile String moveNote = "";
     private volatile int middle = -1;
+    /** The cluster time until which no batch of a migration leaves. */
+    private long slotsStayUntilMs = Long.MIN_VALUE;
     /** Null until the first leader is known. */
     private @Nullable ReplicaId lastLeader;
     /** Whether this replica has left the group. Then it receives no more messages from the leader. */
@@ -95,10 +101,13 @@ public final class ShardGroup {
         this.group = dataLoop == null ? raft : new ShardLoopGroup(raft, dataLoop);
         this.state = state;
         state.observers().add(absentKeys);
+        this.stamps = new KeyStamps(state.log());
+        state.observers().add(stamps);
         this.sessions = sessions;
         this.eviction = new KeyEviction(group, state, memory);
         this.service = new ShardService(group, state, sessions, directory, memory, eviction);
-        state.countAlso(() -> sessions.heapBytes() + eviction.heapBytes() + absentKeys.heapBytes());
+        state.countAlso(
+                () -> sessions.heapBytes() + eviction.heapBytes() + absentKeys.heapBytes() + stamps.heapBytes());
         this.keyExpiry = new KeyExpiry(group, state);
         this.comparison = new ReplicaComparison(group, state);
         this.listener = listener;
@@ -117,12 +126,14 @@ public final class ShardGroup {
                 longWrites.onMuchWork(() -> group.takeSnapshot(Unobserved.INSTANCE));
             }
             state.log().onOwnership(this::slotsChanged);
+            state.log().onUnlocked(service::unlocked);
             listener.slotsChanged(this);
             group.setListener(new Leadership());
         });
     }
 
     private void slotsChanged() {
+        stamps.clear();
         listener.slotsChanged(this);
         group.loop().execute(service::slotsChanged);
     }
@@ -156,6 +167,7 @@ public final class ShardGroup {
 
         private void become(LeaderView next) {
             view = next;
+            stamps.clear();
             eviction.leaderChanged();
             service.leaderChanged(next);
         }
@@ -179,6 +191,36 @@ public final class ShardGroup {
     /** Returns the hash slots of the shard, as far as this replica has applied the log. Threads: any. */
     public Ownership ownership() {
         return state.log().ownership();
+    }
+
+    /** Returns the database of the plain port that this shard has shared, or is sharing. Threads: any. */
+    public Sharing sharing() {
+        return state.log().sharing();
+    }
+
+    /** Returns the transactions across shards that have not ended here. Threads: the loop; any for their counts. */
+    public OpenTransactions transactions() {
+        return state.log().transactions();
+    }
+
+    /** Returns the number of requests that wait for their locks. Threads: any. */
+    public int lockedRequests() {
+        return service.lockedRequests();
+    }
+
+    /** See {@link KeyStamps#of}. */
+    public KeyStamps.Stamp stampOf(Footprint footprint, View keys) {
+        return stamps.of(footprint, keys, view.term());
+    }
+
+    /** Lets no batch of a migration begin for some time, so that a transaction of many slots finds them all. Threads: any. */
+    public void keepSlotsFor(int ms) {
+        execute(() -> slotsStayUntilMs = Math.max(slotsStayUntilMs, group.clusterTimeMs() + ms));
+    }
+
+    /** See {@link #keepSlotsFor}. */
+    public boolean keepsSlots() {
+        return group.clusterTimeMs() < slotsStayUntilMs;
     }
 
     /** Returns why the next slot of a migration cannot leave; or an empty text. Threads: any. */
@@ -399,6 +441,11 @@ public final class ShardGroup {
     /** Proposes a command of the server itself. Threads: any; completes on the loop. */
     public void propose(Bytes command, Completion completion) {
         execute(() -> service.proposeOwn(command, completion));
+    }
+
+    /** Like {@link #propose}, as soon as no transaction has a lock in some slots. */
+    public void proposeWhenFree(Footprint slots, Bytes command, Completion completion) {
+        service.proposeWhenFree(slots, command, completion);
     }
 
     /**

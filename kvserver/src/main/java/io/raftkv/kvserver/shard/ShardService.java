@@ -1,6 +1,8 @@
 package io.raftkv.kvserver.shard;
 
+import io.raftkv.kvserver.apply.AcrossEntries;
 import io.raftkv.kvserver.apply.CommandEncoder;
+import io.raftkv.kvserver.apply.Footprint;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.loop.LongWriteThread;
@@ -8,6 +10,7 @@ import io.raftkv.kvserver.shard.request.BlockedRequests;
 import io.raftkv.kvserver.shard.request.BlockingCall;
 import io.raftkv.kvserver.shard.request.Departures;
 import io.raftkv.kvserver.shard.request.HeldRequests;
+import io.raftkv.kvserver.shard.request.LockWaits;
 import io.raftkv.kvserver.shard.request.Request;
 import io.raftkv.kvserver.shard.state.ShardIds;
 import io.raftkv.kvserver.shard.state.ShardStateMachine;
@@ -61,6 +64,7 @@ public final class ShardService {
     private final HeldRequests held;
     private final BlockedRequests blocked;
     private final Departures departures;
+    private final LockWaits locks;
     private final ShardReads reads;
     private final ReadBatches readBatches;
 
@@ -72,6 +76,10 @@ public final class ShardService {
     /** Reads that wait for an entry with the present time. */
     private List<Request> waitForTime = new ArrayList<>();
 
+    /** Whether this replica leads, and has applied the entries of earlier leaders. */
+    private boolean isReady;
+
+    private final Consumer<Request> resumeWrite = this::resumeWrite;
     private boolean retryIsPlanned;
     private boolean retryIsNext;
     /** The number of requests received. Only the loop writes it, so it needs no atomic addition. */
@@ -101,11 +109,23 @@ public final class ShardService {
         this.held = new HeldRequests(memory);
         this.blocked = new BlockedRequests(group, state, memory, this::execute);
         this.departures = new Departures(group.loop(), state, memory);
+        this.locks = new LockWaits(group.loop(), state, memory, new LockWaits.Shard() {
+            @Override
+            public boolean hasResult(Request request) {
+                return ShardService.this.hasResult(request);
+            }
+
+            @Override
+            public void takeBack(Request request, @Nullable RespValue error) {
+                ShardService.this.takeBack(request, error);
+            }
+        });
         this.leader = new KnownLeader(group, directory);
         this.reads = new ShardReads(group, state, eviction);
         this.readBatches = new ReadBatches(group, state, READ_MODE, this::read, this::unconfirmed);
         this.looks = new ReadBatches(group, state, READ_MODE, this::look, this::unconfirmed);
-        this.followerReads = new ReadsAtFollower(group, state, reads, departures, memory.cache(), this::redirectOrHold);
+        this.followerReads =
+                new ReadsAtFollower(group, state, reads, departures, locks, memory.cache(), this::redirectOrHold);
         this.writes = new WriteProposer(group, state, sessions, memory, eviction);
     }
 
@@ -122,7 +142,7 @@ public final class ShardService {
         request.arrived(number, group.loop().nowNanos());
         if (failed || closed) {
             giveUp(request);
-        } else if (leader.isSelf() && (held.isEmpty() || !request.isWrite())) {
+        } else if (leader.isSelf() && (held.isEmpty() || !request.isWrite() || request.task.endsTransaction())) {
             // Reads may overtake held writes. PipelineOrder keeps the order for each connection and key.
             submit(request);
         } else if (request.task.isForAnyReplica() && leader.isElsewhere() && followerReads.arePossible()) {
@@ -151,6 +171,9 @@ public final class ShardService {
     /** Executes a blocking command if it can reply now. Otherwise the command waits. */
     private void look(Request request, long timeMs) {
         if (departures.takes(request)) {
+            return;
+        } else if (locks.isLocked(request)) {
+            locks.add(request, looks::add);
             return;
         }
         BlockingCall call = request.call();
@@ -230,18 +253,31 @@ public final class ShardService {
             refusal = "its log lacks a move of slots";
             hold(request);
             return;
+        } else if (request.task.endsTransaction() && !isReady) {
+            // The log may have a lock that is not applied. Of the writes around its end, only the earlier would be
+            // refused.
+            hold(request);
+            return;
+        } else if (locks.takesWrite(request, resumeWrite)) {
+            return;
         }
+        locks.proposes(request);
         RespValue instead = writes.propose(request, write, new Completion() {
             @Override
             public void succeeded(@Nullable Object result) {
+                locks.ended(request);
                 applied(request, result);
             }
 
             @Override
             public void failed(RaftException failure) {
+                locks.ended(request);
                 refused(request, failure);
             }
         });
+        if (instead != null) {
+            locks.ended(request);
+        }
         if (instead == WriteProposer.LATER || instead == WriteProposer.AFTER_EVICTION) {
             refusal =
                     instead == WriteProposer.LATER ? "earlier commands take long" : "eviction frees too little memory";
@@ -251,6 +287,27 @@ public final class ShardService {
             hold(request);
         } else if (instead != null) {
             reply(request, instead);
+        }
+    }
+
+    /** Continues with a write that has waited for a lock. */
+    private void resumeWrite(Request request) {
+        if (held.isEmpty()) {
+            execute(request);
+        } else {
+            takeBack(request, null);
+        }
+    }
+
+    /** See {@link LockWaits.Shard#takeBack}. */
+    private void takeBack(Request request, @Nullable RespValue error) {
+        if (request.task.blocking() != null) {
+            blocked.executed(request.task.blocking(), false);
+        }
+        if (error == null) {
+            hold(request);
+        } else {
+            request.replyWith(error);
         }
     }
 
@@ -283,7 +340,13 @@ public final class ShardService {
     }
 
     private boolean isTurnedAway(Request request, RespValue result) {
-        if (!departures.isRefusal(request, result)) {
+        if (result == AcrossEntries.LOCKED && leader.isSelf() && !closed) {
+            locks.add(request, resumeWrite);
+            return true;
+        } else if (result == AcrossEntries.LOCKED) {
+            takeBack(request, null);
+            return true;
+        } else if (!departures.isRefusal(request, result)) {
             return false;
         } else if (request.task.blocking() != null) {
             blocked.executed(request.call(), false);
@@ -309,6 +372,10 @@ public final class ShardService {
     /** Executes a read whose batch was confirmed. */
     private void read(Request request, long timeMs) {
         if (departures.takes(request)) { // Only now, because the slot may have left while the read waited.
+            return;
+        } else if (locks.isLocked(request)) {
+            // Each later state is as good for the read. Another confirmation could meet the next lock.
+            locks.add(request, free -> read(free, group.clusterTimeMs()));
             return;
         }
         View view = reads.view(request, timeMs);
@@ -481,6 +548,7 @@ public final class ShardService {
     /** Sends on the requests for slots that have left. */
     void slotsChanged() {
         departures.release();
+        locks.releaseSoon();
         blocked.removeIf(departures::isForeign).forEach(departures::takes);
     }
 
@@ -489,11 +557,32 @@ public final class ShardService {
         writes.proposeOwn(command, completion);
     }
 
+    /** Like {@link #proposeOwn}, for a command that the log ignores while some slots have locks. */
+    void proposeWhenFree(Footprint slots, Bytes command, Completion completion) {
+        locks.whenFree(
+                arrivals.get(),
+                slots,
+                () -> proposeOwn(command, completion),
+                () -> completion.failed(new RaftException.Busy("transactions have locked the slots", 0)));
+    }
+
+    /** Lets the requests continue that have waited for a lock. */
+    void unlocked() {
+        locks.releaseSoon();
+    }
+
+    /** Returns the number of requests that wait for locks. Threads: any. */
+    int lockedRequests() {
+        return locks.size();
+    }
+
     /** Retries or redirects the held requests under the new leader. */
     void leaderChanged(LeaderView next) {
         leader.changed(next.leader());
         writes.leaderChanged();
+        isReady = next.ready();
         if (!leader.isSelf()) {
+            locks.releaseAll();
             departures.releaseAll();
             for (Request request : blocked.removeAll()) {
                 redirectOrHold(request);
@@ -510,6 +599,7 @@ public final class ShardService {
     /** Replies to all held requests, and holds no more. */
     void close() {
         closed = true;
+        locks.releaseAll();
         departures.releaseAll();
         blocked.removeAll().forEach(this::giveUp);
         retryHeld();

@@ -64,6 +64,10 @@ final class WriteProposer {
     @Nullable
     RespValue propose(Request request, Bytes write, Completion completion) {
         boolean takesMemory = request.task.takesMemory();
+        if (request.task.endsTransaction()) {
+            proposeOwn(write, completion);
+            return null;
+        }
         if (takesMemory && group.lacksDiskSpace()) {
             // A held request would delay the deletions behind it.
             return RespValue.error(

@@ -11,9 +11,9 @@ import io.raftkv.kvserver.engine.DiskStatus;
 import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.metrics.ProcessFacts;
 import io.raftkv.kvserver.metrics.ServerActivity;
-import io.raftkv.kvserver.plain.PlainClient;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.LocalShards;
+import io.raftkv.kvserver.route.PlainClient;
 import io.raftkv.kvserver.route.Port;
 import io.raftkv.kvserver.route.VisibleShards;
 import io.raftkv.kvserver.shard.ShardGroup;
@@ -288,7 +288,8 @@ final class InfoCommand implements CommandHandler {
             return;
         }
         for (int database = 0; database < PlainDatabases.COUNT; database++) {
-            keyspace(text, database, PlainDatabases.inEngine(database));
+            int inEngine = PlainDatabases.inEngine(database);
+            keyspace(text, database, inEngine == table.sharedDatabase() ? 0 : inEngine);
         }
     }
 

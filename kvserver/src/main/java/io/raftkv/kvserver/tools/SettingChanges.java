@@ -5,6 +5,7 @@ import io.raftkv.config.SettingScope;
 import io.raftkv.kvserver.cluster.SharedSettings;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.pubsub.PeerMessages;
+import io.raftkv.protocol.AcrossSlots;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
@@ -45,6 +46,9 @@ final class SettingChanges {
     private synchronized void use(Map<String, String> stored) {
         List<Map.Entry<String, String>> usable = new ArrayList<>();
         stored.forEach((name, value) -> {
+            if (name.equals(AcrossSlots.SETTING)) {
+                return; // A fact, which no command changes.
+            }
             boolean isNew = !value.equals(logged.get(name));
             try {
                 SettingRow row = check(name, value);

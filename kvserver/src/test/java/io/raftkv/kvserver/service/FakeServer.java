@@ -170,8 +170,9 @@ final class FakeServer implements AutoCloseable {
 
     /** Starts a server that follows {@code leader} in a cluster with one shard. It only forwards, and replicates nothing. */
     static FakeServer forwardingTo(FakeServer leader) throws Exception {
-        FakeServer server = new FakeServer(1, leader.limits, 1 << 30, new HostPort("127.0.0.1", leader.port()));
-        server.groups.get(0).lead(FakeGroup.OTHER, 2, false);
+        FakeServer server =
+                new FakeServer(leader.groups.size(), leader.limits, 1 << 30, new HostPort("127.0.0.1", leader.port()));
+        server.groups.forEach(group -> group.lead(FakeGroup.OTHER, 2, false));
         return server;
     }
 

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.netty.channel.EventLoop;
+import io.raftkv.kvserver.across.ClusterKeys;
+import io.raftkv.kvserver.across.SharedDatabase;
 import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.Queued;
@@ -12,10 +15,10 @@ import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.plain.DatabaseShards;
-import io.raftkv.kvserver.plain.PlainClient;
 import io.raftkv.kvserver.plain.ShardWork;
 import io.raftkv.kvserver.route.LocalLeader;
 import io.raftkv.kvserver.route.LocalShards;
+import io.raftkv.kvserver.route.PlainClient;
 import io.raftkv.kvserver.route.PlainRoute;
 import io.raftkv.kvserver.route.Transaction;
 import io.raftkv.kvserver.shard.SessionToken;
@@ -37,8 +40,10 @@ class PlainClientTest {
         try (FakeServer server = new FakeServer(1)) {
             LocalLeader leader = new LocalLeader(
                     new LocalShards(server.table, server.memory, new Limits(1024, 1024)), new CommandStatistics());
-            DatabaseShards shards = new DatabaseShards(server.table, server.loops.next(), leader);
-            Remembered remembered = Remembered.of(new PlainClient(new PipelineOrder(), shards));
+            EventLoop loop = server.loops.next();
+            ClusterKeys keys = new ClusterKeys(server.table, loop, new DatabaseShards(server.table, loop, leader));
+            SharedDatabase shared = new SharedDatabase(server.table, -1, new LocalSettings()::store);
+            Remembered remembered = Remembered.of(new PlainClient(new PipelineOrder(), keys, shared));
             await().until(() -> {
                 System.gc();
                 return remembered.client.get() == null;

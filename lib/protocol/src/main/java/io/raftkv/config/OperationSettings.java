@@ -84,7 +84,16 @@ public record OperationSettings(
                         "The most keys that a server remembers for clients with caches. They get invalidations for older ones. 0: only memory limits them.",
                 defaultValue = "0")
         @Changeable(SettingScope.SERVERS)
-        int trackingTableMaxKeys) {
+        int trackingTableMaxKeys,
+
+        @Setting(
+                name = "shared-database",
+                text =
+                        "The database of the port `plain` that a new cluster [shares](../docs/shared-database.md) among all shards. -1: none.",
+                min = -1,
+                max = 15,
+                defaultValue = "-1")
+        int sharedDatabase) {
     static final OperationSettings DEFAULT = new ConfigTable<>(OperationSettings.class, "", List.of(), Map.of())
             .builder()
             .build();

@@ -322,6 +322,21 @@ final class ServerRows {
                         "noscript",
                         OBSERVES)
                 .keyless(
+                        "rkv.across",
+                        1,
+                        OWN_CONNECTION,
+                        "Lets the commands of this connection span hash slots, as in a shared database.",
+                        "noscript",
+                        "fast")
+                .categories("@connection")
+                .keyless(
+                        "rkv.share",
+                        3,
+                        SHARED,
+                        "Takes a step of sharing a database of the plain port.",
+                        "admin",
+                        "noscript")
+                .keyless(
                         "rkv.clients",
                         -2,
                         SHARED,

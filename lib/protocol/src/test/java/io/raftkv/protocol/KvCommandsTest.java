@@ -58,7 +58,7 @@ class KvCommandsTest {
                 .filter(name -> KvCommands.whyNotShared(args(name.replace('|', ' ') + " x")) != null);
         assertThat(refused).containsExactlyInAnyOrder("""
                 multi exec discard watch unwatch subscribe unsubscribe psubscribe punsubscribe ssubscribe sunsubscribe
-                auth hello quit reset monitor readonly client|reply client|tracking client|caching rkv.forward
+                auth hello quit reset monitor readonly client|reply client|tracking client|caching rkv.forward rkv.across
                 sync replconf""".split("\\s"));
         assertThat(KvCommands.whyNotShared(args("HELLO"))).isNull();
         assertThat(KvCommands.whyNotShared(args("CLIENT"))).isNull();

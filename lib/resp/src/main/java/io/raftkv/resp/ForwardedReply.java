@@ -95,6 +95,11 @@ public abstract class ForwardedReply implements Reply {
     }
 
     @Override
+    public void willWait() {
+        reply.willWait();
+    }
+
+    @Override
     public RespConnection connection() {
         return reply.connection();
     }

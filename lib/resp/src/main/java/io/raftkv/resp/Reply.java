@@ -108,6 +108,9 @@ public interface Reply {
      */
     default void continued() {}
 
+    /** Notes that the reply may take long, because the command waits for others. Threads: that which executes the command. */
+    default void willWait() {}
+
     /** Sets whether the client gets no reply to this command. The command must reply all the same. Threads: as {@link #expect}. */
     default void silence(boolean isSilent) {}
 

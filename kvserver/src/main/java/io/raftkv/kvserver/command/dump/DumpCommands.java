@@ -74,15 +74,20 @@ public final class DumpCommands {
             throw new CommandException("ERR Invalid TTL value, must be >= 0");
         }
         ValueRestorer.Value value = ValueRestorer.whole(args.get(3), args);
-        tx.remove(key);
         long deadlineMs = isDate ? ttl : ttl + tx.timeMs(); // Negative after an overflow, as in Redis.
-        if (ttl == 0) {
+        store(tx, key, value, ttl == 0 ? View.NO_DEADLINE : Math.min(deadlineMs, View.NO_DEADLINE - 1));
+        return RespValue.ok();
+    }
+
+    /** Replaces a key. After its deadline, the key is only removed. */
+    static void store(Tx tx, Key key, ValueRestorer.Value value, long deadlineMs) {
+        tx.remove(key);
+        if (deadlineMs == View.NO_DEADLINE) {
             value.store(tx, key);
         } else if (deadlineMs > tx.timeMs()) {
             value.store(tx, key);
-            expireIfStored(tx, key, Math.min(deadlineMs, View.NO_DEADLINE - 1));
+            expireIfStored(tx, key, deadlineMs);
         }
-        return RespValue.ok();
     }
 
     /** A hash whose fields have all expired is not stored. */

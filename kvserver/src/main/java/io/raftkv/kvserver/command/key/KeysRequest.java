@@ -46,9 +46,12 @@ public final class KeysRequest implements KeyWalk {
         if (isStuck) {
             return Glob.SPENT;
         }
-        return bytes <= maxBytes
-                ? RespValue.array(found)
-                : RespValue.error("ERR the reply would take more than " + maxBytes
-                        + " bytes; use SCAN, or a pattern that fewer keys match");
+        return bytes <= maxBytes ? RespValue.array(found) : tooLarge(maxBytes);
+    }
+
+    /** Returns the reply if the keys take more memory than allowed. */
+    public static RespValue tooLarge(long maxBytes) {
+        return RespValue.error("ERR the reply would take more than " + maxBytes
+                + " bytes; use SCAN, or a pattern that fewer keys match");
     }
 }

@@ -14,6 +14,7 @@ import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.engine.WrongTypeException;
+import io.raftkv.protocol.AcrossSlots;
 import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
@@ -223,7 +224,7 @@ public final class SortCommand {
         if (!args.has(Feature.REDIS_8)) {
             throw new CommandException(denied + ".");
         } else if (!args.is(pattern, "#")
-                && SortPattern.hashSlot(args.get(pattern)) != args.key(1).hashSlot()) {
+                && AcrossSlots.slotOfPattern(args.get(pattern)) != args.key(1).hashSlot()) {
             throw new CommandException(denied + " when keys formed by the pattern may be in different slots.");
         }
     }

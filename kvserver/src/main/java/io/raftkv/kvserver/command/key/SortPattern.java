@@ -5,7 +5,6 @@ import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
 import java.nio.charset.StandardCharsets;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,7 +14,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: immutable.
  */
 final class SortPattern {
-    private static final Pattern WILDCARD = Pattern.compile("[*?\\[\\\\]");
 
     private final boolean isElement;
     /** The key before and after the element; null if the pattern has no place for an element. */
@@ -38,14 +36,6 @@ final class SortPattern {
     /** Returns whether all elements have the same key. */
     static boolean isConstant(byte[] pattern) {
         return new SortPattern(pattern).prefix == null;
-    }
-
-    /** Returns the hash slot of all keys that a pattern names, or -1 if they can differ. */
-    static int hashSlot(byte[] pattern) {
-        String fixed = WILDCARD.split(new String(pattern, StandardCharsets.ISO_8859_1), 2)[0];
-        int open = fixed.indexOf('{');
-        boolean hasTag = open >= 0 && fixed.indexOf('}', open) > open + 1;
-        return hasTag || fixed.length() == pattern.length ? Key.of(bytes(fixed)).hashSlot() : -1;
     }
 
     /** Returns what the pattern names, or null. */

@@ -11,7 +11,9 @@ import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.engine.LimitException;
 import io.raftkv.kvserver.engine.Meter;
+import io.raftkv.protocol.AcrossSlots;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.resp.CommandSpec;
@@ -227,9 +229,7 @@ public final class ScriptCommands {
         @Override
         public boolean mayCall(byte[][] args) {
             Callee callee = calls.find(args[0]);
-            return user == null
-                    || callee == null
-                    || user.check(callee.spec(), args, PlainDatabases.forRights(calls.database())) == null;
+            return user == null || callee == null || user.check(callee.spec(), args, databaseOfRights()) == null;
         }
 
         @Override
@@ -315,12 +315,20 @@ public final class ScriptCommands {
                 bytes += args[key].length;
             }
             calls.step(bytes / KEY_BYTES_PER_STEP); // The patterns of the user can be expensive for long keys.
-            return checked.check(command, args, PlainDatabases.forRights(calls.database()));
+            return checked.check(command, args, databaseOfRights());
+        }
+
+        private int databaseOfRights() {
+            return Math.max(calls.sharedDatabase(), PlainDatabases.forRights(calls.database()));
         }
 
         /** Returns the error for a key that may be in another shard than the keys of the script, or null. */
         private @Nullable RespValue otherShard(byte[] key) {
-            if (first == null) {
+            if (calls.sharedDatabase() != Calls.NOT_SHARED && (first == null || KeySlot.of(key) != first.hashSlot())) {
+                throw new LimitException(
+                        "CROSSSLOT Script attempted to access a key outside the hash slot of its KEYS; "
+                                + AcrossSlots.REMEDY);
+            } else if (first == null) {
                 return own(RespValue.error(
                         "ERR Script attempted to access a key, but has declared none; pass its keys as KEYS"));
             }

@@ -3,8 +3,6 @@ package io.raftkv.kvserver.shard.delivery;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.shard.ShardFinder;
-import io.raftkv.kvserver.shard.request.ShardTask;
-import io.raftkv.raft.Bytes;
 import io.raftkv.resp.ForwardedReply;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
@@ -68,9 +66,7 @@ public final class LargeRequestQueue {
     /** Returns the task that submits the write, or replies with an error. */
     private Runnable prepare(ShardWrite write, Reply reply) {
         try {
-            Bytes command = write.encoder().encode();
-            ShardTask task = ShardTask.writeShard(write.hashSlot(), command, write.takesMemory());
-            return new Delivery(directory, task.inShard(write.shard()), reply)::submit;
+            return new Delivery(directory, write.toTask(), reply)::submit;
         } catch (CommandException e) {
             return () -> reply.send(e.reply());
         } catch (RuntimeException e) {

@@ -3,8 +3,10 @@ package io.raftkv.kvserver.shard.delivery;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.shard.request.KeyUse;
 import io.raftkv.kvserver.shard.request.ShardTask;
 import io.raftkv.raft.Bytes;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A write that is not encoded yet. A large one is encoded in the background.
@@ -12,9 +14,17 @@ import io.raftkv.raft.Bytes;
  * @param shard see {@link ShardTask}
  * @param keys all in {@code hashSlot}; none if the write must wait for all earlier commands of its connection
  * @param takesMemory whether the write is refused above {@code maxmemory}
+ * @param keyUse see {@link ShardTask}
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
-public record ShardWrite(int shard, int hashSlot, Key[] keys, RequestSize size, boolean takesMemory, Encoder encoder) {
+public record ShardWrite(
+        int shard,
+        int hashSlot,
+        Key[] keys,
+        RequestSize size,
+        boolean takesMemory,
+        @Nullable KeyUse keyUse,
+        Encoder encoder) {
     public static final Key[] NO_KEYS = {};
 
     /** Encodes a write. Threads: any. */
@@ -28,6 +38,6 @@ public record ShardWrite(int shard, int hashSlot, Key[] keys, RequestSize size, 
         ShardTask task = keys.length == 0
                 ? ShardTask.writeShard(hashSlot, write, takesMemory)
                 : ShardTask.write(keys, write, takesMemory);
-        return task.inShard(shard);
+        return task.inShard(shard).using(keyUse);
     }
 }

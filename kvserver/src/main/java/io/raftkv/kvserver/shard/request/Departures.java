@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.shard.request;
 
+import io.raftkv.kvserver.apply.Sharing;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.protocol.SlotOwners;
@@ -41,9 +42,9 @@ public final class Departures {
         this.memory = memory;
     }
 
-    /** Returns whether the shard does not serve the slot of a request now. */
+    /** Returns whether the shard does not serve the slot or the database of a request now. */
     public boolean isForeign(Request request) {
-        return ownerOf(request) != null;
+        return ownerOf(request) != null || state.log().sharing().isShared(request.task.database());
     }
 
     /**
@@ -66,16 +67,25 @@ public final class Departures {
 
     private @Nullable SlotRange ownerOf(Request request) {
         int slot = request.task.hashSlot();
+        KeyUse use = request.task.keyUse();
+        if (use != null) {
+            return use.footprint().foreignTo(state.log().ownership());
+        }
         return slot == ShardTask.NO_SLOT ? null : state.log().ownership().elsewhere(slot);
     }
 
     /** Takes a request that is about to read, unless the shard serves its slot. Returns whether it was taken. */
     public boolean takes(Request request) {
         SlotRange owner = ownerOf(request);
+        Sharing sharing = state.log().sharing();
         if (owner != null) {
             add(request, WrongShard.of(owner));
+        } else if (sharing.isShared(request.task.database())) {
+            request.replyWith(sharing.redirection());
+        } else {
+            return false;
         }
-        return owner != null;
+        return true;
     }
 
     /** Returns whether the result of a write says that the log has refused its slot. */

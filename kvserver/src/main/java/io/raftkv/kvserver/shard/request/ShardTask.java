@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param read null for a write
  * @param blocking null if the command never waits for its keys
  * @param isForAnyReplica whether a follower may serve this read
+ * @param keyUse null if the task uses one hash slot, or no keys of the cluster
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 public record ShardTask(
@@ -29,7 +30,8 @@ public record ShardTask(
         boolean takesMemory,
         @Nullable ShardRead read,
         @Nullable BlockingCall blocking,
-        boolean isForAnyReplica) {
+        boolean isForAnyReplica,
+        @Nullable KeyUse keyUse) {
     public static final int BY_SLOT = -1;
     public static final int NO_SLOT = -1;
 
@@ -37,22 +39,23 @@ public record ShardTask(
 
     /** Creates a write of keys in one hash slot. */
     public static ShardTask write(Key[] keys, Bytes write, boolean takesMemory) {
-        return new ShardTask(BY_SLOT, keys[0].hashSlot(), 0, positionsOf(keys), write, takesMemory, null, null, false);
+        return new ShardTask(
+                BY_SLOT, keys[0].hashSlot(), 0, positionsOf(keys), write, takesMemory, null, null, false, null);
     }
 
     /** Creates a read of keys in one hash slot. */
     public static ShardTask read(Key[] keys, ShardRead read) {
-        return new ShardTask(BY_SLOT, keys[0].hashSlot(), 0, positionsOf(keys), null, false, read, null, false);
+        return new ShardTask(BY_SLOT, keys[0].hashSlot(), 0, positionsOf(keys), null, false, read, null, false, null);
     }
 
     /** Creates a write of any keys of the shard that holds a hash slot. */
     public static ShardTask writeShard(int hashSlot, Bytes write, boolean takesMemory) {
-        return new ShardTask(BY_SLOT, hashSlot, 0, NO_KEYS, write, takesMemory, null, null, false);
+        return new ShardTask(BY_SLOT, hashSlot, 0, NO_KEYS, write, takesMemory, null, null, false, null);
     }
 
     /** Creates a read of any keys of the shard that holds a hash slot. */
     public static ShardTask readShard(int hashSlot, int database, ShardRead read) {
-        return new ShardTask(BY_SLOT, hashSlot, database, NO_KEYS, null, false, read, null, false);
+        return new ShardTask(BY_SLOT, hashSlot, database, NO_KEYS, null, false, read, null, false, null);
     }
 
     /**
@@ -71,12 +74,13 @@ public record ShardTask(
                 takesMemory,
                 write == null ? call : null,
                 call,
-                false);
+                false,
+                null);
     }
 
     /** Returns this read as one that a follower may serve. It stays linearizable. */
     public ShardTask atAnyReplica() {
-        return new ShardTask(shard, hashSlot, database, positions, write, takesMemory, read, blocking, true);
+        return new ShardTask(shard, hashSlot, database, positions, write, takesMemory, read, blocking, true, keyUse);
     }
 
     /** Returns this task for one shard. If that does not serve the hash slot, the reply is {@link io.raftkv.protocol.WrongShard}. */
@@ -84,7 +88,38 @@ public record ShardTask(
         return number == shard
                 ? this
                 : new ShardTask(
-                        number, hashSlot, database, positions, write, takesMemory, read, blocking, isForAnyReplica);
+                        number,
+                        hashSlot,
+                        database,
+                        positions,
+                        write,
+                        takesMemory,
+                        read,
+                        blocking,
+                        isForAnyReplica,
+                        keyUse);
+    }
+
+    /** Returns this task with the keys that it uses, in any hash slots. */
+    public ShardTask using(@Nullable KeyUse keys) {
+        return keys == null
+                ? this
+                : new ShardTask(
+                        shard,
+                        hashSlot,
+                        database,
+                        positions,
+                        write,
+                        takesMemory,
+                        read,
+                        blocking,
+                        isForAnyReplica,
+                        keys);
+    }
+
+    @SuppressWarnings("ReferenceEquality") // A part without keys has an equal use.
+    public boolean endsTransaction() {
+        return keyUse == KeyUse.ENDS_TRANSACTION;
     }
 
     private static long[] positionsOf(Key[] keys) {

@@ -120,7 +120,9 @@ public final class ShardStateMachine implements StateMachine {
     }
 
     private void countRest(int grainBytes) {
-        long bytes = besideEngine.getAsLong() + log.scripts().heapBytes();
+        long bytes = besideEngine.getAsLong()
+                + log.scripts().heapBytes()
+                + log.transactions().heapBytes();
         if (Math.abs(bytes - countedRest) > grainBytes) {
             countedRest = bytes;
             room.countRest(bytes);

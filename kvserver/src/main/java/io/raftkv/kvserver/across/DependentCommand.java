@@ -1,0 +1,145 @@
+package io.raftkv.kvserver.across;
+
+import io.raftkv.kvserver.apply.DataCommands;
+import io.raftkv.kvserver.command.Args;
+import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.Decimal;
+import io.raftkv.kvserver.command.Errors;
+import io.raftkv.kvserver.command.Queued;
+import io.raftkv.kvserver.command.Watched;
+import io.raftkv.kvserver.command.dump.TransferredKeys;
+import io.raftkv.kvserver.engine.Key;
+import io.raftkv.resp.RespValue;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * Executes one MSETNX, RENAME, RENAMENX or COPY. If its keys are in different shards, it becomes a transaction that watches all that the
+ * command depends on: the version of the source, and the absence of keys.
+ *
+ * <p>Threads: the loop of the connection.
+ */
+final class DependentCommand {
+    private final Errand errand;
+    private final Queued whole;
+    private final byte[][] args;
+    private final String name;
+    private final Consumer<RespValue> result;
+
+    /** @param result receives the reply to the command */
+    DependentCommand(Errand errand, Queued whole, Consumer<RespValue> result) {
+        this.errand = errand;
+        this.whole = whole;
+        this.args = whole.args();
+        this.name = whole.command().spec().name();
+        this.result = result;
+    }
+
+    void start() {
+        write(List.of(), List.of(whole), value -> {
+            if (value != AcrossWrite.SPANS_SHARDS) {
+                result.accept(
+                        value instanceof RespValue.Array replies
+                                ? replies.items().get(0)
+                                : value);
+            } else if (name.equals("msetnx")) {
+                setAll();
+            } else if (Arrays.stream(args).skip(3).allMatch(option -> Args.is(option, "REPLACE"))) {
+                readSource();
+            } else {
+                result.accept(RespValue.error(Errors.SYNTAX));
+            }
+        });
+    }
+
+    private void write(List<Watched> watched, List<Queued> commands, Consumer<RespValue> then) {
+        new AcrossWrite(errand, watched, commands, false, then).start();
+    }
+
+    private void read(List<Queued> commands, Consumer<List<RespValue>> then) {
+        Consumer<RespValue> end = value -> {
+            RespValue error = value.isError()
+                    ? value
+                    : value.asList().stream()
+                            .filter(RespValue::isError)
+                            .findFirst()
+                            .orElse(null);
+            if (error == null) {
+                then.accept(value.asList());
+            } else {
+                result.accept(error);
+            }
+        };
+        new AcrossRead(errand, commands, () -> write(List.of(), commands, end), end).start();
+    }
+
+    private static Queued call(Command command, byte[]... arguments) {
+        byte[][] all = new byte[1 + arguments.length][];
+        all[0] = command.spec().name().getBytes(StandardCharsets.US_ASCII);
+        System.arraycopy(arguments, 0, all, 1, arguments.length);
+        return new Queued(0, command, all);
+    }
+
+    private static Watched absent(byte[] key) {
+        return new Watched(0, Key.of(key), 0);
+    }
+
+    private void setAll() {
+        List<Watched> keys = Arrays.stream(whole.command().spec().keys(args))
+                .mapToObj(place -> absent(args[place]))
+                .toList();
+        write(
+                keys,
+                List.of(new Queued(0, DataCommands.get("mset"), args)),
+                value -> result.accept(value.isError() ? value : RespValue.integer(value.isNull() ? 0 : 1)));
+    }
+
+    private void readSource() {
+        List<Queued> reads = List.of(
+                call(DataCommands.get("dump"), args[1]),
+                call(DataCommands.get("pexpiretime"), args[1]),
+                call(DataCommands.versions(), args[1]));
+        read(reads, source -> {
+            if (source.get(0) instanceof RespValue.Bulk payload) {
+                Watched version =
+                        Watched.of(0, Key.of(args[1]), source.get(2).asList().get(0));
+                transfer(version, source.get(1).asLong(), payload.bytes());
+            } else {
+                result.accept(name.equals("copy") ? RespValue.integer(0) : RespValue.error(Errors.NO_KEY));
+            }
+        });
+    }
+
+    private void transfer(Watched source, long deadlineMs, byte[] payload) {
+        boolean isCopy = name.equals("copy");
+        boolean replaces = name.equals("rename") || isCopy && args.length > 3;
+        byte[] event = (isCopy ? "copy_to" : "rename_to").getBytes(StandardCharsets.US_ASCII);
+        Queued receive = call(TransferredKeys.RECEIVE, args[2], event, Decimal.bytesOf(deadlineMs), payload);
+        write(
+                replaces ? List.of(source) : List.of(source, absent(args[2])),
+                isCopy ? List.of(receive) : List.of(call(TransferredKeys.RENAMED, args[1]), receive),
+                value -> {
+                    if (value.isError()) {
+                        result.accept(value);
+                    } else if (!value.isNull()) {
+                        result.accept(name.equals("rename") ? RespValue.ok() : RespValue.integer(1));
+                    } else if (replaces) {
+                        errand.repeat(this::start, result);
+                    } else {
+                        repeatUnlessBothExist();
+                    }
+                });
+    }
+
+    private void repeatUnlessBothExist() {
+        read(List.of(call(DataCommands.get("exists"), args[1], args[2])), count -> {
+            if (count.get(0).asLong() == 2) {
+                result.accept(RespValue.integer(0));
+            } else {
+                errand.repeat(this::start, result);
+            }
+        });
+    }
+}

@@ -1,0 +1,69 @@
+package io.raftkv.kvserver.across;
+
+import io.netty.channel.EventLoop;
+import io.raftkv.kvserver.apply.OpenTransactions;
+import io.raftkv.kvserver.apply.TransactionPart.Terms;
+import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.shard.ShardGroup;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Ends the transactions whose server has failed. The leader of each shard looks for overdue locks and commits, and asks their home. No timer
+ * alone ends a lock: while the home has no majority, the keys stay locked.
+ *
+ * <p>Threads: one event loop.
+ */
+public final class Recovery {
+    private static final int CHECK_MS = 250;
+
+    private final ShardTable table;
+    private final EventLoop loop;
+    private final ClusterKeys keys;
+    private final SharedDatabase shared;
+    private boolean isCatchingUp;
+
+    private Recovery(ShardTable table, EventLoop loop, ClusterKeys keys, SharedDatabase shared) {
+        this.table = table;
+        this.loop = loop;
+        this.keys = keys;
+        this.shared = shared;
+    }
+
+    /** Checks until the loop ends. Threads: any. */
+    public static void start(ShardTable table, EventLoop loop, ClusterKeys keys, SharedDatabase shared) {
+        new Recovery(table, loop, keys, shared).checkLater();
+    }
+
+    private void checkLater() {
+        loop.schedule(this::check, CHECK_MS, TimeUnit.MILLISECONDS);
+    }
+
+    private void check() {
+        checkLater();
+        if (!isCatchingUp) {
+            isCatchingUp = true;
+            shared.catchUp(keys, () -> isCatchingUp = false);
+        }
+        for (int shard = 0; shard < table.shards(); shard++) {
+            ShardGroup group = table.group(shard);
+            if (group != null
+                    && group.view().ready()
+                    && hasAny(group.transactions().counts())) {
+                group.execute(() -> settleOverdue(group));
+            }
+        }
+    }
+
+    private static boolean hasAny(OpenTransactions.Counts open) {
+        return open.locks() + open.commits() > 0;
+    }
+
+    /** Threads: the loop of the shard. */
+    private void settleOverdue(ShardGroup group) {
+        List<Terms> overdue = group.transactions().overdue(group.group().clusterTimeMs());
+        if (!overdue.isEmpty()) {
+            loop.execute(() -> overdue.forEach(keys::settle));
+        }
+    }
+}

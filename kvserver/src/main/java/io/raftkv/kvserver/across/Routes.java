@@ -1,0 +1,53 @@
+package io.raftkv.kvserver.across;
+
+import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.protocol.SlotOwners;
+import io.raftkv.protocol.SlotRange;
+
+/**
+ * Where the hash slots are, or are going. A shard names the target of a batch before the batch has arrived there. Cluster clients must not be
+ * sent there yet, so this is not the table of the server.
+ *
+ * <p>Threads: one event loop.
+ */
+final class Routes {
+    private final ShardTable table;
+    private SlotOwners ofTable;
+    private SlotOwners owners;
+
+    Routes(ShardTable table) {
+        this.table = table;
+        this.ofTable = table.owners();
+        this.owners = ofTable;
+    }
+
+    @SuppressWarnings("ReferenceEquality") // Another object means other routes.
+    SlotOwners owners() {
+        SlotOwners now = table.owners();
+        if (now != ofTable) {
+            ofTable = now;
+            owners = now.founders() == owners.founders() ? now.merge(owners) : now;
+        }
+        return owners;
+    }
+
+    /** Returns the number of shards, with those that only a refusal has named. */
+    int shards() {
+        int highest = owners().moved().stream().mapToInt(SlotRange::shard).max().orElse(0);
+        return Math.max(table.shards(), highest + 1);
+    }
+
+    /** Notes a refusal. Returns whether it names a newer owner. */
+    boolean learn(SlotRange owner) {
+        if (owner.epoch() == 0 || owners().hasReached(owner)) {
+            return false;
+        }
+        owners = owners.with(owner);
+        return true;
+    }
+
+    /** Drops all that refusals have named. After a manual recovery, a batch may never arrive. */
+    void forget() {
+        owners = ofTable;
+    }
+}

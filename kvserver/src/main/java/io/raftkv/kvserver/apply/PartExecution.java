@@ -1,0 +1,132 @@
+package io.raftkv.kvserver.apply;
+
+import io.raftkv.kvserver.apply.CommandLog.Observer;
+import io.raftkv.kvserver.apply.OpenTransactions.Effect;
+import io.raftkv.kvserver.apply.OpenTransactions.Lock;
+import io.raftkv.kvserver.apply.TransactionPart.Terms;
+import io.raftkv.kvserver.apply.WriteAttempts.Undo;
+import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.Queued;
+import io.raftkv.kvserver.command.RequestSize;
+import io.raftkv.kvserver.engine.Engine;
+import io.raftkv.raft.EntryInfo;
+import io.raftkv.raft.MemoryState;
+import io.raftkv.resp.RespValue;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Executes the commands of one {@link TransactionPart}, tries them, or repeats the writes of a trial.
+ *
+ * <p>A trial records the writes that scripts call, not the scripts. So its repetition depends only on the locked keys, and on the time and the
+ * random seed of the trial.
+ *
+ * <p>Threads: the loop of the shard.
+ */
+final class PartExecution extends Execution {
+    /** The commit of a part must not fail. Its trial has kept the limits of a write. */
+    static final Allowance UNLIMITED = new Allowance(MemoryState.FREE, Integer.MAX_VALUE, Integer.MAX_VALUE, -1);
+
+    private static final int EFFECT_BYTES = 64;
+
+    private final Terms terms;
+    /** The lock whose writes are repeated, or null. */
+    private @Nullable Lock repeated;
+    /** The writes of the present attempt; null outside of a trial. */
+    private @Nullable List<Effect> effects;
+
+    private long effectBytes;
+
+    PartExecution(
+            CommandLog log,
+            EntryInfo entry,
+            int level,
+            Allowance allowance,
+            Engine engine,
+            @Nullable Observer observer,
+            Terms terms) {
+        super(log, entry, level, allowance, engine, observer);
+        this.terms = terms;
+    }
+
+    @Override
+    int sharedDatabase() {
+        return terms.database();
+    }
+
+    @Override
+    long timeMs() {
+        return repeated == null ? super.timeMs() : repeated.timeMs();
+    }
+
+    @Override
+    long seedIndex() {
+        return repeated == null ? super.seedIndex() : repeated.index();
+    }
+
+    /** Returns an array of replies, or the error of a limit. Then nothing has changed. */
+    RespValue executeAll(List<Queued> commands, int length) {
+        if (terms.shards().size() == 1 && commands.size() == 1 && terms.isPipeline()) {
+            return RespValue.array(
+                    Objects.requireNonNull(alone(commands.get(0), length, true))); // Without a savepoint.
+        }
+        return Objects.requireNonNull(whole("exec", Undo.AT_LIMIT, length, true, () -> replies(commands)));
+    }
+
+    /** Like {@link #executeAll}, and undoes all changes. */
+    RespValue tryAll(List<Queued> commands, int length) {
+        return Objects.requireNonNull(whole("exec", Undo.ALWAYS, length, true, () -> {
+            effects = new ArrayList<>();
+            effectBytes = 0;
+            return replies(commands);
+        }));
+    }
+
+    /** Returns the lock for the trial that has just succeeded. */
+    Lock lock(Footprint footprint) {
+        long bytes = effectBytes + Math.max(0, log.writes.meter().grown());
+        return new Lock(terms, seedIndex(), timeMs(), footprint, Objects.requireNonNull(effects), bytes);
+    }
+
+    private RespValue replies(List<Queued> commands) {
+        boolean isDivisible = terms.isPipeline() && commands.size() > 1;
+        return executeAll(commands, call -> call, isDivisible ? PIPELINE_REPLY_BYTES : Long.MAX_VALUE);
+    }
+
+    @Override
+    RespValue execute(Queued call, long maxSteps) {
+        Command command = call.command();
+        if (effects != null && !command.isScript() && (command.isWrite() || isMessage(command))) {
+            long bytes = EFFECT_BYTES + RequestSize.of(call.args()).heapBytes();
+            log.writes.meter().hold(bytes);
+            effects.add(new Effect(
+                    log.place, isInScript, new Queued(0, command, call.args().clone())));
+            effectBytes += bytes;
+        }
+        return super.execute(call, maxSteps);
+    }
+
+    /** Repeats the writes of a trial. */
+    RespValue repeat(Lock lock) {
+        repeated = lock;
+        int place = log.place;
+        // The savepoint lets a long commit start again on another thread.
+        return Objects.requireNonNull(whole("exec", Undo.AT_LIMIT, lock.bytes() / 4, true, () -> {
+            for (Effect effect : lock.effects()) {
+                log.place = effect.place();
+                isInScript = effect.isInScript();
+                execute(effect.call());
+                step(1);
+            }
+            log.place = place;
+            return RespValue.ok();
+        }));
+    }
+
+    @Override
+    Allowance allowed() {
+        return repeated == null ? super.allowed() : UNLIMITED;
+    }
+}

@@ -1,0 +1,203 @@
+package io.raftkv.kvserver.route;
+
+import io.raftkv.kvserver.across.ClusterKeys;
+import io.raftkv.kvserver.across.ClusterKeys.Sender;
+import io.raftkv.kvserver.across.SharedDatabase;
+import io.raftkv.kvserver.apply.AcrossEntries;
+import io.raftkv.kvserver.apply.DataCommands;
+import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.Errors;
+import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.kvserver.command.Queued;
+import io.raftkv.kvserver.plain.ShardClient;
+import io.raftkv.kvserver.pubsub.PlainCache;
+import io.raftkv.resp.Reply;
+import io.raftkv.resp.RespValue;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Commands of a {@link PlainClient} that follow one another, and whose databases have one shard. They travel in as few requests as possible.
+ *
+ * <p>Threads: the loop of the connection.
+ */
+final class PlainBatch {
+    private static final int MAX_COMMANDS = 1_000;
+    /** A larger command travels alone. */
+    private static final long MAX_BYTES = 1 << 20;
+    /** Counts for an argument, besides its bytes. So it limits the number of arguments, too. */
+    private static final int ARGUMENT_BYTES = 8;
+
+    private static final Command FLUSH = Objects.requireNonNull(DataCommands.findOnDatabase("flushdb"));
+
+    private final ClusterKeys keys;
+    private final SharedDatabase shared;
+    private final Sender sender;
+    private final ShardClient shard;
+    private final List<Queued> commands = new ArrayList<>();
+    private final List<Reply> replies = new ArrayList<>();
+    private long bytes;
+    /** The number of the last command among all of its client. */
+    private long last;
+
+    /** The number of commands that have their reply. */
+    private int ended;
+    /** The commands before {@link #narrowUntil} travel in requests of at most this size. */
+    private int narrowSize;
+
+    private int narrowUntil;
+    private Runnable done = () -> {};
+
+    /** @param sender has the reply to the first command */
+    PlainBatch(ClusterKeys keys, SharedDatabase shared, Sender sender, Queued first, long number) {
+        this.keys = keys;
+        this.shared = shared;
+        this.sender = sender;
+        this.shard = sender.shards().of(first.database());
+        append(first, bytesOf(first), number, sender.reply());
+    }
+
+    /** Adds a command if it fits. A command of another kind in between must not be overtaken. */
+    boolean add(Queued command, @Nullable PlainCache cache, long number, Reply reply) {
+        long more = bytesOf(command);
+        boolean fits = cache == sender.cache()
+                && sender.shards().of(command.database()) == shard
+                && last + 1 == number
+                && commands.size() < MAX_COMMANDS
+                && bytes + more <= MAX_BYTES;
+        if (fits) {
+            append(command, more, number, reply);
+        }
+        return fits;
+    }
+
+    private void append(Queued command, long more, long number, Reply reply) {
+        commands.add(command);
+        replies.add(reply);
+        last = number;
+        bytes += more;
+    }
+
+    private static long bytesOf(Queued command) {
+        long bytes = 0;
+        for (byte[] arg : command.args()) {
+            bytes += ARGUMENT_BYTES + arg.length;
+        }
+        return bytes;
+    }
+
+    void abandon() {
+        replies.forEach(Reply::nil);
+    }
+
+    void refuse(RespValue error) {
+        replies.forEach(reply -> reply.send(error));
+    }
+
+    void start(Runnable whenDone) {
+        done = whenDone;
+        next();
+    }
+
+    private void next() {
+        Queued first = commands.get(ended);
+        Reply reply = replies.get(ended);
+        if (shared.number() != 0 && usesAllDatabases(first)) {
+            besideShared(first, reply);
+            return;
+        }
+        boolean isShared = shared.contains(first.database());
+        int most = Math.min(commands.size(), ended < narrowUntil ? ended + narrowSize : MAX_COMMANDS);
+        int end = ended + 1;
+        while (end < most && belongTogether(first, commands.get(end), isShared)) {
+            end++;
+        }
+        List<Queued> part = List.copyOf(commands.subList(ended, end));
+        Consumer<RespValue> result = value -> ended(part.size(), value);
+        if (isShared) {
+            keys.execute(new Sender(sender.shards(), sender.cache(), reply), part, result);
+        } else if (first.command().isWrite()) {
+            shard.write(part, reply, result);
+        } else {
+            shard.read(part, reply, result);
+        }
+    }
+
+    /**
+     * Reads are not written to the log, unless they follow a write. The leader notes only the other ones for a cache, and gives only them
+     * tickets for WATCH.
+     */
+    private boolean belongTogether(Queued first, Queued next, boolean isShared) {
+        if (isShared
+                ? first.database() != next.database()
+                        || ClusterKeys.travelsAlone(next)
+                        || ClusterKeys.travelsAlone(first)
+                : shared.number() != 0 && (shared.contains(next.database()) || usesAllDatabases(next))) {
+            return false;
+        }
+        return first.command().isWrite()
+                ? next.command().isWrite() || sender.cache() == null && next.command() != DataCommands.versions()
+                : !next.command().isWrite() && first.database() == next.database();
+    }
+
+    private static boolean usesAllDatabases(Queued queued) {
+        String name = queued.command().spec().name();
+        return name.equals("flushall") || name.equals("swapdb");
+    }
+
+    /** Executes SWAPDB in a whole database. FLUSHALL empties the whole databases, and then the shared one. */
+    private void besideShared(Queued command, Reply reply) {
+        List<Queued> flushes = IntStream.rangeClosed(1, PlainDatabases.COUNT)
+                .filter(database -> !shared.contains(database))
+                .mapToObj(database -> new Queued(database, FLUSH, command.args()))
+                .toList();
+        if (command.command().spec().name().equals("swapdb")) {
+            Queued swap = new Queued(flushes.get(0).database(), command.command(), command.args());
+            shard.write(List.of(swap), reply, value -> ended(1, value));
+            return;
+        }
+        sender.shards().of(flushes.get(0).database()).execute(List.of(), flushes, reply, value -> {
+            if (value.isError()) {
+                ended(1, value);
+            } else {
+                Queued flush = new Queued(shared.number(), FLUSH, command.args());
+                keys.execute(new Sender(sender.shards(), sender.cache(), reply), List.of(flush), all -> ended(1, all));
+            }
+        });
+    }
+
+    private void ended(int count, RespValue result) {
+        if (result instanceof RespValue.Array array) {
+            array.items().forEach(value -> replies.get(ended++).send(value));
+        } else if (count > 1 && result.equals(Errors.NO_MEMORY_REPLY)) {
+            narrow(count, 1); // Some of the commands may need no memory.
+        } else if (count > 1 && shared.contains(commands.get(ended).database()) && isRefusal(result)) {
+            narrow(count, count / 2); // One command has ended the whole transaction.
+        } else if (!shared.learns(result)) {
+            for (int i = 0; i < count; i++) {
+                replies.get(ended++).send(result);
+            }
+        }
+        if (ended == commands.size()) {
+            done.run();
+        } else {
+            replies.get(ended).connection().eventLoop().execute(this::next);
+        }
+    }
+
+    /** Returns whether an error guarantees that nothing has changed, and may concern only some commands. */
+    private static boolean isRefusal(RespValue result) {
+        return result instanceof RespValue.Error error
+                && Set.of("ERR", "OOM", "CROSSSLOT", AcrossEntries.TOO_MUCH).contains(error.code());
+    }
+
+    private void narrow(int count, int size) {
+        narrowUntil = Math.max(narrowUntil, ended + count);
+        narrowSize = size;
+    }
+}
