@@ -57,8 +57,10 @@ final class SplittingCluster implements AutoCloseable {
         }
         await().until(() -> control.servers().size() == servers.size());
         try (RoutingClient client = new RoutingClient()) {
+            // A server that has yet to learn the feature level changes the setting only for itself.
             await().until(() -> client.ask(servers.get(0), "CONFIG", "SET", "leaders", "together")
-                    .equals(RespValue.ok()));
+                            .equals(RespValue.ok())
+                    && control.settings().values().containsKey("leaders"));
         }
         control.join(
                 new TreeMap<>(Map.of(1, servers.stream().map(HostPort::toString).toList())));

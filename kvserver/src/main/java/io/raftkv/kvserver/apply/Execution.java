@@ -290,6 +290,11 @@ sealed class Execution permits EarlyExecution, PartExecution {
                 call.args(), level, seed, hasCalls ? new ScriptCalls(call.database()) : null, maxBytes(), isInScript);
     }
 
+    /** Returns the database of a command as its client has selected it, in the numbers of the engine. */
+    private int databaseOfClient(Queued call) {
+        return sharedDatabase() == Calls.NOT_SHARED ? call.database() : PlainDatabases.inEngine(sharedDatabase());
+    }
+
     static boolean isMessage(Command command) {
         return command.number() == MessageCommands.PUBLISH || command.number() == MessageCommands.SHARD_PUBLISH;
     }
@@ -303,7 +308,7 @@ sealed class Execution permits EarlyExecution, PartExecution {
             log.whenKept(
                     (long) channel.length + message.length,
                     () -> listener.published(
-                            call.database(), number == MessageCommands.SHARD_PUBLISH, channel, message));
+                            databaseOfClient(call), number == MessageCommands.SHARD_PUBLISH, channel, message));
         }
     }
 
@@ -443,7 +448,7 @@ sealed class Execution permits EarlyExecution, PartExecution {
             Queued call = new Queued(database, command, args);
             ScriptListener listener = log.scriptListener();
             if (listener != null && listener.isMonitored()) {
-                log.whenKept(RequestSize.of(args).heapBytes(), () -> listener.called(call.database(), args));
+                log.whenKept(RequestSize.of(args).heapBytes(), () -> listener.called(databaseOfClient(call), args));
             }
             RespValue reply;
             isInScript = true;

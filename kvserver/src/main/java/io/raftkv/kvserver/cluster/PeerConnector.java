@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Connects to other KV servers. With a peer key, both sides check it.
  *
- * <p>Threads: any.
+ * <p>Threads: any. A simulation overrides {@link #connect}.
  */
-public final class PeerConnector {
+public class PeerConnector {
     /** Connects without a peer key. */
     public static final PeerConnector PLAIN = new PeerConnector(null);
 

@@ -243,6 +243,7 @@ public final class ToolCommands {
             ClientState client = ClientState.of(connection);
             client.isMonitor = false;
             client.readsAtFollowers = false;
+            client.spansSlots = false;
             if (client.port == Port.PLAIN) {
                 client.database = PlainDatabases.inEngine(0);
             }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Shows that the tests of splits fail with each bug in {@code src/test/resources/planted}. */
+/** Shows that the tests of splits and of transactions across shards fail with each bug in {@code src/test/resources/planted}. */
 @ExtendWith(QuietLog.class)
 @Tag("simulation")
 class PlantedSplitBugsTest {
@@ -34,6 +34,14 @@ class PlantedSplitBugsTest {
         @Override
         public void accept(long seed) {
             new SplitSimulation(seed, null).run();
+        }
+    }
+
+    /** Runs one seed with transactions across shards. */
+    public static final class AcrossRun implements LongConsumer {
+        @Override
+        public void accept(long seed) {
+            new AcrossSimulation(seed, null).run();
         }
     }
 
@@ -62,7 +70,24 @@ class PlantedSplitBugsTest {
         "keys-misses-a-batch, 52"
     })
     void theSimulationFinds(String bug, long firstSeed) throws Exception {
-        LongConsumer run = (LongConsumer) create(bug, SeedRun.class.getName());
+        search(bug, SeedRun.class, firstSeed);
+    }
+
+    @Tag("full")
+    @ParameterizedTest
+    @CsvSource({
+        "parts-execute-at-once, 1",
+        "read-has-one-round, 1",
+        "read-ignores-locks, 2",
+        "refused-write-is-overtaken, 1",
+        "locked-slots-leave, 4"
+    })
+    void theSimulationOfTransactionsFinds(String bug, long firstSeed) throws Exception {
+        search(bug, AcrossRun.class, firstSeed);
+    }
+
+    private static void search(String bug, Class<? extends LongConsumer> runs, long firstSeed) throws Exception {
+        LongConsumer run = (LongConsumer) create(bug, runs.getName());
         AtomicLong seed = new AtomicLong(firstSeed);
         assertThatThrownBy(() -> LongStream.range(0, MAX_RUNS).forEach(i -> run.accept(seed.getAndAdd(SAME_SERVERS))))
                 .satisfies(found -> assertThat(found.getClass().getName()).isEqualTo(SimFailure.class.getName()));
@@ -78,7 +103,14 @@ class PlantedSplitBugsTest {
         "caches-stay, migration.SplitScenariosTest, aCachedKeyIsInvalidated, stays stale",
         "lost-split-stays-lost, migration.SplitScenariosTest, shardsThatHaveLostASplitFollowTheMap, logs disagree",
         "pipeline-refused-halfway, apply.SlotChangesTest, aPipelineEndsBeforeAForeignSlot, replies of the pipeline",
-        "batch-id-without-term, apply.SlotChangesTest, aBatchAfterARecoveryIsNoContinuationOfTheLostOne, first part"
+        "batch-id-without-term, apply.SlotChangesTest, aBatchAfterARecoveryIsNoContinuationOfTheLostOne, first part",
+        "gate-checks-the-first-key, apply.AcrossStepsTest, oneForeignSlotRefusesTheWholePart, the refusal",
+        "locked-keys-expire, apply.AcrossStepsTest, nothingElseChangesALockedKey, the locked key",
+        "commit-has-limits, apply.AcrossStepsTest, aCommitHasNoLimits, the commit",
+        "absent-keys-have-no-stamp, shard.KeyStampsTest, aKeyThatHasComeAndGoneChangesTheStamp, an absent key",
+        "timer-unlocks, migration.AcrossScenariosTest, aCrashAtAnyEntryLeavesAllOrNothing, the keys",
+        "verdict-without-fence, migration.AcrossScenariosTest, aSlowServerBeginsAgainAfterOthersHaveEndedItsLocks, after a pause",
+        "shared-database-stays-open, migration.AcrossScenariosTest, aServerThatKnowsNoSharedDatabaseIsRedirected, at another server"
     })
     void aDirectedTestFinds(String bug, String testClass, String testMethod, String message) throws Exception {
         Object test = create(bug, "io.raftkv.kvserver." + testClass);

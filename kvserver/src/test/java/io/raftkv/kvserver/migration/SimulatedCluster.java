@@ -14,13 +14,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /** One group of {@link SimulatedServer}s and their coordinator. A server learns of a new shard map some time after the change. */
 final class SimulatedCluster {
     private static final long TICK_NANOS = SimWorld.millis(5);
     private static final long PATIENCE_NANOS = SimWorld.seconds(20);
 
-    /** An entry of a migration that a leader has proposed. */
+    /** An entry that a leader has proposed. */
     record Step(int server, int shard, Bytes entry) {}
 
     final SimWorld world;
@@ -32,7 +33,15 @@ final class SimulatedCluster {
     /** The last process of each server, which may have died. */
     final List<SimulatedServer> servers = new ArrayList<>();
 
+    /** Whether servers can forward work to each other. Then {@link #afterEvent} must follow each event. */
+    final boolean forwards;
+
+    final List<SimulatedLink> links = new ArrayList<>();
+
+    /** Receives the entries of migrations. */
     Consumer<Step> onStep = step -> {};
+    /** Receives all other entries, if servers forward work. */
+    Consumer<Step> onWrite = step -> {};
     /** Whether clients may receive errors that ask them to try again. */
     boolean hasFaults;
 
@@ -41,6 +50,12 @@ final class SimulatedCluster {
     private final long[] cutOffUntil;
 
     SimulatedCluster(SimWorld world, int size, int founders, DatabaseLayout databases, Migrator.Sizes sizes) {
+        this(world, size, founders, databases, sizes, false);
+    }
+
+    SimulatedCluster(
+            SimWorld world, int size, int founders, DatabaseLayout databases, Migrator.Sizes sizes, boolean forwards) {
+        this.forwards = forwards;
         this.world = world;
         this.sizes = sizes;
         network = new SimNetwork(world, size, (from, to, frame) -> {});
@@ -74,6 +89,10 @@ final class SimulatedCluster {
             }
         }
         world.after(TICK_NANOS, this::tick);
+    }
+
+    void afterEvent() {
+        links.removeIf(SimulatedLink::afterEvent);
     }
 
     SimulatedServer server(int id) {
@@ -134,6 +153,22 @@ final class SimulatedCluster {
             }
             world.run(SimWorld.millis(1));
         }
+    }
+
+    /** Lets time pass until all servers run, and no replica has a lock or a commit of a transaction. */
+    void awaitNoLocks() {
+        await(
+                "a lock remains",
+                () -> servers.stream()
+                                .allMatch(server -> server.process.alive()
+                                        && server.replicas.stream()
+                                                .map(replica -> replica.shard()
+                                                        .transactions()
+                                                        .counts())
+                                                .allMatch(open -> open.locks() + open.commits() == 0))
+                        && IntStream.range(0, coordinator.state().shards()).allMatch(shard -> leader(shard)
+                                .filter(group -> group.view().ready())
+                                .isPresent()));
     }
 
     void awaitMigrations() {

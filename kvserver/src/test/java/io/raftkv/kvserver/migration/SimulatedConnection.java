@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The connection of a client to a {@link SimulatedServer}. Commands and replies keep their order, as on a socket. */
@@ -25,6 +26,8 @@ final class SimulatedConnection {
     /** What the server has sent besides replies. */
     final List<RespValue> messages = new ArrayList<>();
 
+    Consumer<RespValue> onMessage = messages::add;
+
     private final SimLoop loop;
     private final EventLoop nettyLoop;
     private final RespHandler handler;
@@ -32,7 +35,7 @@ final class SimulatedConnection {
     private final boolean isPlain;
     private final RespConnection serverSide;
     private final Queue<Runnable> input = new ArrayDeque<>();
-    private final Queue<Pending> pending = new ArrayDeque<>();
+    private final List<Pending> pending = new ArrayList<>();
     private Object attachment;
     private Object user;
     private int pauses;
@@ -58,7 +61,8 @@ final class SimulatedConnection {
                     pauses--;
                     process();
                 });
-            case "push", "message", "messageBehindReplies" -> messages.add((RespValue) args[0]);
+            case "push", "message" -> onMessage.accept((RespValue) args[0]);
+            case "messageBehindReplies" -> loop.runInLoop(() -> behindReplies((RespValue) args[0]));
             default -> {
                 return switch (method.getName()) {
                     case "attachment" -> attachment;
@@ -75,17 +79,33 @@ final class SimulatedConnection {
         return null;
     }
 
+    private void behindReplies(RespValue message) {
+        int at = pending.size();
+        while (at > 0 && pending.get(at - 1).value == null) {
+            at--;
+        }
+        Pending place = new Pending(new byte[0][], onMessage);
+        place.value = message;
+        pending.add(at, place);
+        flush();
+    }
+
     /** Sends a command, whose words are separated by spaces. Does not wait for earlier replies. */
     void send(String command, Consumer<RespValue> result) {
-        Pending reply = new Pending(command, result);
+        send(
+                Stream.of(command.split(" "))
+                        .map(word -> word.getBytes(StandardCharsets.UTF_8))
+                        .toArray(byte[][]::new),
+                result);
+    }
+
+    void send(byte[][] args, Consumer<RespValue> result) {
+        Pending reply = new Pending(args, result);
         pending.add(reply);
         if (isLost) {
             lose();
             return;
         }
-        byte[][] args = Stream.of(command.split(" "))
-                .map(word -> word.getBytes(StandardCharsets.UTF_8))
-                .toArray(byte[][]::new);
         loop.execute(() -> {
             input.add(() -> handler.command(serverSide, args, reply));
             process();
@@ -110,8 +130,8 @@ final class SimulatedConnection {
     }
 
     private void flush() {
-        while (!pending.isEmpty() && pending.element().value != null) {
-            Pending next = pending.remove();
+        while (!pending.isEmpty() && pending.get(0).value != null) {
+            Pending next = pending.remove(0);
             loop.world.after(SimWorld.millis(0.1), () -> next.result.accept(next.value));
         }
     }
@@ -121,8 +141,10 @@ final class SimulatedConnection {
         private final Consumer<RespValue> result;
         private RespValue value;
 
-        Pending(String command, Consumer<RespValue> result) {
-            this.command = command;
+        Pending(byte[][] args, Consumer<RespValue> result) {
+            this.command = Stream.of(args)
+                    .map(arg -> new String(arg, StandardCharsets.UTF_8))
+                    .collect(Collectors.joining(" "));
             this.result = result;
         }
 

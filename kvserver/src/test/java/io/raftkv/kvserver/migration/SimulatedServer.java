@@ -3,10 +3,12 @@ package io.raftkv.kvserver.migration;
 import io.netty.channel.EventLoop;
 import io.raftkv.access.AccessControl;
 import io.raftkv.access.AccessLog;
+import io.raftkv.config.HostPort;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.apply.StoredCommands;
 import io.raftkv.kvserver.cluster.ClusterState;
+import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.resources.ServerMemory;
@@ -39,10 +41,13 @@ import io.raftkv.raft.sim.world.SimLoop;
 import io.raftkv.raft.sim.world.SimProcess;
 import io.raftkv.raft.sim.world.SimThread;
 import io.raftkv.raft.sim.world.SimWorld;
+import io.raftkv.resp.RespClient;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.ConnectException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /** A KV server on simulated threads, network and disk, from its start to its crash. It has a replica of each shard in its map. */
 final class SimulatedServer implements ShardGroup.Listener {
@@ -97,7 +102,8 @@ final class SimulatedServer implements ShardGroup.Listener {
         clientLoop = world.chance(0.5) ? loop : new SimLoop(world, process, "clients");
         nettyLoop = Proxies.netty(clientLoop);
         node = openNode();
-        table = new ShardTable(id, SimulatedCoordinator.address(id));
+        table = new ShardTable(
+                id, SimulatedCoordinator.address(id), cluster.forwards ? new Links() : PeerConnector.PLAIN);
 
         LocalUsers users = new LocalUsers();
         AccessControl access = new AccessControl(users.present, users, new AccessLog(), false, false);
@@ -105,6 +111,26 @@ final class SimulatedServer implements ShardGroup.Listener {
         handler = new KvHandler(
                 new LocalShards(table, memory, new Limits(1024, 1 << 16)), config, access, new LocalSettings());
         Migrator.start(table, memory, () -> NodePacer.of(node), cluster.sizes);
+        if (cluster.forwards) {
+            handler.startRecovery(nettyLoop);
+        }
+    }
+
+    private final class Links extends PeerConnector {
+        Links() {
+            super(null);
+        }
+
+        @Override
+        public CompletableFuture<RespClient> connect(EventLoop ofCaller, HostPort address, RespClient.Options options) {
+            SimulatedServer other = cluster.server(address.port());
+            if (!other.process.alive()) {
+                return CompletableFuture.failedFuture(new ConnectException(address + " refused the connection"));
+            }
+            SimulatedLink link = new SimulatedLink(cluster, SimulatedServer.this, clientLoop, other, options);
+            cluster.links.add(link);
+            return link.client;
+        }
     }
 
     private RaftNode openNode() throws IOException {
@@ -166,12 +192,14 @@ final class SimulatedServer implements ShardGroup.Listener {
         opened.start();
     }
 
-    /** Returns a group that shows the steps of migrations to the cluster. */
+    /** Returns a group that shows its proposals to the cluster. */
     private RaftGroup watched(int shard, RaftGroup group) {
         return Proxies.of(RaftGroup.class, (self, method, args) -> {
             if (method.getName().equals("proposeUsingReserve")
                     && StoredCommands.movesSlots((Bytes) args[0], 0, index -> List.of())) {
                 cluster.onStep.accept(new SimulatedCluster.Step(id, shard, (Bytes) args[0]));
+            } else if (method.getName().startsWith("propose") && cluster.forwards) {
+                cluster.onWrite.accept(new SimulatedCluster.Step(id, shard, (Bytes) args[0]));
             }
             return method.invoke(group, args);
         });

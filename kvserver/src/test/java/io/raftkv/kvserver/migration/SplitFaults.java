@@ -3,10 +3,11 @@ package io.raftkv.kvserver.migration;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.ReplicaId;
+import io.raftkv.raft.session.SessionCommand;
 import io.raftkv.raft.sim.world.SimProcess;
 import io.raftkv.raft.sim.world.SimWorld;
 
-/** Disturbs a cluster at random times, and just when a leader has proposed a step of a migration. */
+/** Disturbs a cluster at random times, and just when a leader has proposed a step of a migration or a transaction. */
 final class SplitFaults {
     private static final Completion IGNORED = new Completion() {
         @Override
@@ -31,6 +32,7 @@ final class SplitFaults {
         SplitFaults faults = new SplitFaults(cluster, endNanos);
         cluster.hasFaults = true;
         cluster.onStep = faults::proposed;
+        cluster.onWrite = faults::written;
         faults.atRandom();
     }
 
@@ -53,9 +55,27 @@ final class SplitFaults {
             within(2, () -> hit(step.server()));
         }
         if (world.chance(0.3)) {
-            within(world.chance(0.5) ? 10 : 500, () -> cluster.leader(step.shard())
-                    .ifPresent(leader -> leader.group().propose(step.entry(), IGNORED)));
+            repeat(step);
         }
+    }
+
+    /** The pause outlasts the patience of a transaction. */
+    private void written(SimulatedCluster.Step step) {
+        if (world.chance(0.004)) {
+            within(1, () -> hit(world.chance(0.5) ? step.server() : cluster.anyServer()));
+        } else if (world.chance(0.0005)) {
+            within(1, () -> pause(cluster.server(cluster.anyServer()).process, SimWorld.seconds(3)));
+        } else if (world.chance(0.01) && !cluster.links.isEmpty()) {
+            within(1, cluster.links.get(world.random.nextInt(cluster.links.size()))::reset);
+        } else if (world.chance(0.02) && SessionCommand.isInSession(step.entry())) {
+            repeat(step);
+        }
+    }
+
+    /** Proposes a late copy. */
+    private void repeat(SimulatedCluster.Step step) {
+        within(world.chance(0.5) ? 10 : 500, () -> cluster.leader(step.shard())
+                .ifPresent(leader -> leader.group().propose(step.entry(), IGNORED)));
     }
 
     private void hit(int server) {

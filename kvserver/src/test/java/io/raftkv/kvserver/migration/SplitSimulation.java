@@ -10,7 +10,7 @@ import java.io.PrintStream;
 /**
  * One run in which an operator splits and merges shards under clients and faults. Then the faults end, and all calls and migrations must end.
  *
- * <p>Servers cannot forward commands here. So only every fourth run, which has a single server, has FLUSHALL, KEYS and a
+ * <p>Servers forward commands only in {@link AcrossSimulation}. So only every fourth run, which has a single server, has FLUSHALL, KEYS and a
  * {@link ReleasedClient}. One run in 16 has no faults, and clients must see no errors.
  */
 final class SplitSimulation {
@@ -49,7 +49,7 @@ final class SplitSimulation {
     /** Throws a {@link io.raftkv.raft.sim.SimFailure} if a check fails. */
     SplitSimulation run() {
         world.afterEachEvent(checks::afterEvent);
-        operate();
+        operate(cluster, 10, endNanos);
         for (int id = 1; id <= CLIENTS; id++) {
             keepBusy(new SimulatedClient(cluster, history, id));
         }
@@ -72,8 +72,9 @@ final class SplitSimulation {
         }
     }
 
-    /** The coordinator refuses many of these commands. */
-    private void operate() {
+    /** Splits and merges shards until a time. The coordinator refuses many of these commands. */
+    static void operate(SimulatedCluster cluster, double meanMs, long endNanos) {
+        SimWorld world = cluster.world;
         SlotLayout layout = cluster.coordinator.layout();
         int shards = cluster.coordinator.state().shards();
         int shard = world.random.nextInt(shards);
@@ -84,7 +85,10 @@ final class SplitSimulation {
         } else {
             cluster.coordinator.execute(new Command.MergeShard(shard, world.random.nextInt(shards)));
         }
-        soon(10, this::operate);
+        long delay = world.exponential(SimWorld.millis(meanMs));
+        if (world.nowNanos() + delay < endNanos) {
+            world.after(delay, () -> operate(cluster, meanMs, endNanos));
+        }
     }
 
     private void keepBusy(Client client) {

@@ -79,6 +79,10 @@ public final class SimNetwork {
         links[from][to].cut = true;
     }
 
+    public boolean isCut(int from, int to) {
+        return links[from][to].cut;
+    }
+
     public void cutBoth(int one, int other) {
         cut(one, other);
         cut(other, one);

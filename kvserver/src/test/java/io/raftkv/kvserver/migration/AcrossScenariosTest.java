@@ -1,0 +1,93 @@
+package io.raftkv.kvserver.migration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftkv.raft.sim.world.SimWorld;
+import io.raftkv.resp.RespValue;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** One write in three shards, with a fault at a chosen entry. */
+@ExtendWith(QuietLog.class)
+@Tag("simulation")
+class AcrossScenariosTest {
+    /** Three sessions, two locks, the commit, two ends of locks, and the end of the commit. */
+    private static final int ENTRIES = 9;
+
+    private SimulatedCluster cluster;
+    private final List<RespValue> replies = new ArrayList<>();
+
+    /** Sends the write to a server. The fault happens 1 ms after the entry with this number was proposed. */
+    private void write(int server, int entry, Runnable fault) {
+        cluster = AcrossSimulation.sharing(new SimWorld(1, null), 3);
+        assertThat(call(server, "MGET a b c")).isEqualTo("[null, null, null]");
+        int[] proposed = {0};
+        cluster.onWrite = step -> {
+            if (++proposed[0] == entry) {
+                cluster.world.after(SimWorld.millis(1), fault);
+            }
+        };
+        replies.clear();
+        cluster.server(server).connect(true).send("MSET a 1 b 1 c 1", replies::add);
+        cluster.await("the write gets no reply", () -> !replies.isEmpty());
+    }
+
+    private String call(int server, String command) {
+        List<RespValue> result = new ArrayList<>();
+        cluster.server(server).connect(true).send(command, result::add);
+        cluster.await(command + " gets no reply", () -> !result.isEmpty());
+        return KeyspaceHistory.text(result.get(0));
+    }
+
+    @Test
+    @Tag("full")
+    void aCrashAtAnyEntryLeavesAllOrNothing() {
+        Set<String> ofLostClients = new TreeSet<>();
+        for (int entry = 1; entry <= ENTRIES; entry++) {
+            for (int victim = 1; victim <= 3; victim++) {
+                int server = victim;
+                write(1, entry, () -> {
+                    cluster.crash(server);
+                    cluster.world.after(SimWorld.millis(300), () -> cluster.restart(server));
+                });
+                cluster.world.run(SimWorld.millis(500));
+                cluster.awaitNoLocks();
+                String values = call(2, "MGET a b c");
+                if (replies.get(0).equals(SimulatedConnection.LOST)) {
+                    ofLostClients.add(values);
+                } else {
+                    assertThat(values)
+                            .as("the keys after a crash of %d at %d", victim, entry)
+                            .isEqualTo("[1, 1, 1]");
+                }
+            }
+        }
+        assertThat(ofLostClients).as("the keys of lost clients").containsExactly("[1, 1, 1]", "[null, null, null]");
+    }
+
+    @Test
+    void aSlowServerBeginsAgainAfterOthersHaveEndedItsLocks() {
+        for (int server = 1; server <= 3; server++) {
+            int slow = server;
+            long nanos = SimWorld.seconds(4);
+            write(slow, 5, () -> cluster.server(slow).process.pause(cluster.world.nowNanos(), nanos, nanos));
+            cluster.awaitNoLocks();
+            assertThat(call(1, "MGET a b c")).as("the keys after a pause").isEqualTo("[1, 1, 1]");
+        }
+    }
+
+    @Test
+    void aServerThatKnowsNoSharedDatabaseIsRedirected() {
+        cluster = AcrossSimulation.sharing(new SimWorld(1, null), 3);
+        assertThat(cluster.server(2).table.sharedDatabase()).isZero();
+        assertThat(cluster.server(3).table.sharedDatabase()).isZero();
+
+        assertThat(call(2, "SET a 1")).isEqualTo("OK");
+        assertThat(call(3, "GET a")).as("the key at another server").isEqualTo("1");
+    }
+}

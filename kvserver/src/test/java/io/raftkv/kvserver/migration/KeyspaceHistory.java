@@ -1,0 +1,146 @@
+package io.raftkv.kvserver.migration;
+
+import io.raftkv.raft.sim.Model;
+import io.raftkv.raft.sim.Operation;
+import io.raftkv.raft.sim.checks.LinearizabilityChecker;
+import io.raftkv.raft.sim.world.SimWorld;
+import io.raftkv.resp.RespValue;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+
+/** The calls of all clients on all keys. They are strictly serializable if they are linearizable on the keyspace as one object. */
+final class KeyspaceHistory implements Model<KeyspaceHistory.Call> {
+    private static final String IMPOSSIBLE = "impossible";
+
+    /**
+     * Commands that take effect at one moment.
+     *
+     * @param watched the values that the client has read after WATCH
+     * @param marker a key that exists at the end only if the call was executed; or null
+     * @param place counts the calls of a client that has pipelined them; 0 for others
+     */
+    record Call(int client, List<String> commands, Map<String, String> watched, String marker, int place) {}
+
+    /** @param places of the last pipelined call of each client */
+    private record State(Map<String, String> values, Map<Integer, Integer> places) {}
+
+    private final SimWorld world;
+    private final List<Operation<Call>> operations = new ArrayList<>();
+
+    KeyspaceHistory(SimWorld world) {
+        this.world = world;
+    }
+
+    /** Returns the receiver of an array with the replies to the commands, or of the error for all. */
+    Consumer<RespValue> begin(Call call) {
+        long called = world.nowNanos();
+        return reply -> {
+            String code = Caller.codeOf(reply);
+            if (code.equals("UNKNOWN")) {
+                operations.add(new Operation<>(call.client, call, called, Operation.NEVER, ""));
+            } else if (reply instanceof RespValue.Array) {
+                List<String> results = reply.asList(KeyspaceHistory::text).subList(0, call.commands.size());
+                operations.add(new Operation<>(call.client, call, called, world.nowNanos(), results));
+            } else if (!reply.isNull()
+                    && !List.of("TRYAGAIN", "CLUSTERDOWN", "MOVED").contains(code)) {
+                throw world.failure(call + " has received " + reply);
+            }
+        };
+    }
+
+    static String text(RespValue value) {
+        if (value instanceof RespValue.Array) {
+            return value.asList(KeyspaceHistory::text).toString();
+        } else if (value instanceof RespValue.Int number) {
+            return Long.toString(number.value());
+        }
+        return value.isNull() ? "null" : value.isError() ? value.errorMessage() : value.asText();
+    }
+
+    /** Returns the markers of the calls without a reply. */
+    List<String> openMarkers() {
+        return operations.stream()
+                .filter(one -> !one.isKnown() && one.input().marker != null)
+                .map(one -> one.input().marker)
+                .toList();
+    }
+
+    /** Drops a call that was never executed. */
+    void drop(String marker) {
+        operations.removeIf(one -> marker.equals(one.input().marker));
+    }
+
+    List<Operation<Call>> operations() {
+        return operations;
+    }
+
+    void check() {
+        operations.removeIf(
+                one -> !one.isKnown() && one.input().commands.stream().allMatch(text -> text.matches("M?GET .*")));
+        LinearizabilityChecker.check(operations, this).ifPresent(violation -> {
+            throw world.failure("strict serializability: " + violation);
+        });
+    }
+
+    @Override
+    public String key(Call call) {
+        return "all";
+    }
+
+    @Override
+    public Step step(Object before, Call call) {
+        State state = before == null ? new State(Map.of(), Map.of()) : (State) before;
+        boolean isOvertaken = call.place > 0 && call.place < state.places.getOrDefault(call.client, 0);
+        if (isOvertaken
+                || !call.watched.entrySet().stream()
+                        .allMatch(seen -> seen.getValue().equals(String.valueOf(state.values.get(seen.getKey()))))) {
+            return new Step(state, IMPOSSIBLE);
+        }
+        Map<String, String> values = new TreeMap<>(state.values);
+        List<String> results = call.commands.stream()
+                .map(command -> String.valueOf(execute(List.of(command.split(" ")), values)))
+                .toList();
+        Map<Integer, Integer> places = new TreeMap<>(state.places);
+        places.merge(call.client, call.place, Math::max);
+        return new Step(new State(values, places), results);
+    }
+
+    private static Object execute(List<String> words, Map<String, String> values) {
+        List<String> args = words.subList(1, words.size());
+        switch (words.get(0)) {
+            case "GET":
+                return values.get(args.get(0));
+            case "MGET":
+                return args.stream().map(values::get).toList();
+            case "SET":
+                return values.put(args.get(0), args.get(1));
+            case "DEL":
+                return args.stream().filter(key -> values.remove(key) != null).count();
+            case "MSET":
+                IntStream.range(0, args.size() / 2).forEach(i -> values.put(args.get(2 * i), args.get(2 * i + 1)));
+                return "OK";
+            case "MSETNX":
+                boolean isFree =
+                        IntStream.range(0, args.size() / 2).noneMatch(i -> values.containsKey(args.get(2 * i)));
+                IntStream.range(0, isFree ? args.size() / 2 : 0)
+                        .forEach(i -> values.put(args.get(2 * i), args.get(2 * i + 1)));
+                return isFree ? 1 : 0;
+            case "RENAME":
+                String moved = values.remove(args.get(0));
+                if (moved == null) {
+                    return "ERR no such key";
+                }
+                values.put(args.get(1), moved);
+                return "OK";
+            case "FLUSHDB":
+                values.clear();
+                return "OK";
+            default:
+                throw new IllegalArgumentException("the model lacks " + words);
+        }
+    }
+}
