@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.plain;
 
 import io.netty.channel.EventLoop;
+import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.PlainDatabases;
@@ -32,7 +33,10 @@ public final class DatabaseShards {
 
     /** @param leader executes the work on shards that this server leads */
     public DatabaseShards(ShardTable table, EventLoop loop, LeaderLink.Leader leader) {
-        this(table, loop, shard -> new ShardClient(table, shard, loop, leader));
+        Map<HostPort, LeaderConnection> common = new HashMap<>();
+        this.table = table;
+        this.loop = loop;
+        this.access = shard -> new ShardClient(new LeaderLink(table, shard, loop, leader, common, null), loop);
     }
 
     private DatabaseShards(ShardTable table, EventLoop loop, IntFunction<ShardClient> access) {

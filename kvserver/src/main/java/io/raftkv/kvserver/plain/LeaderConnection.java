@@ -12,15 +12,15 @@ import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespLimits;
 import io.raftkv.resp.RespValue;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection to another server that leads a shard. The server receives the work in the order of {@link #send}. When the connection is
+ * The connection to another server that leads some shards. The server receives the work in the order of {@link #send}. When the connection is
  * closed, the outcome of all open work is unknown.
  *
  * <p>A client with a cache has a connection of its own. So the replies with old values and the invalidations have one order. When the connection
@@ -42,9 +42,9 @@ final class LeaderConnection {
     private static final int PING_MS = 5_000;
 
     private final HostPort server;
-    private final int shard;
     private final EventLoop loop;
-    private final IntSupplier patienceMs;
+    /** The senders of all open work, and how much each has. */
+    private final Map<Sender, Integer> senders = new LinkedHashMap<>();
     /** Null if the connection belongs to all clients. */
     private final @Nullable PlainCache cache;
 
@@ -60,30 +60,34 @@ final class LeaderConnection {
     private int silentMs;
     private int idleMs;
 
+    /** Sends the work for one shard. */
+    interface Sender {
+        int shard();
+
+        /** Returns for how long a server may send no reply before the connection closes; 0 if it no longer leads. */
+        int patienceMs(HostPort server);
+    }
+
     /**
-     * @param patienceMs returns for how long the server may send no reply before the connection closes; 0 if it no longer leads
+     * @param first has asked for the connection
      * @param cache of the client to whom the connection belongs; null if it belongs to all clients
      */
-    LeaderConnection(
-            HostPort server,
-            int shard,
-            EventLoop loop,
-            PeerConnector peers,
-            IntSupplier patienceMs,
-            @Nullable PlainCache cache) {
+    LeaderConnection(HostPort server, Sender first, EventLoop loop, PeerConnector peers, @Nullable PlainCache cache) {
         this.server = server;
-        this.shard = shard;
         this.loop = loop;
-        this.patienceMs = patienceMs;
+        if (cache != null) {
+            senders.put(first, 1); // The invalidations are open work too.
+        }
         this.cache = cache;
         CompletableFuture<RespClient> connecting =
                 peers.connect(loop, server, OPTIONS.withOnPush(this::received).withOnClose(this::lost));
-        this.opening = cache == null ? connecting : connecting.thenCompose(client -> track(client, cache));
+        this.opening =
+                cache == null ? connecting : connecting.thenCompose(client -> track(client, first.shard(), cache));
         this.sent = opening;
     }
 
     /** Lets the server send the invalidations. */
-    private CompletableFuture<RespClient> track(RespClient client, PlainCache ofClient) {
+    private CompletableFuture<RespClient> track(RespClient client, int shard, PlainCache ofClient) {
         watch(client);
         return client.send(new ShardWork.Track(ofClient.options()).toArgs(shard))
                 .thenApply(reply -> {
@@ -120,7 +124,21 @@ final class LeaderConnection {
     }
 
     /** @param completion receives a {@link RespValue}, perhaps an error */
-    void send(ShardWork work, Completion completion) {
+    void send(Sender sender, ShardWork work, Completion result) {
+        senders.merge(sender, 1, Integer::sum);
+        Completion completion = new Completion() {
+            @Override
+            public void succeeded(@Nullable Object value) {
+                ended(sender);
+                result.succeeded(value);
+            }
+
+            @Override
+            public void failed(RaftException failure) {
+                ended(sender);
+                result.failed(failure);
+            }
+        };
         if (work instanceof ShardWork.Wait wait) {
             waiting.put(wait.id(), completion);
         }
@@ -131,8 +149,20 @@ final class LeaderConnection {
                 return;
             }
             watch(client);
-            client.send(work.toArgs(shard)).whenComplete((value, lost) -> replied(work, value, lost, completion));
+            client.send(work.toArgs(sender.shard()))
+                    .whenComplete((value, lost) -> replied(work, value, lost, completion));
         });
+    }
+
+    private void ended(Sender sender) {
+        senders.computeIfPresent(sender, (same, open) -> open == 1 ? null : open - 1);
+    }
+
+    private int patienceMs() {
+        return senders.keySet().stream()
+                .mapToInt(sender -> sender.patienceMs(server))
+                .min()
+                .orElse(Integer.MAX_VALUE);
     }
 
     private void replied(
@@ -212,7 +242,7 @@ final class LeaderConnection {
         boolean isIdle = client.inFlight() == 0 && waiting.isEmpty();
         if (!client.isOpen() || isIdle && cache == null) {
             return;
-        } else if (isIdle && cache != null && !cache.isCurrent() || silentMs >= patienceMs.getAsInt()) {
+        } else if (isIdle && cache != null && !cache.isCurrent() || silentMs >= patienceMs()) {
             client.close();
         } else {
             if (idleMs >= PING_MS) {

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threads: one event loop.
  */
-public final class LeaderLink {
+public final class LeaderLink implements LeaderConnection.Sender {
     /** Executes work on a shard that this server leads. */
     public interface Leader {
         /**
@@ -74,11 +74,21 @@ public final class LeaderLink {
     private @Nullable HostPort registeredThen;
 
     private @Nullable LeaderConnection connection;
+    /** For {@link AcrossWork}, by server. The links of all shards share them, so that one packet carries the work for many. */
+    private final Map<HostPort, LeaderConnection> common;
+
     private long lastWait;
     /** Ends the commands that wait on this server, by their ids. */
     private final Map<Long, Runnable> waitingHere = new HashMap<>();
 
-    LeaderLink(ShardTable table, int shard, EventLoop loop, Leader local, @Nullable PlainCache cache) {
+    LeaderLink(
+            ShardTable table,
+            int shard,
+            EventLoop loop,
+            Leader local,
+            Map<HostPort, LeaderConnection> common,
+            @Nullable PlainCache cache) {
+        this.common = common;
         this.table = table;
         this.shard = shard;
         this.loop = loop;
@@ -88,7 +98,7 @@ public final class LeaderLink {
 
     /** Returns another link for a client with a cache. */
     LeaderLink forCache(PlainCache ofClient) {
-        return new LeaderLink(table, shard, loop, local, ofClient);
+        return new LeaderLink(table, shard, loop, local, common, ofClient);
     }
 
     /** Lets the client of this link drop its whole cache, if it has one. */
@@ -150,7 +160,9 @@ public final class LeaderLink {
         } else if (leader == null) {
             completion.failed(new RaftException.Busy("the leader of shard " + shard + " is not known", 0));
         } else {
-            connectionTo(leader).send(work, new Completion() {
+            LeaderConnection way =
+                    work instanceof AcrossWork && cache == null ? commonTo(leader) : connectionTo(leader);
+            way.send(this, work, new Completion() {
                 @Override
                 public void succeeded(@Nullable Object result) {
                     complete((RespValue) Objects.requireNonNull(result), completion);
@@ -165,6 +177,15 @@ public final class LeaderLink {
         }
     }
 
+    private LeaderConnection commonTo(HostPort leader) {
+        LeaderConnection open = common.get(leader);
+        if (open == null || open.isClosed()) {
+            open = new LeaderConnection(leader, this, loop, table.peers(), null);
+            common.put(leader, open);
+        }
+        return open;
+    }
+
     private LeaderConnection connectionTo(HostPort leader) {
         LeaderConnection open = connection;
         if (open != null && !open.isClosed() && open.server().equals(leader)) {
@@ -172,12 +193,18 @@ public final class LeaderLink {
         } else if (open != null) {
             open.close();
         }
-        open = new LeaderConnection(leader, shard, loop, table.peers(), () -> patienceMs(leader), cache);
+        open = new LeaderConnection(leader, this, loop, table.peers(), cache);
         connection = open;
         return open;
     }
 
-    private int patienceMs(HostPort server) {
+    @Override
+    public int shard() {
+        return shard;
+    }
+
+    @Override
+    public int patienceMs(HostPort server) {
         if (!server.equals(leader())) {
             return 0;
         }
@@ -218,7 +245,7 @@ public final class LeaderLink {
         if (here != null) {
             here.run();
         } else if (connection != null && connection.hasWaiting(id)) {
-            connection.send(new ShardWork.End(id), IGNORED);
+            connection.send(this, new ShardWork.End(id), IGNORED);
         }
     }
 

@@ -13,6 +13,7 @@ import io.raftkv.kvserver.shard.request.ShardRead;
 import io.raftkv.raft.transport.netty.NettyLoop;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
+import java.util.HashMap;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -36,7 +37,11 @@ public final class ShardClient {
 
     /** @param leader executes work if this server leads the shard */
     public ShardClient(ShardTable table, int shard, EventLoop loop, LeaderLink.Leader leader) {
-        this(new NettyLoop(loop), new LeaderLink(table, shard, loop, leader, null), new Sessions(new NettyLoop(loop)));
+        this(new LeaderLink(table, shard, loop, leader, new HashMap<>(), null), loop);
+    }
+
+    ShardClient(LeaderLink link, EventLoop loop) {
+        this(new NettyLoop(loop), link, new Sessions(new NettyLoop(loop)));
     }
 
     private ShardClient(NettyLoop loop, LeaderLink link, Sessions sessions) {

@@ -105,14 +105,23 @@ public final class PlainClient {
         PlainBatch next = new PlainBatch(keys, shared, sender(isWrite, reply), command, received);
         collected = next;
         order.barrier(next::abandon, done -> {
-            collected = collected == next ? null : collected;
-            if (shared.isUndecided(command.database())) {
-                next.refuse(UNDECIDED);
-                done.run();
+            if (shared.contains(command.database())) {
+                // Lets the rest of a pipeline join its first command, because each request takes several rounds.
+                reply.connection().eventLoop().execute(() -> start(next, command.database(), done));
             } else {
-                next.start(done);
+                start(next, command.database(), done);
             }
         });
+    }
+
+    private void start(PlainBatch batch, int database, Runnable done) {
+        collected = collected == batch ? null : collected;
+        if (shared.isUndecided(database)) {
+            batch.refuse(UNDECIDED);
+            done.run();
+        } else {
+            batch.start(done);
+        }
     }
 
     /** Executes a transaction on a database after all earlier commands. */
