@@ -84,7 +84,10 @@ final class AcrossSteps {
     private @Nullable RespValue refusal(Terms terms, Footprint footprint) {
         Ownership shard = log.ownership();
         SlotRange owner = footprint.foreignTo(shard);
-        if (owner == null && footprint.isWhole()) {
+        Ownership.Batch leaving = shard.outgoing();
+        if (owner == null && footprint.isWhole() && leaving != null) {
+            owner = leaving.slots();
+        } else if (owner == null && footprint.isWhole()) {
             // Each shard knows the next owner of the slots that it has had. So all parts together find a shard that has
             // none.
             owner = shard.owners().moved().stream()
@@ -95,9 +98,7 @@ final class AcrossSteps {
         if (owner != null) {
             return WrongShard.of(owner);
         }
-        boolean waits = open.locked().overlaps(footprint)
-                || footprint.isWhole() && shard.outgoing() != null
-                || open.lockOf(terms.id()) != null;
+        boolean waits = open.locked().overlaps(footprint) || open.lockOf(terms.id()) != null;
         return waits ? AcrossEntries.LOCKED : null;
     }
 

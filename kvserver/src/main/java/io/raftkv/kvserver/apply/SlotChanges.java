@@ -105,6 +105,8 @@ final class SlotChanges {
         KeyParts.Cursor from = SlotCodec.cursor(in);
         if (before.owners().hasReached(slots) || !from.equals(before.nextPartOf(id))) {
             return before;
+        } else if (locked.touches(slots.first())) {
+            return before; // The commit of a flush would delete keys that were written after it in another shard.
         } else if (from.equals(KeyParts.Cursor.START)) {
             begin(SlotEntries.INCOMING).clear();
         }

@@ -7,6 +7,7 @@ import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.engine.DamagedPageException;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.Migration;
+import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.ReplicaId;
@@ -60,7 +61,8 @@ final class SlotReceiver extends Stepper {
             try {
                 KeyParts.Part part =
                         SlotEntries.readPart(source.engine(), own.nextPartOf(batch.id()), 2 * sizes.batchBytes());
-                shard.propose(SlotEntries.part(batch, part, own.served().isEmpty() ? scripts.freeze() : null), end);
+                Bytes entry = SlotEntries.part(batch, part, own.served().isEmpty() ? scripts.freeze() : null);
+                shard.proposeWhenFree(batch.slots(), entry, end);
             } catch (DamagedPageException e) {
                 shard.execute(() ->
                         end.failed(new RaftException.QueryFailed(e))); // The source stops, and another server leads.

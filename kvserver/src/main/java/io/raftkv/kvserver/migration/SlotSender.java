@@ -1,6 +1,5 @@
 package io.raftkv.kvserver.migration;
 
-import io.raftkv.kvserver.apply.Footprint;
 import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.apply.SlotEntries;
 import io.raftkv.kvserver.cluster.Reconciler;
@@ -190,10 +189,7 @@ final class SlotSender extends Stepper {
             begunNanos = now();
             requestsBefore = shard.requests();
             SlotRange slots = new SlotRange(batch.first(), batch.last(), migration.target(), migration.id());
-            shard.proposeWhenFree(
-                    Footprint.ofSlots(slots.first(), slots.last()),
-                    SlotEntries.detach(shard.view().term(), slots),
-                    begin());
+            shard.proposeWhenFree(slots, SlotEntries.detach(shard.view().term(), slots), begin());
         }
     }
 }

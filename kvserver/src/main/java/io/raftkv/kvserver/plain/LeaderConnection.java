@@ -123,7 +123,7 @@ final class LeaderConnection {
         return waiting.containsKey(id);
     }
 
-    /** @param completion receives a {@link RespValue}, perhaps an error */
+    /** @param result receives a {@link RespValue}, perhaps an error */
     void send(Sender sender, ShardWork work, Completion result) {
         senders.merge(sender, 1, Integer::sum);
         Completion completion = new Completion() {

@@ -22,6 +22,7 @@ import io.raftkv.kvserver.shard.upkeep.KeyEviction;
 import io.raftkv.kvserver.shard.upkeep.KeyExpiry;
 import io.raftkv.kvserver.shard.upkeep.ReplicaComparison;
 import io.raftkv.protocol.ShardSize;
+import io.raftkv.protocol.SlotRange;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.EventLoop;
@@ -444,8 +445,8 @@ public final class ShardGroup {
     }
 
     /** Like {@link #propose}, as soon as no transaction has a lock in some slots. */
-    public void proposeWhenFree(Footprint slots, Bytes command, Completion completion) {
-        service.proposeWhenFree(slots, command, completion);
+    public void proposeWhenFree(SlotRange slots, Bytes command, Completion completion) {
+        execute(() -> service.proposeWhenFree(Footprint.ofSlots(slots.first(), slots.last()), command, completion));
     }
 
     /**

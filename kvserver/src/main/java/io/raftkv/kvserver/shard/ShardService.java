@@ -548,7 +548,6 @@ public final class ShardService {
     /** Sends on the requests for slots that have left. */
     void slotsChanged() {
         departures.release();
-        locks.releaseSoon();
         blocked.removeIf(departures::isForeign).forEach(departures::takes);
     }
 

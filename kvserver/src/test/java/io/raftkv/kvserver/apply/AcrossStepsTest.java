@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.kvserver.apply.TransactionPart.Terms;
 import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.KeySlot;
@@ -93,6 +94,24 @@ class AcrossStepsTest {
 
         assertThat(WrongShard.parse(lock("mset a 1 b 1"))).as("the refusal").isNotNull();
         assertThat(shard.log.transactions().counts().locks()).isZero();
+    }
+
+    @Test
+    void noBatchArrivesBeforeTheCommitOfAFlush() throws Exception {
+        LoneShard source = shard;
+        shard = new LoneShard(1, false);
+        Queued flush = new Queued(0, DataCommands.findOnDatabase("flushdb"), new byte[1][0]);
+        TransactionPart part =
+                new TransactionPart(new Terms(ID, List.of(0, 1, 2), 2_000, 0, false), List.of(), List.of(flush));
+        shard.apply(AcrossEntries.part(FeatureLevel.NEWEST, part, LoneShard.LIMITS, 1, 1));
+        source.run("set a later");
+        source.apply(SlotEntries.detach(1, new SlotRange(KeySlot.of("a"), KeySlot.of("a"), 1, 1)));
+
+        shard.receive(source, 1_000);
+        commit();
+        shard.receive(source, 1_000);
+
+        assertThat(shard.run("get a")).isEqualTo(RespValue.bulk("later"));
     }
 
     @Test

@@ -25,8 +25,11 @@ final class KeyspaceHistory implements Model<KeyspaceHistory.Call> {
      */
     record Call(int client, List<String> commands, Map<String, String> watched, String marker, int place) {}
 
-    /** @param places of the last pipelined call of each client */
-    private record State(Map<String, String> values, Map<Integer, Integer> places) {}
+    /**
+     * @param places of the last pipelined call of each client
+     * @param flushes lets each flush change the state. The checker would not try a later place for it otherwise
+     */
+    private record State(Map<String, String> values, Map<Integer, Integer> places, int flushes) {}
 
     private final SimWorld world;
     private final List<Operation<Call>> operations = new ArrayList<>();
@@ -93,7 +96,7 @@ final class KeyspaceHistory implements Model<KeyspaceHistory.Call> {
 
     @Override
     public Step step(Object before, Call call) {
-        State state = before == null ? new State(Map.of(), Map.of()) : (State) before;
+        State state = before == null ? new State(Map.of(), Map.of(), 0) : (State) before;
         boolean isOvertaken = call.place > 0 && call.place < state.places.getOrDefault(call.client, 0);
         if (isOvertaken
                 || !call.watched.entrySet().stream()
@@ -106,7 +109,8 @@ final class KeyspaceHistory implements Model<KeyspaceHistory.Call> {
                 .toList();
         Map<Integer, Integer> places = new TreeMap<>(state.places);
         places.merge(call.client, call.place, Math::max);
-        return new Step(new State(values, places), results);
+        return new Step(
+                new State(values, places, state.flushes + (call.commands.contains("FLUSHDB") ? 1 : 0)), results);
     }
 
     private static Object execute(List<String> words, Map<String, String> values) {

@@ -114,10 +114,7 @@ public final class LockWaits {
 
     private boolean isBlocked(Footprint footprint, @Nullable Request request) {
         boolean isRead = request != null && !request.isWrite();
-        boolean needsAllSlots = footprint.isWhole() && request != null && request.task.keyUse() != null;
-        return locked().overlaps(footprint)
-                || !isRead && proposed.overlaps(footprint)
-                || needsAllSlots && state.log().ownership().outgoing() != null;
+        return locked().overlaps(footprint) || !isRead && proposed.overlaps(footprint);
     }
 
     /** Takes a request that has met a lock. If it names no keys, it waits for all locks. */
