@@ -22,11 +22,11 @@ import org.slf4j.LoggerFactory;
  * @param shards by shard number
  * @param owners the shard of each hash slot
  * @param isStale whether newer changes may be missing
- * @param canSplit whether slots can move, and all servers know {@link io.raftkv.protocol.WrongShard}
+ * @param level the highest feature level that was reported; 0 below {@link Feature#SPLITS}
  */
-record ClusterMap(List<Shard> shards, SlotOwners owners, boolean isStale, boolean canSplit) {
+record ClusterMap(List<Shard> shards, SlotOwners owners, boolean isStale, int level) {
     /** The map before the first report. */
-    static final ClusterMap EMPTY = new ClusterMap(List.of(), SlotOwners.founding(1), true, false);
+    static final ClusterMap EMPTY = new ClusterMap(List.of(), SlotOwners.founding(1), true, 0);
 
     private static final Logger log = LoggerFactory.getLogger(ClusterMap.class);
 
@@ -60,7 +60,7 @@ record ClusterMap(List<Shard> shards, SlotOwners owners, boolean isStale, boolea
             String slot = shard < routing.slots().size() ? routing.slots().get(shard) : null;
             shards.add(new Shard(slot == null ? null : address(shard, slot), members, slot != null));
         }
-        return new ClusterMap(shards, routing.map().owners(), routing.isStale(), Feature.SPLITS.isIn(routing.level()));
+        return new ClusterMap(shards, routing.map().owners(), routing.isStale(), routing.level());
     }
 
     // Anyone may write any text into a slot. A wrong text must not make the other shards unreachable.
@@ -80,7 +80,7 @@ record ClusterMap(List<Shard> shards, SlotOwners owners, boolean isStale, boolea
         }
         List<Shard> all = new ArrayList<>(shards);
         all.addAll(other.shards.subList(Math.min(shards.size(), other.shards.size()), other.shards.size()));
-        return new ClusterMap(all, owners.merge(other.owners), isStale, canSplit || other.canSplit);
+        return new ClusterMap(all, owners.merge(other.owners), isStale, Math.max(level, other.level));
     }
 
     /** Returns a copy with slots that have moved. If their shard is new, its servers are at first those of the shard that had them. */
@@ -91,7 +91,7 @@ record ClusterMap(List<Shard> shards, SlotOwners owners, boolean isStale, boolea
         while (all.size() <= moved.shard()) {
             all.add(source);
         }
-        return new ClusterMap(all, next, isStale, canSplit);
+        return new ClusterMap(all, next, isStale, level);
     }
 
     /** Returns all servers, without duplicates. */
@@ -114,7 +114,7 @@ record ClusterMap(List<Shard> shards, SlotOwners owners, boolean isStale, boolea
             boolean keep = known != null && !gone.test(known);
             merged.add(keep ? new Shard(known, shards.get(i).members(), true) : shards.get(i));
         }
-        return new ClusterMap(merged, owners, isStale, canSplit);
+        return new ClusterMap(merged, owners, isStale, level);
     }
 
     /** Returns a copy with another leader of one shard. */
@@ -124,6 +124,6 @@ record ClusterMap(List<Shard> shards, SlotOwners owners, boolean isStale, boolea
         }
         List<Shard> changed = new ArrayList<>(shards);
         changed.set(shard, new Shard(leader, shards.get(shard).members(), true));
-        return new ClusterMap(changed, owners, isStale, canSplit);
+        return new ClusterMap(changed, owners, isStale, level);
     }
 }

@@ -1,5 +1,6 @@
 package io.raftkv.kvclient;
 
+import io.raftkv.protocol.AcrossSlots;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.CommandSpec;
 import java.nio.charset.StandardCharsets;
@@ -11,8 +12,9 @@ import java.nio.charset.StandardCharsets;
  * @param readOnly whether the command changes nothing
  * @param isNumbered whether the command contains a number by which the server recognizes a repetition
  * @param waitMs how long the command may wait for its keys, such as BLPOP; {@link #FOR_EVER} or {@link #NEVER}
+ * @param spansSlots whether the keys have different hash slots
  */
-record CommandInfo(int keyIndex, boolean readOnly, boolean isNumbered, long waitMs) {
+record CommandInfo(int keyIndex, boolean readOnly, boolean isNumbered, long waitMs, boolean spansSlots) {
     static final long FOR_EVER = 0;
     static final long NEVER = -1;
 
@@ -43,7 +45,7 @@ record CommandInfo(int keyIndex, boolean readOnly, boolean isNumbered, long wait
     static CommandInfo of(byte[][] args) {
         CommandSpec spec = KvCommands.find(text(args[0]));
         if (spec == null) {
-            return new CommandInfo(args.length > 1 ? 1 : 0, false, false, NEVER);
+            return new CommandInfo(args.length > 1 ? 1 : 0, false, false, NEVER, false);
         }
         int[] keys = spec.keys(args);
         boolean readOnly = !spec.flags().contains("write") && !spec.flags().contains("may_replicate");
@@ -51,7 +53,8 @@ record CommandInfo(int keyIndex, boolean readOnly, boolean isNumbered, long wait
                 keys.length == 0 ? 0 : keys[0],
                 readOnly,
                 spec.group().equals("raftkv") && !readOnly,
-                spec.flags().contains("blocking") ? waitMs(spec, args) : NEVER);
+                spec.flags().contains("blocking") ? waitMs(spec, args) : NEVER,
+                AcrossSlots.spansSlots(spec, args));
     }
 
     private static long waitMs(CommandSpec spec, byte[][] args) {

@@ -5,16 +5,21 @@ import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and writes the keys of a RaftKV cluster without blocking. The methods correspond to those of {@link KvClient}.
  *
  * <p>The futures fail with a {@link KvException}. Cancelling a future does not withdraw the command, except one that waits for a key, such
- * as BLPOP. Commands for the same shard are sent in the order of the calls, except when one waits for a key or is retried. If 4,096 calls are open ({@link KvClientConfig#maxInFlight}),
+ * as BLPOP. Commands for the same shard are sent in the order of the calls, except when one waits for a key or is retried. A command across hash
+ * slots begins after the earlier calls for these slots have ended, and later calls for these slots wait for its end. If 4,096 calls are open ({@link KvClientConfig#maxInFlight}),
  * further ones fail with {@link KvException#BUSY}.
  *
  * <p>The caller must not change an array before the future has completed.
@@ -93,6 +98,58 @@ public final class KvAsync {
         return exists(bytes(key));
     }
 
+    /** Returns the values of keys at one moment, in the order of the keys; null for a key that has no string. */
+    public CompletableFuture<List<byte @Nullable []>> getAll(byte[]... keys) {
+        return mget(keys, ReplyTypes::bytesOrNull);
+    }
+
+    /** Returns the values of keys at one moment as UTF-8 texts, in the order of the keys; null for a key that has no string. */
+    public CompletableFuture<List<@Nullable String>> getAll(String... keys) {
+        return mget(bytes(keys), ReplyTypes::textOrNull);
+    }
+
+    private <T extends @Nullable Object> CompletableFuture<List<T>> mget(byte[][] keys, Function<RespValue, T> reader) {
+        return keys.length == 0
+                ? CompletableFuture.completedFuture(List.of())
+                : typed(
+                        reply -> ReplyTypes.list(reply, keys.length, reader),
+                        request(bytes("MGET"), Arrays.asList(keys)));
+    }
+
+    /**
+     * Sets the values of keys at one moment.
+     *
+     * @param keysAndValues a key, its value, the next key, and so on
+     */
+    public CompletableFuture<Void> putAll(byte[]... keysAndValues) {
+        if (keysAndValues.length % 2 != 0) {
+            throw new IllegalArgumentException(
+                    "the last key has no value; pass a key, its value, the next key, and so on");
+        }
+        return keysAndValues.length == 0
+                ? CompletableFuture.completedFuture(null)
+                : typed(ReplyTypes::ok, request(bytes("MSET"), Arrays.asList(keysAndValues)));
+    }
+
+    /** Sets the values of keys at one moment. */
+    public CompletableFuture<Void> putAll(Map<String, String> values) {
+        return putAll(values.entrySet().stream()
+                .flatMap(entry -> Stream.of(bytes(entry.getKey()), bytes(entry.getValue())))
+                .toArray(byte[][]::new));
+    }
+
+    /** Deletes keys at one moment. The result is the number of keys that existed. */
+    public CompletableFuture<Long> deleteAll(byte[]... keys) {
+        return keys.length == 0
+                ? CompletableFuture.completedFuture(0L)
+                : typed(ReplyTypes::integer, request(bytes("DEL"), Arrays.asList(keys)));
+    }
+
+    /** Deletes keys at one moment. The result is the number of keys that existed. */
+    public CompletableFuture<Long> deleteAll(String... keys) {
+        return deleteAll(bytes(keys));
+    }
+
     /**
      * Sends any command to the leader of the first key's shard, or to any server if the command has no key. An error reply is a
      * result of the type {@link RespValue.Error}, and does not fail the future. A command that needs a connection of its own, such as MULTI, fails
@@ -120,11 +177,19 @@ public final class KvAsync {
 
     /** Sends any command in UTF-8. See {@link #command(byte[]...)}. */
     public CompletableFuture<RespValue> command(String... args) {
-        byte[][] encoded = new byte[args.length][];
-        for (int i = 0; i < args.length; i++) {
-            encoded[i] = bytes(args[i]);
+        return command(bytes(args));
+    }
+
+    static byte[][] request(byte[] name, List<byte[]> arguments) {
+        return Stream.concat(Stream.of(name), arguments.stream()).toArray(byte[][]::new);
+    }
+
+    static byte[][] bytes(String[] texts) {
+        byte[][] encoded = new byte[texts.length][];
+        for (int i = 0; i < texts.length; i++) {
+            encoded[i] = bytes(texts[i]);
         }
-        return command(encoded);
+        return encoded;
     }
 
     static byte[] bytes(String text) {

@@ -6,10 +6,13 @@ import io.raftkv.config.Internal;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +39,11 @@ import org.jspecify.annotations.Nullable;
  * number until the reply arrives. The first write to a shard takes one more round trip. At most 1,024 writes per shard are under
  * way; further ones wait. {@link KvClientConfig#writes} turns sessions off. Commands that wait for a key use no session: if the connection
  * breaks meanwhile, they fail, and may have taken an element. BLMOVE keeps this element in another list.
+ *
+ * <p>MGET, MSET, MSETNX, DEL, UNLINK, EXISTS, TOUCH, RENAME, RENAMENX, COPY and a {@link #transaction} are atomic, also with keys of several
+ * hash slots. One server executes such a write once, whatever happens to the shards. If the connection to that server breaks, the write is
+ * not repeated, and fails with {@link KvException#CONNECTION_LOST}. Other commands with keys of several slots get the error CROSSSLOT, and
+ * so do all commands while the cluster has a feature level below 5.
  *
  * <p>Keys and values are bytes. Methods with strings use UTF-8. The caller must not change an array before the call has ended.
  *
@@ -181,6 +189,77 @@ public final class KvClient implements AutoCloseable {
         return await(waiting.exists(key));
     }
 
+    /** Returns the values of keys at one moment, in the order of the keys; null for a key that has no string. */
+    public List<byte @Nullable []> getAll(byte[]... keys) {
+        return await(waiting.getAll(keys));
+    }
+
+    /** Returns the values of keys at one moment as UTF-8 texts, in the order of the keys; null for a key that has no string. */
+    public List<@Nullable String> getAll(String... keys) {
+        return await(waiting.getAll(keys));
+    }
+
+    /**
+     * Sets the values of keys at one moment.
+     *
+     * @param keysAndValues a key, its value, the next key, and so on
+     */
+    public void putAll(byte[]... keysAndValues) {
+        await(waiting.putAll(keysAndValues));
+    }
+
+    /** Sets the values of keys at one moment. */
+    public void putAll(Map<String, String> values) {
+        await(waiting.putAll(values));
+    }
+
+    /** Deletes keys at one moment. Returns the number of keys that existed. */
+    public long deleteAll(byte[]... keys) {
+        return await(waiting.deleteAll(keys));
+    }
+
+    /** Deletes keys at one moment. Returns the number of keys that existed. */
+    public long deleteAll(String... keys) {
+        return await(waiting.deleteAll(keys));
+    }
+
+    /**
+     * Runs {@code body} on this thread, and then executes the commands that it has queued, all at one moment. If a key that the body has read
+     * has changed by then, nothing is executed, and the body runs again. So the body must have no other effects, and must not write through
+     * this client. If the body throws, nothing is executed.
+     *
+     * <pre>{@code
+     * client.transaction(tx -> {
+     *     if (Long.parseLong(tx.get("ada")) >= 10) {
+     *         tx.queue("DECRBY", "ada", "10");
+     *         tx.queue("INCRBY", "bob", "10");
+     *     }
+     * });
+     * }</pre>
+     *
+     * <p>Each read and the execution have the deadline of a call. No run begins after {@link KvClientConfig#requestTimeoutMs}. A body that pauses
+     * for longer after a read loses its connection, which counts as a change of its keys.
+     *
+     * @return the replies to the queued commands. As in Redis, a command that fails has an error reply, and the others take effect
+     * @throws KvException with the code CONFLICT if no run succeeded in time, with REFUSED below feature level 5, with the code of the
+     *     server's error if the server refused the transaction, or as for any write
+     */
+    public List<RespValue> transaction(Consumer<KvTransaction> body) {
+        return KvTransaction.run(dispatcher, body);
+    }
+
+    /** Returns whether the cluster executes commands and transactions across hash slots. For the shell. */
+    @Internal
+    public boolean canSpanSlots() {
+        return dispatcher.canSpanSlots();
+    }
+
+    /** Begins a transaction that may stay open for any time, and is not repeated. For the shell, if the cluster {@link #canSpanSlots}. */
+    @Internal
+    public OpenTransaction openTransaction() {
+        return new OpenTransaction(dispatcher, Long.MAX_VALUE);
+    }
+
     /**
      * Returns all keys of the cluster that match a Redis glob pattern, in no particular order. The iterator reads 1,000 keys at a
      * time. A key that exists during the whole scan is returned exactly once. A key that is created or deleted meanwhile may be
@@ -241,7 +320,7 @@ public final class KvClient implements AutoCloseable {
     }
 
     // The engine ends each call at its deadline, so this needs no time limit.
-    private static <T extends @Nullable Object> T await(CompletableFuture<T> call) {
+    static <T extends @Nullable Object> T await(CompletableFuture<T> call) {
         try {
             return call.get();
         } catch (InterruptedException e) {

@@ -19,7 +19,7 @@ import io.raftkv.callback.ClientConfig;
  * @param maxInFlight the largest number of open calls, over all servers; 4,096 by default. Further blocking calls wait,
  *     and further asynchronous ones fail with {@link KvException#BUSY}.
  * @param writes how often a write is executed when replies are lost; exactly once by default. Reads are always
- *     repeated.
+ *     repeated. Writes across hash slots and transactions are executed at most once with each value.
  */
 public record KvClientConfig(
         ClientConfig coordinator, int requestTimeoutMs, int connectTimeoutMs, int maxInFlight, Writes writes) {

@@ -4,10 +4,12 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.Promise;
 import io.raftkv.client.Backoff;
+import io.raftkv.client.ClientRequest;
 import io.raftkv.client.RequestEngine;
 import io.raftkv.config.HostPort;
 import io.raftkv.net.SocketIo;
 import io.raftkv.protocol.KeySlot;
+import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespLimits;
 import io.raftkv.resp.RespValue;
@@ -27,6 +29,10 @@ import java.util.concurrent.TimeUnit;
 final class KvDispatcher implements AutoCloseable {
     /** The time between two checks of the connections. */
     static final int WATCH_MS = 200;
+    /** For each server: so many for commands across hash slots, and as many for transactions. */
+    static final int ACROSS_CONNECTIONS = 64;
+    /** Checks of the connections for one check of those for commands across hash slots and for transactions. */
+    private static final int WATCHES_PER_ACROSS = 3;
     /** Checks of the connections for one check of those whose commands wait for keys. */
     private static final int WATCHES_PER_WAITING = 10;
     /** Enough for a reachable server under load. A host that is cut off is given up after at most 1.4 s in all. */
@@ -46,7 +52,11 @@ final class KvDispatcher implements AutoCloseable {
      */
     private final ServerConnections questions;
 
-    private final WaitingConnections waitingConnections;
+    private final OwnConnections waitingConnections;
+    private final OwnConnections acrossConnections;
+    /** Apart from the others, because the code of a transaction holds its connection, and may make calls or block. */
+    private final OwnConnections transactionConnections;
+
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
     private int watches;
 
@@ -68,7 +78,11 @@ final class KvDispatcher implements AutoCloseable {
                         .withConnectTimeoutMs(config.connectTimeoutMs()));
         this.connections = new ServerConnections(engine, options.withMaxInFlight(config.maxInFlight()));
         this.questions = new ServerConnections(engine, options);
-        this.waitingConnections = new WaitingConnections(engine, options);
+        this.waitingConnections = new OwnConnections(engine, options, maxOpen);
+        this.acrossConnections = new OwnConnections(engine, options, ACROSS_CONNECTIONS);
+        // All commands of a transaction are sent at once.
+        this.transactionConnections =
+                new OwnConnections(engine, options.withMaxInFlight(Integer.MAX_VALUE), ACROSS_CONNECTIONS);
         watch();
     }
 
@@ -76,25 +90,29 @@ final class KvDispatcher implements AutoCloseable {
         engine.after(WATCH_MS, () -> {
             connections.watch(this::probe);
             if (++watches % WATCHES_PER_WAITING == 0) {
-                waitingConnections.watch(this::probeWaiting);
+                watch(waitingConnections);
+            }
+            if (watches % WATCHES_PER_ACROSS == 0) {
+                watch(acrossConnections);
+                watch(transactionConnections);
             }
             watch();
         });
+    }
+
+    /** A server sends nothing while a command waits, so only another connection shows whether the server is still there. */
+    private void watch(OwnConnections lent) {
+        lent.watch(server -> questions.ask(server, PROBE_MS, "PING").whenComplete((reply, failure) -> {
+            if (failure != null) {
+                lent.lose(server);
+            }
+        }));
     }
 
     private void probe(HostPort server) {
         questions.ask(server, PROBE_MS, "PING").whenComplete((reply, failure) -> {
             if (failure != null && connections.isSilent(server)) {
                 connections.lose(server);
-            }
-        });
-    }
-
-    /** A server sends nothing while a command waits for its keys, so only another connection shows whether the server is still there. */
-    private void probeWaiting(HostPort server) {
-        questions.ask(server, PROBE_MS, "PING").whenComplete((reply, failure) -> {
-            if (failure != null) {
-                waitingConnections.lose(server);
             }
         });
     }
@@ -119,8 +137,12 @@ final class KvDispatcher implements AutoCloseable {
         return connections;
     }
 
-    WaitingConnections waitingConnections() {
+    OwnConnections waitingConnections() {
         return waitingConnections;
+    }
+
+    OwnConnections transactionConnections() {
+        return transactionConnections;
     }
 
     ServerConnections questions() {
@@ -132,6 +154,15 @@ final class KvDispatcher implements AutoCloseable {
         return closed;
     }
 
+    /** Returns whether the servers execute commands across hash slots. If not, looks for a higher feature level for later calls. */
+    boolean canSpanSlots() {
+        if (routing.canSpanSlots()) {
+            return true;
+        }
+        engine.run(routing::refresh);
+        return false;
+    }
+
     /** Returns the queue of a shard. Threads: the loop. */
     ShardQueue queue(int shard) {
         return queues.computeIfAbsent(shard, number -> new ShardQueue(this, number));
@@ -139,16 +170,20 @@ final class KvDispatcher implements AutoCloseable {
 
     /** Sends a command to the leader of its key's shard. Refuses it at once if too many requests are open. */
     CompletableFuture<RespValue> call(byte[][] args) {
-        return engine.start(routed(args));
+        return engine.start(routed(args, false));
     }
 
     /** Sends a command to the leader of its key's shard. Blocks while too many requests are open. */
     CompletableFuture<RespValue> callWaiting(byte[][] args) {
-        return engine.startWaiting(routed(args));
+        return engine.startWaiting(routed(args, true));
     }
 
-    private KvRequest routed(byte[][] args) {
+    private ClientRequest routed(byte[][] args, boolean isBlocking) {
         CommandInfo info = CommandInfo.of(args);
+        if (info.spansSlots() && canSpanSlots() && KvCommands.whyNotShared(args) == null) {
+            AcrossLink link = new AcrossLink(acrossConnections, Long.MAX_VALUE);
+            return new AcrossRequest(this, AcrossStep.command(args), link, !isBlocking);
+        }
         int slot = info.keyIndex() == 0 ? Scan.slotOf(args) : KeySlot.of(args[info.keyIndex()]);
         return new KvRequest(this, args, info, slot, -1);
     }

@@ -15,7 +15,10 @@ public final class KvException extends RuntimeException {
     public static final String UNREACHABLE = "UNREACHABLE";
     /** The deadline passed without a reply. */
     public static final String TIMEOUT = "TIMEOUT";
-    /** The connection broke after the command was sent, and {@link KvClientConfig#writes} does not allow a retry. */
+    /**
+     * The connection broke after the command was sent, and {@link KvClientConfig#writes} does not allow a retry. A write across hash slots and a
+     * transaction never allow one.
+     */
     public static final String CONNECTION_LOST = "CONNECTIONLOST";
     /**
      * A write was sent, its reply was lost, and its session had expired when the write was repeated. It was executed once or not at
@@ -24,8 +27,10 @@ public final class KvException extends RuntimeException {
     public static final String SESSION_EXPIRED = "SESSIONEXPIRED";
     /** The write was executed once. Its reply was lost, and the shard no longer had the reply when the write was repeated. */
     public static final String REPLY_DROPPED = "REPLYDROPPED";
-    /** The command was not sent, because it needs a connection of its own. The message says what to use instead. */
+    /** The command was not sent, because it needs a connection of its own, or does not fit a transaction. The message says what to use instead. */
     public static final String REFUSED = "REFUSED";
+    /** A transaction was not executed, because the keys that it had read changed in each run until the deadline. */
+    public static final String CONFLICT = "CONFLICT";
     /** The reply has a type that the command never returns. */
     public static final String UNEXPECTED_REPLY = "UNEXPECTEDREPLY";
     /** Too many calls are open in this client, or too many callbacks block. Wait for some of them, or raise {@link KvClientConfig#maxInFlight}. */

@@ -2,9 +2,9 @@ package io.raftkv.kvclient;
 
 import io.raftkv.client.ClientRequest;
 import io.raftkv.config.HostPort;
+import io.raftkv.kvclient.OwnConnections.Loan;
 import io.raftkv.protocol.SlotRange;
 import io.raftkv.protocol.WrongShard;
-import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threads: the client's event loop.
  */
-final class KvRequest extends ClientRequest {
+final class KvRequest extends ClientRequest implements SlotOrder.Entrant {
     private static final int MOVES_WITHOUT_PAUSE = 3;
     private static final int SESSIONS_WITHOUT_PAUSE = 16;
     /**
@@ -30,7 +30,7 @@ final class KvRequest extends ClientRequest {
      */
     private static final int ATTEMPTS_PER_FAILED_LEADER = 4;
     /** Errors of a server that did not execute the command. */
-    private static final Set<String> TRY_LATER = Set.of("CLUSTERDOWN", "LOADING", KvException.BUSY, "TRYAGAIN");
+    static final Set<String> TRY_LATER = Set.of("CLUSTERDOWN", "LOADING", KvException.BUSY, "TRYAGAIN");
 
     /** The error of a server that may have executed the command, or may still do so. */
     static final String OUTCOME_UNKNOWN = "UNKNOWN";
@@ -60,7 +60,7 @@ final class KvRequest extends ClientRequest {
 
     private long number;
     /** The connection of a command that may wait for its keys. */
-    private @Nullable RespClient ownConnection;
+    private @Nullable Loan ownConnection;
     /** When a command without a time limit was last at a server. */
     private long servedNanos = System.nanoTime();
 
@@ -88,9 +88,15 @@ final class KvRequest extends ClientRequest {
         return dispatcher.config().writes() == KvClientConfig.Writes.EXACTLY_ONCE && info.isWrite();
     }
 
+    @Override
+    public boolean needsSlotAlone() {
+        return false;
+    }
+
     /** Starts the attempts at a shard. */
-    void route(int number) {
-        shard = number;
+    @Override
+    public void pass(int passed, int owner) {
+        shard = owner;
         isRouted = true;
         run();
     }
@@ -106,6 +112,7 @@ final class KvRequest extends ClientRequest {
 
     @Override
     protected void attempt() {
+        giveConnectionBack();
         if (slot >= 0 && info.waits()) {
             shard = dispatcher.routing().owners().shardOf(slot); // No later request waits for this one.
         } else if (slot >= 0 && !isRouted) {
@@ -122,14 +129,7 @@ final class KvRequest extends ClientRequest {
             return;
         }
         if (info.waits()) {
-            dispatcher.waitingConnections().use(server, (connection, failure) -> {
-                ownConnection = connection;
-                if (connection == null) {
-                    notSent(server, String.valueOf(failure));
-                } else if (!isEnded()) {
-                    send(connection, server, args);
-                }
-            });
+            dispatcher.waitingConnections().lend(server, this, this::sendAlone, reason -> notSent(server, reason));
             return;
         }
         dispatcher.connections().use(server, (connection, failure) -> {
@@ -149,6 +149,19 @@ final class KvRequest extends ClientRequest {
                                         dispatcher.routing().canSplit()));
             }
         });
+    }
+
+    private void sendAlone(Loan loan) {
+        ownConnection = loan;
+        send(loan.client, loan.server(), args);
+    }
+
+    private void giveConnectionBack() {
+        Loan last = ownConnection;
+        if (last != null) {
+            ownConnection = null;
+            last.giveBack();
+        }
     }
 
     /** A command without a time limit ends only if no server accepts it for the time of a request. */
@@ -326,9 +339,7 @@ final class KvRequest extends ClientRequest {
 
     @Override
     protected void ended(@Nullable RespValue reply) {
-        if (ownConnection != null && isInFlight()) {
-            ownConnection.close(); // Otherwise the server would still take an element for this command.
-        }
+        giveConnectionBack();
         if (session != null) {
             boolean mayBeLarge = reply == null ? mayHaveHappened() : WriteSession.isLarge(reply);
             dispatcher.queue(shard).ended(session, number, mayBeLarge);

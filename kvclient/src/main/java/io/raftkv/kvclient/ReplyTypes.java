@@ -2,6 +2,7 @@ package io.raftkv.kvclient;
 
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -63,6 +64,14 @@ final class ReplyTypes {
 
     static @Nullable String textOrNull(RespValue reply) {
         return reply.isNull() ? null : new String(bytes(reply), StandardCharsets.UTF_8);
+    }
+
+    /** Reads an array with the given number of items. */
+    static <T extends @Nullable Object> List<T> list(RespValue reply, int size, Function<RespValue, T> reader) {
+        if (reply instanceof RespValue.Array array && array.items().size() == size) {
+            return array.items().stream().map(reader).toList();
+        }
+        throw unexpected("an array of " + size, reply);
     }
 
     /** The text shows no data, because the reply may belong to another call. */

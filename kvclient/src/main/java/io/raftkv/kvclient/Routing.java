@@ -1,6 +1,7 @@
 package io.raftkv.kvclient;
 
 import io.raftkv.config.HostPort;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.SlotOwners;
 import io.raftkv.protocol.SlotRange;
 import java.util.ArrayList;
@@ -22,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * Chooses the server for each request. Any node can report where the shards are. The client asks coordinators first, because their
  * map is the newest, and then KV servers, which also reply while the coordinators have no majority. MOVED and WRONGSHARD replies correct the map.
  *
- * <p>Threads: the client's event loop. Any thread may call {@link #owners}, {@link #load} and {@link
+ * <p>Threads: the client's event loop. Any thread may call {@link #owners}, {@link #canSpanSlots}, {@link #load} and {@link
  * #wasNeverLed}.
  */
 final class Routing {
@@ -141,9 +142,14 @@ final class Routing {
         return map.owners();
     }
 
-    /** See {@link ClusterMap#canSplit}. */
+    /** Returns whether slots can move, and all servers know {@link io.raftkv.protocol.WrongShard}. */
     boolean canSplit() {
-        return map.canSplit();
+        return Feature.SPLITS.isIn(map.level());
+    }
+
+    /** Returns whether the servers execute commands and transactions across hash slots. */
+    boolean canSpanSlots() {
+        return Feature.ONE_KEYSPACE.isIn(map.level());
     }
 
     /** Stores the slots that a WRONGSHARD reply named. */

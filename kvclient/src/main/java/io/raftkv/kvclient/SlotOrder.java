@@ -2,24 +2,38 @@ package io.raftkv.kvclient;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
  * Keeps the order of the requests for a hash slot when it moves. A request takes the new route only after the earlier ones have ended on the
- * old route, or were refused there.
+ * old route, or were refused there. A request across slots takes no route of a shard, so it passes each of its slots alone. All slots have
+ * the same order of turns, so no two requests wait for each other.
  *
  * <p>Threads: the client's event loop.
  */
 final class SlotOrder {
+    private static final int NO_SHARD = -1;
+
+    /** A request that takes its turn. */
+    interface Entrant {
+        boolean isEnded();
+
+        /** Returns whether the request must not be on its way together with another one of the slot. */
+        boolean needsSlotAlone();
+
+        /** Lets the request pass a slot, whose shard is given. Then {@link SlotOrder#leave} has to follow. */
+        void pass(int slot, int shard);
+    }
+
     /** The open requests of one slot. */
     private static final class Line {
-        /** The shard of those that are on their way. */
+        /** The shard of those that are on their way; {@link #NO_SHARD} for one that needs the slot alone. */
         int shard;
 
         int running;
-        final SortedMap<Long, KvRequest> waiting = new TreeMap<>();
+        NavigableMap<Long, Entrant> waiting = new TreeMap<>();
     }
 
     private final Routing routing;
@@ -35,14 +49,15 @@ final class SlotOrder {
         return ++lastTurn;
     }
 
-    /** Calls {@link KvRequest#route} now or later. Then {@link #leave} has to follow. */
-    void enter(int slot, long turn, KvRequest request) {
+    /** Calls {@link Entrant#pass} now or later. */
+    void enter(int slot, long turn, Entrant request) {
         Line line = lines.computeIfAbsent(slot, none -> new Line());
         int shard = routing.owners().shardOf(slot);
-        if (line.running == 0 || line.waiting.isEmpty() && line.shard == shard) {
-            line.shard = shard;
+        boolean isAlone = request.needsSlotAlone();
+        if (line.running == 0 || !isAlone && line.waiting.isEmpty() && line.shard == shard) {
+            line.shard = isAlone ? NO_SHARD : shard;
             line.running++;
-            request.route(shard);
+            request.pass(slot, shard);
         } else {
             line.waiting.put(turn, request);
         }
@@ -50,7 +65,7 @@ final class SlotOrder {
 
     /** Returns whether an earlier request was refused, and has yet to take the new route. */
     boolean hasOvertaken(int slot, long turn) {
-        SortedMap<Long, KvRequest> waiting = Objects.requireNonNull(lines.get(slot)).waiting;
+        NavigableMap<Long, Entrant> waiting = Objects.requireNonNull(lines.get(slot)).waiting;
         return !waiting.isEmpty() && waiting.firstKey() < turn;
     }
 
@@ -66,10 +81,18 @@ final class SlotOrder {
             return;
         }
         lines.remove(slot);
-        line.waiting.forEach((turn, request) -> {
-            if (!request.isEnded()) {
-                enter(slot, turn, request);
+        while (!line.waiting.isEmpty()) {
+            Line next = lines.get(slot);
+            if (next != null && !next.waiting.isEmpty()) {
+                // All others must wait too. Entering them one by one would take quadratic time.
+                line.waiting.putAll(next.waiting);
+                next.waiting = line.waiting;
+                return;
             }
-        });
+            Map.Entry<Long, Entrant> first = line.waiting.pollFirstEntry();
+            if (!first.getValue().isEnded()) {
+                enter(slot, first.getKey(), first.getValue());
+            }
+        }
     }
 }

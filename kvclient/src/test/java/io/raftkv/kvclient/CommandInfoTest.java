@@ -39,9 +39,9 @@ class CommandInfoTest {
 
     @Test
     void leavesSessionsToThoseWhoOpenThem() {
-        assertThat(of("RKV.SESSION", "OPEN", "k")).isEqualTo(new CommandInfo(2, false, true, CommandInfo.NEVER));
+        assertThat(of("RKV.SESSION", "OPEN", "k")).isEqualTo(new CommandInfo(2, false, true, CommandInfo.NEVER, false));
         assertThat(of("RKV.ONCE", "k", "1-1", "1", "1", "INCR", "k"))
-                .isEqualTo(new CommandInfo(1, false, true, CommandInfo.NEVER));
+                .isEqualTo(new CommandInfo(1, false, true, CommandInfo.NEVER, false));
         assertThat(of("RKV.ONCE", "k", "1-1", "1", "1", "INCR", "k").isWrite()).isFalse();
     }
 

@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftkv.config.HostPort;
 import io.raftkv.protocol.KeySlot;
+import io.raftkv.protocol.WrongShard;
 import io.raftkv.resp.ConnectionCommands;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
@@ -58,6 +59,8 @@ final class FakeCluster implements AutoCloseable {
     volatile Script sessionScript = (server, command) -> null;
     /** Decides what the coordinator does with ROUTING. */
     volatile Script coordinatorScript = (server, command) -> null;
+    /** The feature level in the reply to ROUTING. */
+    volatile int level;
     /** Whether the coordinator has no leader. */
     volatile boolean coordinatorIsStale;
     /** Servers that never reply, as if their hosts were cut off. */
@@ -163,6 +166,8 @@ final class FakeCluster implements AutoCloseable {
         return RespValue.map(
                 RespValue.bulk("stale"),
                 RespValue.integer(isStale ? 1 : 0),
+                RespValue.bulk("level"),
+                RespValue.integer(level),
                 RespValue.bulk("version"),
                 RespValue.integer(1),
                 RespValue.bulk("shards"),
@@ -183,7 +188,8 @@ final class FakeCluster implements AutoCloseable {
             return;
         }
         boolean once = words.get(0).equals("RKV.ONCE");
-        Map<Long, RespValue> answers = once ? sessions.get(words.get(2)) : null;
+        Map<Long, RespValue> answers =
+                once ? sessions.get(words.get(2).replace(String.valueOf(WrongShard.HANDLED), "")) : null;
         if (once && answers == null) {
             reply.error("SESSIONEXPIRED there is none");
         } else if (once) {
@@ -241,8 +247,20 @@ final class FakeCluster implements AutoCloseable {
     }
 
     private RespValue fromMap(List<String> words) {
-        String key = words.get(1);
+        String key = words.size() > 1 ? words.get(1) : "";
         return switch (words.get(0)) {
+            case "RKV.ACROSS", "WATCH", "MULTI" -> RespValue.ok();
+            case "MGET" ->
+                RespValue.array(words.stream()
+                        .skip(1)
+                        .map(each -> RespValue.nullableBulk(data.get(each)))
+                        .toList());
+            case "MSET" -> {
+                for (int i = 1; i < words.size(); i += 2) {
+                    data.put(words.get(i), words.get(i + 1));
+                }
+                yield RespValue.ok();
+            }
             case "GET" -> data.containsKey(key) ? RespValue.bulk(data.get(key)) : RespValue.nil();
             case "SET" -> {
                 data.put(key, words.get(2));

@@ -256,6 +256,27 @@ class SplitTest {
         }
     }
 
+    @Test
+    void callsAcrossSlotsKeepTheirPlaceAmongTheOthers() throws Exception {
+        fill(2_000);
+        try (KvClient writer = kvClient()) {
+            KvAsync async = writer.async();
+            cluster.control.split(0, 100);
+            do {
+                List<CompletableFuture<List<String>>> reads = new ArrayList<>();
+                for (int i = 0; i < 50; i++) {
+                    async.put("from" + i, "1");
+                    async.command("RENAME", "from" + i, "to" + i);
+                    async.append("to" + i, "2");
+                    reads.add(async.getAll("from" + i, "to" + i));
+                }
+                for (CompletableFuture<List<String>> read : reads) {
+                    assertThat(Patience.get(read)).containsExactly(null, "12");
+                }
+            } while (cluster.isMigrating());
+        }
+    }
+
     /** As the client of release 303bbb09, which keeps one session for all keys of a founding shard. */
     @Test
     void aRepeatedWriteOfAnOldSessionHasItsFirstResult() throws Exception {

@@ -8,6 +8,8 @@ import io.raftkv.kvclient.KvClientConfig;
 import io.raftkv.kvclient.KvException;
 import io.raftkv.resp.RespValue;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /** The code of docs/java-client.md. */
@@ -31,6 +33,22 @@ final class ClientRecipes {
         CompletableFuture<Long> views = client.async().increment("views", 1);
         CompletableFuture<Void> page = client.async().put("last-page", "/home");
         return page.thenCompose(stored -> views).join();
+    }
+
+    static List<String> openAccounts(KvClient client) {
+        client.putAll(Map.of("ada", "15", "bob", "0"));
+        return client.getAll("ada", "bob");
+    }
+
+    static boolean transfer(KvClient client) {
+        List<RespValue> replies = client.transaction(tx -> {
+            String balance = tx.get("ada");
+            if (balance != null && Long.parseLong(balance) >= 10) {
+                tx.queue("DECRBY", "ada", "10");
+                tx.queue("INCRBY", "bob", "10");
+            }
+        });
+        return !replies.isEmpty();
     }
 
     static String pay(KvClient client) {

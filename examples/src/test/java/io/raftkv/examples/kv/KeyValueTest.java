@@ -37,6 +37,10 @@ class KeyValueTest {
             assertThat(client.get("hello")).isEqualTo("world");
             assertThat(ClientRecipes.useAnyCommand(client)).isEqualTo("Ada");
             assertThat(ClientRecipes.countWithoutBlocking(client)).isEqualTo(1);
+            assertThat(ClientRecipes.openAccounts(client)).containsExactly("15", "0");
+            assertThat(ClientRecipes.transfer(client)).isTrue();
+            assertThat(ClientRecipes.transfer(client)).isFalse();
+            assertThat(client.getAll("ada", "bob")).containsExactly("5", "10");
             assertThat(ClientRecipes.pay(client)).isEqualTo("paid");
             client.put("balance", "no number");
             assertThat(ClientRecipes.pay(client)).isEqualTo("not paid: ERR");
@@ -46,7 +50,7 @@ class KeyValueTest {
     @Test
     void theManualAndTheReadmeShowCodeThatIsCompiled() throws IOException {
         String compiled = Files.readString(Path.of("src/main/java/io/raftkv/examples/kv/ClientRecipes.java"));
-        assertThat(javaBlocks("docs/java-client.md")).hasSize(6).allSatisfy(code -> assertThat(compiled)
+        assertThat(javaBlocks("docs/java-client.md")).hasSize(8).allSatisfy(code -> assertThat(compiled)
                 .containsIgnoringWhitespaces(code));
         assertThat(javaBlocks("README.md"))
                 .filteredOn(code -> code.contains("KvClient"))
