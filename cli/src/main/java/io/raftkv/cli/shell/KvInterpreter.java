@@ -7,6 +7,7 @@ import io.raftkv.kvclient.KvClient;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
@@ -26,6 +27,7 @@ public final class KvInterpreter implements LineLoop.Interpreter, AutoCloseable 
     private final Console console;
     private final ReplyText text;
     private final Supplier<KvClient> connector;
+    private final ShellTransaction transaction = new ShellTransaction(this::client);
     private @Nullable KvClient client;
 
     public KvInterpreter(Console console, Supplier<KvClient> connector) {
@@ -38,7 +40,14 @@ public final class KvInterpreter implements LineLoop.Interpreter, AutoCloseable 
     public int run(List<byte[]> words) {
         byte[][] args = words.toArray(new byte[0][]);
         String name = name(args[0]);
+        if (transaction.isQueuing() && !name.equals("HELP")) {
+            return print(transaction.inMulti(name, asInRedis(name, args)));
+        }
         return switch (name) {
+            case "MULTI", "EXEC", "DISCARD", "WATCH", "UNWATCH" -> {
+                RespValue reply = transaction.outsideMulti(name, args);
+                yield reply == null ? command(args) : print(reply);
+            }
             case "HELP" -> help(words);
             case "PUT" -> args.length < 3 ? wrong("PUT key value") : acknowledge(renamed("SET", args));
             case "APPEND" -> args.length != 3 ? wrong("APPEND key value") : acknowledge(args);
@@ -51,6 +60,19 @@ public final class KvInterpreter implements LineLoop.Interpreter, AutoCloseable 
             case "KEYS" -> args.length != 2 ? wrong("KEYS pattern") : keys(args[1]);
             case "DBSIZE" -> args.length != 1 ? wrong("DBSIZE") : countKeys();
             default -> command(args);
+        };
+    }
+
+    @Override
+    public void skipLine() {
+        transaction.skipCommand();
+    }
+
+    private static byte[][] asInRedis(String name, byte[][] args) {
+        return switch (name) {
+            case "PUT" -> renamed("SET", args);
+            case "DELETE" -> renamed("DEL", args);
+            default -> args;
         };
     }
 
@@ -93,8 +115,12 @@ public final class KvInterpreter implements LineLoop.Interpreter, AutoCloseable 
 
     private int delete(byte[][] args) {
         boolean any = false;
-        for (int i = 1; i < args.length; i++) {
-            any |= client().delete(args[i]);
+        if (client().canSpanSlots()) {
+            any = client().deleteAll(Arrays.copyOfRange(args, 1, args.length)) > 0;
+        } else {
+            for (int i = 1; i < args.length; i++) {
+                any |= client().delete(args[i]);
+            }
         }
         console.out().println(any ? "ok" : "(nil)");
         return ExitCode.OK;
@@ -197,6 +223,10 @@ public final class KvInterpreter implements LineLoop.Interpreter, AutoCloseable 
 
     @Override
     public void close() {
+        if (transaction.isQueuing()) {
+            console.out().flush();
+            console.err().println("the transaction was discarded, because MULTI had no EXEC");
+        }
         if (client != null) {
             client.close();
         }

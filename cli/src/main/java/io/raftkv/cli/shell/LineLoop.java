@@ -33,6 +33,9 @@ public final class LineLoop {
     public interface Interpreter {
         /** Runs one line with at least one argument, and returns the exit code. Failures are printed or thrown. */
         int run(List<byte[]> words);
+
+        /** Notes that a line was not run, because it is malformed. */
+        default void skipLine() {}
     }
 
     /**
@@ -55,6 +58,7 @@ public final class LineLoop {
             for (byte[] line = lines.next(); line != null; line = lines.next()) {
                 List<byte[]> words = words(line);
                 if (words == null) {
+                    interpreter.skipLine();
                     code = ExitCode.FAILED;
                 } else if (words.size() == 1 && LEAVE.contains(lower(words.get(0)))) {
                     break;

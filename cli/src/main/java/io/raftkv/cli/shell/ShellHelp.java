@@ -20,6 +20,10 @@ final class ShellHelp {
         OWN.put("SCAN [pattern]", "list all keys of the cluster that match, such as user:*");
         OWN.put("KEYS pattern", "list the same keys in the format of Redis");
         OWN.put("DBSIZE", "count all keys of the cluster, by reading their names");
+        OWN.put("WATCH key...", "let the next EXEC do nothing if one of the keys changes");
+        OWN.put("MULTI", "queue the next commands, with keys of any shards");
+        OWN.put("EXEC", "execute the queued commands at one moment");
+        OWN.put("DISCARD", "drop the queued commands");
         OWN.put("help", "show this text");
         OWN.put("exit", "leave the shell, like CTRL+D, and CTRL+C on an empty line");
     }

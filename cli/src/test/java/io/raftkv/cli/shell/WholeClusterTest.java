@@ -24,8 +24,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the shell's commands on all keys, against two servers that have different shards. */
+/** Runs the shell's commands on all keys and across shards, against two servers that have different shards. */
 class WholeClusterTest {
     private static final List<String> KEYS =
             IntStream.range(0, 40).mapToObj(i -> "key" + i).toList();
@@ -112,6 +114,72 @@ class WholeClusterTest {
                         (error) ERR invalid cursor
                         (error) ERR invalid cursor
                         """));
+    }
+
+    @Test
+    void commandsSpanShards() {
+        Run run = shell("MSET a 1 b 2 c 3\nRENAME c d\nMGET a b c d\nSUNION a b\nDELETE a b d\nEXISTS a b c d");
+        assertThat(run.out()).isEqualTo("""
+                OK
+                OK
+                1) "1"
+                2) "2"
+                3) (nil)
+                4) "3"
+                ok
+                (integer) 0
+                """);
+        assertThat(run.err()).startsWith("(error) CROSSSLOT").contains("hash tag");
+    }
+
+    @Test
+    void aTransactionSpansShards() {
+        assertThat(shell("WATCH a b\nGET a\nmulti\nPUT a 1\nINCR b\nMGET a b\nDELETE a b\nexec"))
+                .isEqualTo(new Run(0, """
+                        OK
+                        (nil)
+                        OK
+                        QUEUED
+                        QUEUED
+                        QUEUED
+                        QUEUED
+                        1) OK
+                        2) (integer) 1
+                        3) 1) "1"
+                           2) "1"
+                        4) (integer) 2
+                        """, ""));
+    }
+
+    @Test
+    void aChangeOfAWatchedKeyCountsUntilUnwatchOrDiscard() {
+        String change = "WATCH a b\nINCR b\n";
+        String exec = "MULTI\nPUT a 1\nEXEC\nDEL a b";
+        assertThat(shell(change + exec).out()).endsWith("QUEUED\n(nil)\n(integer) 1\n");
+        assertThat(shell(change + "UNWATCH\n" + exec).out()).endsWith("1) OK\n(integer) 2\n");
+        assertThat(shell(change + "MULTI\nPUT c 1\nDISCARD\n" + exec).out()).endsWith("1) OK\n(integer) 2\n");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"NONSENSE", "GET", "PUT b \"1", "RENAME a b", "KEYS *", "SUBSCRIBE x", "EXEC now"})
+    void aWrongLineAbortsItsTransaction(String line) {
+        Run run = shell("MULTI\nPUT a 1\n" + line + "\nEXEC\nGET a");
+        assertThat(run.out()).isEqualTo("OK\nQUEUED\n(nil)\n");
+        assertThat(run.err().lines()).hasSize(2).last().asString().startsWith("(error) EXECABORT");
+    }
+
+    @Test
+    void reportsCommandsOfATransactionInTheWrongPlace() {
+        assertThat(shell("EXEC\nDISCARD\nMULTI 1\nMULTI\nMULTI\nWATCH a\nPUT a 1"))
+                .isEqualTo(new Run(1, "OK\nQUEUED\n", """
+                        (error) ERR EXEC without MULTI
+                        (error) ERR DISCARD without MULTI
+                        (error) ERR wrong number of arguments for 'multi' command
+                        (error) ERR MULTI calls can not be nested
+                        (error) ERR WATCH inside MULTI is not allowed
+                        the transaction was discarded, because MULTI had no EXEC
+                        """));
+        assertThat(shell("GET a").out()).isEqualTo("(nil)\n");
     }
 
     /** Returns the texts of a reply, which the shell prints in quotes. */
