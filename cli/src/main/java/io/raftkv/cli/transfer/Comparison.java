@@ -30,6 +30,7 @@ public final class Comparison implements AutoCloseable {
     private static final int MAX_KEPT = 100_000;
     private static final int SHOWN = 10;
     private static final int EXCUSED = 0;
+    private static final int COPIED = -1;
 
     private final Ledger ledger = new Ledger();
     private final long begunMs = System.currentTimeMillis();
@@ -192,10 +193,45 @@ public final class Comparison implements AutoCloseable {
         return new Result(counts[0], counts[1], counts[3], counts[2], first);
     }
 
+    /** Notes that the caller has created a key in the cluster. */
+    void copied(int database, byte[] key) throws IOException {
+        ledger.add(database, key, new Ledger.Note(COPIED, 0, new ValueDigest.Result(' ', 0)));
+    }
+
+    /** Receives a key of the source. */
+    @FunctionalInterface
+    interface SourceReader {
+        /** @param isCopied see {@link #copied} */
+        void accept(Ledger.Name name, Ledger.Note note, boolean isCopied) throws IOException;
+    }
+
+    /** Passes all keys that the source has shown to the reader, also withdrawn ones. */
+    void readSource(SourceReader reader) throws IOException {
+        ledger.read((name, notes) -> {
+            for (Ledger.Note note : notes) {
+                if (note.batch() > EXCUSED && !ofCluster.get(note.batch())) {
+                    reader.accept(name, note, notes.stream().anyMatch(other -> other.batch() == COPIED));
+                    return;
+                }
+            }
+        });
+    }
+
+    /** Returns an empty sum for {@link #matches}. */
+    ValueDigest newDigest() {
+        return new ValueDigest(RealDeadlines.SAME.ofField(), begunMs);
+    }
+
+    /** Returns whether a key of the cluster has the value and the deadline of a key of the source. */
+    boolean matches(Ledger.Note source, long deadlineMs, ValueDigest value) {
+        Ledger.Note found = new Ledger.Note(EXCUSED, deadlineMs, value.result());
+        return difference(source, found, System.currentTimeMillis() + CLOCK_ERROR_MS, 0) == null;
+    }
+
     private Ledger.@Nullable Note last(List<Ledger.Note> notes, boolean isCluster) {
         Ledger.Note last = null;
         for (Ledger.Note note : notes) {
-            if (note.batch() != EXCUSED && !withdrawn.get(note.batch()) && ofCluster.get(note.batch()) == isCluster) {
+            if (note.batch() > EXCUSED && !withdrawn.get(note.batch()) && ofCluster.get(note.batch()) == isCluster) {
                 last = note;
             }
         }

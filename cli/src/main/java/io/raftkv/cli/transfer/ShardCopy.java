@@ -67,12 +67,17 @@ public record ShardCopy(
 
     /** Reads from the first server that can do it, a follower if possible. */
     public Facts read(Visitor visitor, Listener listener) throws IOException {
+        return read(Source.PART_BYTES, visitor, listener);
+    }
+
+    /** As the method before, with another length of the parts of large values. */
+    Facts read(int partBytes, Visitor visitor, Listener listener) throws IOException {
         Throwable last = new IOException("it has no servers");
         ShardRouting routing = cluster.routing();
         for (HostPort server : ClusterServers.serversOf(routing, shard)) {
             visitor.mark();
             try (Records records = new Records(server, Feature.SPLITS.isIn(routing.level()), listener)) {
-                RdbReader.read(records, Source.PART_BYTES, visitor.from(0));
+                RdbReader.read(records, partBytes, visitor.from(0));
                 return Objects.requireNonNull(records.facts);
             } catch (ServerFailure e) {
                 visitor.withdraw();
