@@ -42,6 +42,7 @@ final class CtlInterpreter implements LineLoop.Interpreter {
                 .addMethod("replace", map)
                 .add("retire", () -> new RetireCommand(session))
                 .add("plan", () -> new PlanCommand(session))
+                .add("database", () -> new DatabaseCommand(session))
                 .add("services", () -> new ServicesCommand(session))
                 .add("watch", () -> new WatchCommand(session))
                 .add("remove-service", () -> new RemoveServiceCommand(session))

@@ -16,6 +16,8 @@ import io.raftkv.protocol.ClusterInfo;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.resp.RespClient;
 import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -108,6 +110,14 @@ final class CtlSession implements AutoCloseable {
     /** Reads the metrics of all coordinator nodes and servers. */
     List<ProcessStatus> processes(ClusterView view) {
         return ProcessStatus.readAll(coordinator(), servers(), view);
+    }
+
+    /** Returns the addresses of the servers in the shard map, and of the running ones without a shard. */
+    SortedSet<String> serverAddresses() {
+        SortedSet<String> all =
+                new TreeSet<>(ClusterView.normalized(coordinator().alive(KV)));
+        coordinator().query().groups().values().forEach(group -> all.addAll(ClusterView.normalized(group)));
+        return all;
     }
 
     /** Returns connections to the servers. */
