@@ -232,7 +232,7 @@ class SharedDatabaseTest {
         assertThat(pipeline(whole, List.of("MULTI", "SELECT 2", "SET a 1", "EXEC"))
                         .get(3))
                 .contains("is shared");
-        assertThat(ask(shared, "MOVE a 1")).contains("shared database");
+        assertThat(ask(shared, "MOVE a 1")).contains("another database");
         assertThat(ask(shared, "SWAPDB 1 3")).isEqualTo("OK");
         assertThat(text(router.ask(cluster.address(1), "RKV.SHARE", "5", "SHARE")))
                 .isEqualTo("[2, shared]");
@@ -340,5 +340,6 @@ class SharedDatabaseTest {
                         List.of("RKV.ACROSS", "MSET a 1 b 2", "WATCH a b", "MULTI", "INCR a", "INCR b", "EXEC")))
                 .endsWith("[2, 3]");
         assertThat(ask(shared, "MGET a b")).isEqualTo("[2, 3]");
+        assertThat(pipeline(client, List.of("KEYS *", "FLUSHDB", "DBSIZE"))).containsExactly("[b, a]", "OK", "0");
     }
 }

@@ -68,6 +68,11 @@ public final class SharingLock implements AutoCloseable {
                 .findFirst();
     }
 
+    /** Returns a number that is higher for each later run. */
+    long token() {
+        return lock.token();
+    }
+
     /** Throws if another run may have had the lock since {@link #take}. */
     void require() throws IOException {
         if (!lock.isHeld() || lock.lost().isDone()) {

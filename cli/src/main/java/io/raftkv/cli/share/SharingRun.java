@@ -229,15 +229,16 @@ public final class SharingRun {
         if (state.database() != number) {
             return OptionalLong.empty();
         }
-        // The copies are the only data after a late SWITCH of a killed run. So each deletion checks the phase.
-        long removed = state.phase() == Phase.COPYING ? copy.remove(() -> expect(Phase.COPYING, take(Step.STATE))) : 0;
+        // This step disarms a late SWITCH of a killed run. Each deletion checks that no later run has sent its own.
+        long removed =
+                take(Step.STATE) == Phase.COPYING ? copy.remove(() -> expect(Phase.COPYING, take(Step.STATE))) : 0;
         expect(Phase.WHOLE, take(Step.OPEN));
         return OptionalLong.of(removed);
     }
 
     private Phase take(Step step) throws IOException {
         lock.require();
-        return phaseIn(SharingState.after(cluster, number, step));
+        return phaseIn(SharingState.after(cluster, number, step, lock.token()));
     }
 
     private Phase phaseIn(SharingState state) throws IOException {

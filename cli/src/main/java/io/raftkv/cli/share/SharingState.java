@@ -40,19 +40,20 @@ public record SharingState(int database, Phase phase) {
 
     /** Asks the shards. */
     public static SharingState of(ClusterServers cluster) throws IOException {
-        SharingState claim = after(cluster, 0, Step.STATE);
+        SharingState claim = after(cluster, 0, Step.STATE, 0);
         if (claim.database <= 0) {
             return claim;
         }
         // If the databases are spread, shard 0 only has a claim in phase FROZEN, and the shard of the database has the
         // real phase.
-        SharingState own = after(cluster, claim.database, Step.STATE);
+        SharingState own = after(cluster, claim.database, Step.STATE, 0);
         return own.phase == Phase.WHOLE ? claim : own;
     }
 
-    /** Takes a step. After a failure, the step may have been taken. */
-    static SharingState after(ClusterServers cluster, int database, Step step) throws IOException {
-        List<RespValue> row = cluster.ask(link -> link.call("RKV.SHARE", Integer.toString(database), step.name()))
+    /** Takes a step for the run with a fencing token, or with 0. After a failure, the step may have been taken. */
+    static SharingState after(ClusterServers cluster, int database, Step step, long run) throws IOException {
+        List<RespValue> row = cluster.ask(
+                        link -> link.call("RKV.SHARE", Integer.toString(database), step.name(), Long.toString(run)))
                 .asRow(2);
         return new SharingState(
                 row.get(0).asInt(), Phase.valueOf(row.get(1).asText().toUpperCase(Locale.ROOT)));

@@ -78,7 +78,7 @@ public final class SharedDatabase {
             then.run();
             return;
         }
-        step(keys, database, Step.SHARE, state -> {
+        step(keys, database, Step.SHARE, 0, state -> {
             if (!state.isError() && wanted != 0) {
                 wanted = 0;
                 if (!Sharing.of(state).isShared(database)) {
@@ -95,32 +95,33 @@ public final class SharedDatabase {
     /**
      * Takes a step. If the databases are spread, shard 0 decides which one may be shared.
      *
+     * @param run see {@link Sharing#run}
      * @param result receives the {@linkplain Sharing#toReply state} afterwards, which may be that of another database; or an error
      */
-    public void step(ClusterKeys keys, int database, Step step, Consumer<RespValue> result) {
+    public void step(ClusterKeys keys, int database, Step step, long run, Consumer<RespValue> result) {
         int shard = keys.shards().shardOf(database);
         if (shard == 0 || step != Step.SHARE && step != Step.FREEZE) {
-            stepAtShard(keys, database, step, result);
+            stepAtShard(keys, database, step, run, result);
             return;
         }
-        ask(keys, 0, database, Step.FREEZE, claim -> {
+        ask(keys, 0, database, Step.FREEZE, 0, claim -> {
             if (claim.isError() || Sharing.of(claim).database() != database) {
                 result.accept(claim);
             } else {
-                stepAtShard(keys, database, step, result);
+                stepAtShard(keys, database, step, run, result);
             }
         });
     }
 
-    private void stepAtShard(ClusterKeys keys, int database, Step step, Consumer<RespValue> result) {
+    private void stepAtShard(ClusterKeys keys, int database, Step step, long run, Consumer<RespValue> result) {
         int shard = keys.shards().shardOf(database);
-        ask(keys, shard, database, step, state -> {
+        ask(keys, shard, database, step, run, state -> {
             Sharing after = state.isError() ? null : Sharing.of(state);
             if (after != null && after.phase() == Phase.SHARED) {
                 table.share(after.database());
                 publish().whenCompleteAsync((stored, failure) -> result.accept(state), loopOf(keys));
             } else if (after != null && after.phase() == Phase.WHOLE && shard != 0 && step != Step.STATE) {
-                ask(keys, 0, database, Step.OPEN, claim -> result.accept(claim.isError() ? claim : state));
+                ask(keys, 0, database, Step.OPEN, 0, claim -> result.accept(claim.isError() ? claim : state));
             } else {
                 result.accept(state);
             }
@@ -131,11 +132,12 @@ public final class SharedDatabase {
         return keys.own().connection().eventLoop();
     }
 
-    private static void ask(ClusterKeys keys, int shard, int database, Step step, Consumer<RespValue> result) {
+    private static void ask(
+            ClusterKeys keys, int shard, int database, Step step, long run, Consumer<RespValue> result) {
         keys.shards()
                 .client(shard)
                 .once(
-                        (session, sequence) -> new AcrossWork.Share(session, sequence, database, step),
+                        (session, sequence) -> new AcrossWork.Share(session, sequence, database, step, run),
                         keys.own(),
                         result);
     }

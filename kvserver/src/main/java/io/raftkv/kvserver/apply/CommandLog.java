@@ -551,6 +551,7 @@ public final class CommandLog {
                 out.writeInt(WITH_TRANSACTIONS);
                 out.writeByte(shared.database());
                 out.writeByte(shared.phase().ordinal());
+                out.writeLong(shared.run());
                 open.writeTo(out);
             }
             if (slots.hasChanged()) {
@@ -590,8 +591,9 @@ public final class CommandLog {
         ReplicaChecksum sum = ReplicaChecksum.read(in);
         int start = in.readInt();
         boolean hasTransactions = start == WITH_TRANSACTIONS;
-        Sharing shared =
-                hasTransactions ? new Sharing(in.readByte(), Sharing.Phase.values()[in.readByte()]) : Sharing.NONE;
+        Sharing shared = hasTransactions
+                ? new Sharing(in.readByte(), Sharing.Phase.values()[in.readByte()], in.readLong())
+                : Sharing.NONE;
         OpenTransactions open = hasTransactions ? OpenTransactions.read(in) : new OpenTransactions();
         int head = hasTransactions ? in.readInt() : start;
         Ownership slots = head == WITH_SLOTS ? SlotCodec.ownership(in) : first;

@@ -23,9 +23,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: immutable.
  *
  * @param database as the engine numbers it; 0 in phase {@link Phase#WHOLE}
+ * @param run the highest fencing token of the steps since the writes were stopped. A later run may remove the copies of an earlier one
  */
-public record Sharing(int database, Phase phase) {
-    public static final Sharing NONE = new Sharing(0, Phase.WHOLE);
+public record Sharing(int database, Phase phase, long run) {
+    public static final Sharing NONE = new Sharing(0, Phase.WHOLE, 0);
 
     /** The result of a write while the keys are copied. Sessions do not keep it, so the server of the client repeats the write. */
     static final RespValue PAUSED = RespValue.error(
@@ -52,15 +53,15 @@ public record Sharing(int database, Phase phase) {
         SHARE,
         FREEZE,
         COPY,
-        /** Deletes the keys that were copied, and shares the database. */
+        /** Deletes the keys that were copied, and shares the database. Not after a step of a later run. */
         SWITCH,
         /** Makes a database whole again that is not shared yet. */
         OPEN
     }
 
     /** Encodes a step, to be executed once. Its result is the {@linkplain #toReply state} afterwards. */
-    public static Bytes encode(int database, Step step, long session, long sequence) {
-        byte[][] args = {{}, Decimal.bytesOf(step.ordinal())};
+    public static Bytes encode(int database, Step step, long run, long session, long sequence) {
+        byte[][] args = {{}, Decimal.bytesOf(step.ordinal()), Decimal.bytesOf(run)};
         byte[] encoded = LoggedCommand.encode(
                 Feature.ONE_KEYSPACE.level(), LoggedCommand.SHARING, database, args, SessionCommand.ROOM_BYTES);
         return SessionCommand.commandAround(encoded, session, sequence, sequence);
@@ -71,14 +72,17 @@ public record Sharing(int database, Phase phase) {
         if (phase == Phase.SHARED || phase != Phase.WHOLE && ofStep != database) {
             return this;
         }
-        return switch (Step.values()[(int) Decimal.valueOf(args[1])]) {
-            case STATE -> this;
-            case SHARE -> phase == Phase.WHOLE && isEmpty ? new Sharing(ofStep, Phase.SHARED) : this;
-            case FREEZE -> phase == Phase.WHOLE ? new Sharing(ofStep, Phase.FROZEN) : this;
-            case COPY -> phase == Phase.FROZEN ? new Sharing(ofStep, Phase.COPYING) : this;
-            case SWITCH -> phase == Phase.COPYING ? new Sharing(ofStep, Phase.SHARED) : this;
-            case OPEN -> NONE;
-        };
+        long ofRun = Decimal.valueOf(args[2]);
+        Phase next =
+                switch (Step.values()[(int) Decimal.valueOf(args[1])]) {
+                    case STATE -> phase;
+                    case SHARE -> phase == Phase.WHOLE && isEmpty ? Phase.SHARED : phase;
+                    case FREEZE -> phase == Phase.WHOLE ? Phase.FROZEN : phase;
+                    case COPY -> phase == Phase.FROZEN ? Phase.COPYING : phase;
+                    case SWITCH -> phase == Phase.COPYING && ofRun >= run ? Phase.SHARED : phase;
+                    case OPEN -> Phase.WHOLE;
+                };
+        return next == Phase.WHOLE ? NONE : new Sharing(ofStep, next, Math.max(run, ofRun));
     }
 
     /** Returns {@code [database, phase]}, with the number that clients use; -1 in phase {@code whole}. */
@@ -92,7 +96,8 @@ public record Sharing(int database, Phase phase) {
         List<RespValue> row = reply.asRow(2);
         return new Sharing(
                 PlainDatabases.inEngine((int) row.get(0).asLong()),
-                Phase.valueOf(row.get(1).asText().toUpperCase(Locale.ROOT)));
+                Phase.valueOf(row.get(1).asText().toUpperCase(Locale.ROOT)),
+                0);
     }
 
     public boolean isShared(int inEngine) {

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * SETTLE id                                                      returns 1 if the home has committed; otherwise it never will
  * LOOK bytes stamped term newest present command*                reads, unless the keys still have this stamp
  * WALK position command                                          visits the keys from a position to the end of the shard's slots
- * SHARE session sequence database step                           takes a step of sharing a database
+ * SHARE session sequence database step run                       takes a step of sharing a database
  *
  * terms = id patience database pipeline count shard*
  * id    = group session sequence
@@ -178,11 +178,13 @@ public sealed interface AcrossWork extends ShardWork {
     }
 
     /** See {@link Sharing#encode}. */
-    record Share(SessionToken session, long sequence, int database, Sharing.Step step) implements AcrossWork {
+    record Share(SessionToken session, long sequence, int database, Sharing.Step step, long run) implements AcrossWork {
         @Override
         public void writeTo(WorkWriter out) {
             out.text("SHARE").session(session, sequence);
-            out.number(PlainDatabases.forClients(database)).number(step.ordinal());
+            out.number(PlainDatabases.forClients(database))
+                    .number(step.ordinal())
+                    .number(run);
         }
     }
 
@@ -208,7 +210,8 @@ public sealed interface AcrossWork extends ShardWork {
                                 in.session(),
                                 in.number(Long.MAX_VALUE),
                                 PlainDatabases.inEngine((int) in.number(PlainDatabases.COUNT - 1)),
-                                Sharing.Step.values()[(int) in.number(Sharing.Step.values().length - 1)]);
+                                Sharing.Step.values()[(int) in.number(Sharing.Step.values().length - 1)],
+                                in.number(Long.MAX_VALUE));
                     default -> null;
                 };
         if (work == null) {

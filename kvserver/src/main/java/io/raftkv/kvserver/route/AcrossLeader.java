@@ -78,7 +78,7 @@ final class AcrossLeader {
             shards.submit(ShardTask.readShard(slot, 0, page).inShard(shard), reply);
         } else if (work instanceof AcrossWork.Share share) {
             long session = shards.writes.numberOf(new Turn(share.session(), share.sequence()));
-            Bytes entry = Sharing.encode(share.database(), share.step(), session, share.sequence());
+            Bytes entry = Sharing.encode(share.database(), share.step(), share.run(), session, share.sequence());
             shards.submit(ShardTask.writeShard(ShardTask.NO_SLOT, entry, false).inShard(shard), reply);
         }
     }

@@ -142,15 +142,15 @@ final class CommandTables {
 
     private void addCluster(CommandTable rows, DatabaseSelection databases) {
         ScanCommands scans = new ScanCommands(shards);
-        Handlers.add(rows, "scan", scans::scan);
-        Handlers.add(rows, "keys", scans::keys);
-        Handlers.add(rows, "dbsize", scans::count);
+        addOnAllKeys(rows, "scan", scans::scan);
+        addOnAllKeys(rows, "keys", scans::keys);
+        addOnAllKeys(rows, "dbsize", scans::count);
         Handlers.add(rows, "rkv.scan", scans::clusterScan);
         Handlers.add(rows, "clusterscan", Handlers.checked(new ClusterScanCommand(shards.table)));
-        Handlers.add(rows, "randomkey", new RandomKeyCommand(shards));
+        addOnAllKeys(rows, "randomkey", new RandomKeyCommand(shards));
         FlushCommand flush = new FlushCommand(new AllShards(shards, leader, false));
         Handlers.add(rows, "flushall", flush);
-        Handlers.add(rows, "flushdb", flush);
+        addOnAllKeys(rows, "flushdb", flush);
         Handlers.add(rows, "rkv.forward", new ForwardCommand(shards, leader, messages.notifier()));
         Handlers.add(rows, "rkv.plain", Handlers.checked(databases::once));
         Handlers.add(rows, "rkv.across", Handlers.checked(databases::across));
@@ -158,6 +158,14 @@ final class CommandTables {
         SessionCommands.register(rows, shards, new ForeignWrites(shards.table, plainRoute));
         new ServerCommands(shards.table).registerForCluster(rows);
         messages.plain().registerForPeers(rows);
+    }
+
+    /** Adds a command on all keys. After RKV.ACROSS, it works as in a shared database. */
+    private void addOnAllKeys(CommandTable rows, String name, CommandHandler ofCluster) {
+        CommandHandler across = on(plainRoute, Objects.requireNonNull(plainRoute.find(name)));
+        Handlers.add(
+                rows, name, (connection, args, reply) -> (ClientState.of(connection).spansSlots ? across : ofCluster)
+                        .command(connection, args, reply));
     }
 
     private void addPlain(CommandTable rows, DatabaseSelection databases) {

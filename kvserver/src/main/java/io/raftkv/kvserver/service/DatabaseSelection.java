@@ -6,6 +6,7 @@ import io.raftkv.kvserver.apply.Sharing;
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.Queued;
@@ -97,18 +98,22 @@ final class DatabaseSelection {
         reply.ok();
     }
 
-    /** Executes {@code RKV.SHARE database step}. */
+    /** Executes {@code RKV.SHARE database step [run]}. */
     void share(RespConnection connection, byte[][] args, Reply reply) throws CommandException {
         int database = PlainDatabases.parse(args[1]);
         Sharing.Step step = Arrays.stream(Sharing.Step.values())
                 .filter(known -> Args.is(args[2], known.name()))
                 .findAny()
                 .orElseThrow(() -> new CommandException(Errors.SYNTAX));
+        long run = args.length == 3 ? 0 : Decimal.parse(args[3]);
+        if (run < 0 || args.length > 4) {
+            throw new CommandException(Errors.SYNTAX);
+        }
         levels.check("rkv.share", Feature.ONE_KEYSPACE);
         ClientState.orderOf(connection)
                 .barrier(
                         reply::nil,
-                        done -> shared.step(route.keysOf(connection.eventLoop()), database, step, state -> {
+                        done -> shared.step(route.keysOf(connection.eventLoop()), database, step, run, state -> {
                             reply.send(state);
                             done.run();
                         }));

@@ -134,10 +134,22 @@ class AcrossStepsTest {
         assertThat(shard.run("get a")).isEqualTo(trial.asList().get(0));
     }
 
+    @Test
+    void aLateSwitchDoesNotFollowAStepOfALaterRun() {
+        shard.apply(Sharing.encode(3, Sharing.Step.FREEZE, 1, 1, 1));
+        shard.apply(Sharing.encode(3, Sharing.Step.COPY, 1, 1, 2));
+        shard.apply(Sharing.encode(3, Sharing.Step.STATE, 2, 2, 1));
+
+        shard.apply(Sharing.encode(3, Sharing.Step.SWITCH, 1, 1, 3));
+        assertThat(shard.log.sharing().phase()).isEqualTo(Sharing.Phase.COPYING);
+        shard.apply(Sharing.encode(3, Sharing.Step.SWITCH, 2, 2, 2));
+        assertThat(shard.log.sharing().phase()).isEqualTo(Sharing.Phase.SHARED);
+    }
+
     /** The bytes of docs/format.md. They must stay readable. */
     @Test
     void aSnapshotHasTheLocksAndTheSharedDatabase() throws Exception {
-        shard.apply(Sharing.encode(3, Sharing.Step.SHARE, 1, 1));
+        shard.apply(Sharing.encode(3, Sharing.Step.SHARE, 7, 1, 1));
         lock("mset a 1 b 2", "eval redis.call('incr',KEYS[1]) 1 c");
         ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
         shard.log.freeze().writeTo(snapshot);

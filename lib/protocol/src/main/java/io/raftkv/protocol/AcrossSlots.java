@@ -101,7 +101,7 @@ public final class AcrossSlots {
     public static @Nullable String refusal(CommandSpec command, byte[][] args, boolean inTransaction) {
         String name = command.name();
         if (name.equals("move") || name.equals("copy") && namesDatabase(args)) {
-            return "ERR " + upperCase(name) + " cannot bring a key from a shared database to another database";
+            return "ERR " + upperCase(name) + " cannot bring a key of the cluster to another database";
         } else if (inTransaction
                 && (isWalk(command) || name.equals("select") || name.equals("swapdb") || name.equals("flushall"))) {
             return "ERR " + upperCase(name) + " cannot be a part of a transaction in a shared database; send it alone,"

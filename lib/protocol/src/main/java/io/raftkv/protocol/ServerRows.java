@@ -331,7 +331,7 @@ final class ServerRows {
                 .categories("@connection")
                 .keyless(
                         "rkv.share",
-                        3,
+                        -3,
                         SHARED,
                         "Takes a step of sharing a database of the plain port.",
                         "admin",

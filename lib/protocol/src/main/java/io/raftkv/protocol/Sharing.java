@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  */
 enum Sharing {
     SHARED(null),
-    TRANSACTION("use a script (EVAL) in place of a transaction"),
+    TRANSACTION("use KvClient.transaction, or a script (EVAL)"),
     SUBSCRIPTION("use a Redis client for subscriptions"),
     LOGIN("set the login by ClientConfig.withAccess"),
     /** Like {@link #LOGIN} if the command has arguments, and else like {@link #SHARED}. */
