@@ -2,6 +2,7 @@ package io.raftkv.kvserver.admin;
 
 import io.raftkv.admin.Metrics;
 import io.raftkv.config.HostPort;
+import io.raftkv.kvserver.apply.OpenTransactions;
 import io.raftkv.kvserver.cluster.Reconciler;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.shard.ShardGroup;
@@ -30,6 +31,10 @@ final class ShardMetrics {
     private long unappliedBytes;
     private long keys;
     private long dataBytes;
+    private long openTransactions;
+    private long lockedKeys;
+    private long lockedRequests;
+    private long oldestLockMs;
 
     ShardMetrics(ShardTable table) {
         this.table = table;
@@ -45,6 +50,7 @@ final class ShardMetrics {
         if (!group.view().ready()) {
             return;
         }
+        addLocks(group);
         keys += group.keyCount();
         dataBytes += group.engine().bytes();
         moving += Reconciler.waitsFor(table, group).isEmpty() ? 0 : 1;
@@ -52,6 +58,14 @@ final class ShardMetrics {
         for (long match : status.matchIndex().values()) {
             lag = Math.max(lag, status.lastIndex() - match);
         }
+    }
+
+    private void addLocks(ShardGroup group) {
+        OpenTransactions.Counts open = group.transactions().counts();
+        openTransactions += open.locks() + open.commits();
+        lockedKeys += open.lockedKeys();
+        lockedRequests += group.lockedRequests();
+        oldestLockMs = Math.max(oldestLockMs, LockAge.ofOldestMs(open));
     }
 
     private static String stateOf(ShardGroup group, GroupStatus status) {
@@ -100,5 +114,19 @@ final class ShardMetrics {
                 "raftkv_server_unapplied_bytes", "Committed entries that this server has to apply.", unappliedBytes);
         metrics.gauge("raftkv_keys", "Keys of the shards led here.", keys);
         metrics.gauge("raftkv_data_bytes", "Size of the keys and values of the shards led here.", dataBytes);
+        metrics.gauge(
+                "raftkv_open_transactions",
+                "Transactions across shards that have not ended, counted in each of their shards that is led here.",
+                openTransactions);
+        metrics.gauge(
+                "raftkv_locked_keys",
+                "Keys of the shards led here that transactions across shards have locked.",
+                lockedKeys);
+        metrics.gauge(
+                "raftkv_locked_requests", "Requests to the shards led here that wait for locked keys.", lockedRequests);
+        metrics.gauge(
+                "raftkv_oldest_lock_age_seconds",
+                "Age of the oldest lock in the shards led here; 0 without any.",
+                oldestLockMs / 1_000.0);
     }
 }

@@ -213,6 +213,12 @@ public final class ShardTable implements ShardFinder {
         sharedDatabase = database;
     }
 
+    /** Returns the shard of a database while that is whole. The number is that of the engine. */
+    public int shardOfDatabase(int database) {
+        return state().databases()
+                .shardOf(PlainDatabases.forRights(database), state().map().founders());
+    }
+
     /** Returns whether clients without cluster support may use a shard. */
     public boolean servesPlainClients(int shard) {
         return sharedDatabase != 0 || shard < shardsWithDatabases();

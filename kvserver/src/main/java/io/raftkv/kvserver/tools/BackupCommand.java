@@ -2,9 +2,11 @@ package io.raftkv.kvserver.tools;
 
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.kvserver.apply.Ownership;
+import io.raftkv.kvserver.apply.Sharing;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
+import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.dump.ShardDump;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.StoredEngine;
@@ -41,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * Executes RKV.BACKUP, by which a client copies a shard while it serves:
  *
  * <pre>
- * OPEN shard KEYS|DATABASES|database [SCRIPTS] [EXACT] [WITHOUT cluster,0,2] [SLOTS 0-99,105]
+ * OPEN shard KEYS|DATABASES|database [SCRIPTS] [EXACT] [WITHOUT cluster,0,2] [SLOTS 0-99,105] [AS database]
  *                    freezes the shard. Returns the number of the backup, and facts about it
  * READ backup part   returns a part, see {@link BackupStream#read}
  * CLOSE backup       releases the frozen state
@@ -51,6 +53,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>{@code SLOTS} selects among the {@code KEYS}. The reply names those of these slots that the frozen state served, and the client asks other
  * shards for the rest. Clients without {@code SLOTS} know only the founding shards, so they are refused once a split or merge has begun.
+ *
+ * <p>A shared database has no keys of its own. The reply of its shard names it, and the client reads the {@code KEYS} {@code AS} this database.
  *
  * <p>Any replica can do this. A follower has more time for it than the leader.
  *
@@ -114,7 +118,7 @@ final class BackupCommand implements CommandHandler {
                 reply.ok();
             } else {
                 throw new CommandException(
-                        "ERR use RKV.BACKUP OPEN shard KEYS|DATABASES|database [SCRIPTS] [EXACT] [WITHOUT databases] [SLOTS ranges], "
+                        "ERR use RKV.BACKUP OPEN shard KEYS|DATABASES|database [SCRIPTS] [EXACT] [WITHOUT databases] [SLOTS ranges] [AS database], "
                                 + "RKV.BACKUP READ backup part, or RKV.BACKUP CLOSE backup");
             }
         } catch (CommandException e) {
@@ -170,6 +174,9 @@ final class BackupCommand implements CommandHandler {
             if (request.slots() != null) {
                 facts.add("slots", SlotSets.text(frozen.content.slots()));
             }
+            if (frozen.shared != 0) {
+                facts.add("shared", PlainDatabases.forClients(frozen.shared));
+            }
             streams.put(id, stream);
             reply.send(facts.toReply());
         } catch (RuntimeException e) {
@@ -192,7 +199,9 @@ final class BackupCommand implements CommandHandler {
                             dump.close();
                             result.completeExceptionally(new CommandException(MISSES_KEYS));
                         } else {
-                            result.complete(new FrozenShard(group, dump, request.content(ownership), leave));
+                            int shared = sharedDatabase(group);
+                            result.complete(
+                                    new FrozenShard(group, dump, request.content(ownership, shared), shared, leave));
                         }
                     },
                     result::completeExceptionally);
@@ -204,6 +213,13 @@ final class BackupCommand implements CommandHandler {
                     ? refusal
                     : new CommandException("TRYAGAIN shard " + group.shard() + ": " + why.getMessage());
         }
+    }
+
+    /** Returns the shared database if this shard had it as a whole one; otherwise 0. The log has the switch before the table has it. */
+    private int sharedDatabase(ShardGroup group) {
+        Sharing sharing = group.sharing();
+        int shared = sharing.phase() == Sharing.Phase.SHARED ? sharing.database() : table.sharedDatabase();
+        return table.shardOfDatabase(shared) == group.shard() ? shared : 0;
     }
 
     private boolean hasFoundingSlots(Ownership ownership) {
@@ -224,12 +240,17 @@ final class BackupCommand implements CommandHandler {
         private final ShardGroup group;
         private final ShardDump dump;
         private final ShardDump.Content content;
+
+        /** As the engine numbers it; 0 for none. */
+        private final int shared;
+
         private final Runnable leave;
 
-        FrozenShard(ShardGroup group, ShardDump dump, ShardDump.Content content, Runnable leave) {
+        FrozenShard(ShardGroup group, ShardDump dump, ShardDump.Content content, int shared, Runnable leave) {
             this.group = group;
             this.dump = dump;
             this.content = content;
+            this.shared = shared;
             this.leave = leave;
         }
 

@@ -3,6 +3,7 @@ package io.raftkv.kvserver.tools;
 import io.raftkv.config.DatabaseSet;
 import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.dump.ShardDump;
 import io.raftkv.protocol.SlotSets;
 import io.raftkv.resp.CommandSpec;
@@ -14,19 +15,22 @@ import org.jspecify.annotations.Nullable;
  * The arguments of RKV.BACKUP OPEN behind the shard.
  *
  * @param slots null without SLOTS
+ * @param fileNumber the number of the first database in the file
  */
 record BackupRequest(
         ShardDump.Databases databases,
         DatabaseSet leftOut,
         @Nullable BitSet slots,
         boolean hasScripts,
-        boolean isExact) {
+        boolean isExact,
+        int fileNumber) {
     static BackupRequest parse(byte[][] args) throws CommandException {
         ShardDump.Databases databases = ShardDump.Databases.parse(args[3]);
         DatabaseSet leftOut = DatabaseSet.NONE;
         BitSet slots = null;
         boolean hasScripts = false;
         boolean isExact = false;
+        int fileNumber = databases.fileNumber();
         try {
             for (int at = 4; at < args.length; ) {
                 String option = CommandSpec.lowerCase(args[at++]);
@@ -40,6 +44,10 @@ record BackupRequest(
                         && at < args.length
                         && databases.equals(ShardDump.Databases.OF_CLUSTER)) {
                     slots = SlotSets.parse(text(args[at++]));
+                } else if (option.equals("as")
+                        && at < args.length
+                        && databases.equals(ShardDump.Databases.OF_CLUSTER)) {
+                    fileNumber = PlainDatabases.forClients(PlainDatabases.parse(args[at++]));
                 } else {
                     throw new CommandException("ERR syntax error");
                 }
@@ -47,7 +55,7 @@ record BackupRequest(
         } catch (IllegalArgumentException e) {
             throw new CommandException("ERR " + e.getMessage());
         }
-        return new BackupRequest(databases, leftOut, slots, hasScripts, isExact);
+        return new BackupRequest(databases, leftOut, slots, hasScripts, isExact, fileNumber);
     }
 
     private static String text(byte[] argument) {
@@ -58,12 +66,18 @@ record BackupRequest(
         return slots == null && databases.equals(ShardDump.Databases.OF_CLUSTER);
     }
 
-    ShardDump.Content content(Ownership ownership) {
+    /** @param shared the shared database as the engine numbers it, or 0. Keys that it had as a whole one do not count any more */
+    ShardDump.Content content(Ownership ownership, int shared) {
         BitSet selected = slots == null ? SlotSets.all() : ownership.served();
         if (slots != null) {
             selected.and(slots);
         }
         // The scripts of a shard without slots may be old.
-        return new ShardDump.Content(databases, leftOut, selected, hasScripts && !selected.isEmpty(), isExact);
+        return new ShardDump.Content(
+                new ShardDump.Databases(databases.first(), databases.count(), fileNumber),
+                shared == 0 ? leftOut : leftOut.with(PlainDatabases.forClients(shared)),
+                selected,
+                hasScripts && !selected.isEmpty(),
+                isExact);
     }
 }

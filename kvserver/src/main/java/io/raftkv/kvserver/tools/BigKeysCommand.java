@@ -1,5 +1,7 @@
 package io.raftkv.kvserver.tools;
 
+import io.netty.channel.EventLoop;
+import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Command;
@@ -12,19 +14,26 @@ import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.delivery.Delivery;
 import io.raftkv.kvserver.shard.request.ShardTask;
 import io.raftkv.protocol.KeySlot;
+import io.raftkv.protocol.SlotRange;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.ForwardedReply;
 import io.raftkv.resp.Reply;
+import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /**
- * Executes RKV.BIGKEYS over the shards that this server leads, or over the database of a client without cluster support.
+ * Executes RKV.BIGKEYS over the shards that this server leads, or over the database of a client without cluster support. For a shared database, it
+ * asks the leaders of all shards.
  *
  * <p>The search looks at the keys of a few hash slots at once, and in the background if these are many. So it delays no other client, and a
  * frozen state is soon released.
@@ -34,6 +43,9 @@ import java.util.Queue;
 final class BigKeysCommand implements CommandHandler {
     /** The most hash slots of a step. They have 40,000 keys in a cluster with 10 million. */
     private static final int STEP_SLOTS = 64;
+
+    /** For the search of another server. */
+    private static final int PATIENCE_MINUTES = 5;
 
     private static final Command COMMAND = Objects.requireNonNull(DataCommands.findOnDatabase("rkv.bigkeys"));
 
@@ -47,7 +59,12 @@ final class BigKeysCommand implements CommandHandler {
     public void command(RespConnection connection, byte[][] args, Reply reply) {
         try {
             int database = ClientState.of(connection).database;
-            Search search = new Search(BigKeysRequest.parse(args), database, reply);
+            BigKeysRequest request = BigKeysRequest.parse(args);
+            if (database != 0 && database == table.sharedDatabase()) {
+                askLeaders(request, reply);
+                return;
+            }
+            Search search = new Search(request, database, reply);
             if (database == 0) {
                 for (ShardGroup group : table.led()) {
                     table.owners().runsOf(group.shard()).forEach(run -> search.add(run.first(), run.last()));
@@ -59,6 +76,46 @@ final class BigKeysCommand implements CommandHandler {
         } catch (CommandException e) {
             reply.send(e.reply());
         }
+    }
+
+    private void askLeaders(BigKeysRequest request, Reply reply) throws CommandException {
+        Set<HostPort> leaders = new LinkedHashSet<>();
+        for (SlotRange run : table.owners().runs()) {
+            if (run.first() <= request.last() && run.last() >= request.first()) {
+                leaders.add(ShardLeaders.addressOf(table, run.shard()));
+            }
+        }
+        EventLoop loop = reply.connection().eventLoop();
+        List<CompletableFuture<RespValue>> replies =
+                leaders.stream().map(leader -> ask(leader, request, loop)).toList();
+        CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new))
+                .thenRunAsync(
+                        () -> reply.send(merge(
+                                request,
+                                replies.stream().map(CompletableFuture::join).toList())),
+                        loop);
+    }
+
+    /** The result may be an error reply, and never fails. */
+    private CompletableFuture<RespValue> ask(HostPort leader, BigKeysRequest request, EventLoop loop) {
+        return table.peers()
+                .connect(loop, leader, RespClient.Options.DEFAULT)
+                .thenCompose(server -> server.send(request.args())
+                        .orTimeout(PATIENCE_MINUTES, TimeUnit.MINUTES)
+                        .whenComplete((rows, failure) -> server.close()))
+                .exceptionally(failure ->
+                        RespValue.error("TRYAGAIN " + leader + " has not replied: " + RespClient.causeOf(failure)));
+    }
+
+    /** A key whose shard changes its leader meanwhile may be in two replies. */
+    private static RespValue merge(BigKeysRequest request, List<RespValue> replies) {
+        return replies.stream()
+                .filter(RespValue::isError)
+                .findFirst()
+                .orElseGet(() -> request.largest(replies.stream()
+                        .flatMap(rows -> rows.asList().stream())
+                        .distinct()
+                        .toList()));
     }
 
     /** One execution of the command. It receives the reply to each of its steps. */

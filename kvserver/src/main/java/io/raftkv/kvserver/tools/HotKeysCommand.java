@@ -45,14 +45,21 @@ final class HotKeysCommand {
             throw new CommandException("ERR count should be greater than 0");
         }
         Map<DatabaseKey, Double> rates = statistics.hotKeys();
-        rates.keySet()
-                .removeIf(key -> key.database() == 0 && !leads(key.key().hashSlot())
-                        || !isForAll && PlainDatabases.isPlain(key.database()) != connection.isAtSecondPort());
+        rates.keySet().removeIf(key -> !isShown(key, isForAll, connection.isAtSecondPort()));
         reply.send(RespValue.array(rates.entrySet().stream()
                 .sorted(Comparator.comparingDouble(row -> -row.getValue()))
                 .limit(count)
                 .map(row -> row(row.getKey(), row.getValue(), isForAll))
                 .toList()));
+    }
+
+    /** The clients of a shared database use the cluster's keys at any server. Other clients of a server that does not lead were redirected. */
+    private boolean isShown(DatabaseKey key, boolean isForAll, boolean isAtPlainPort) {
+        if (key.database() != 0) {
+            return isForAll || isAtPlainPort;
+        }
+        return table.sharedDatabase() != 0
+                || (isForAll || !isAtPlainPort) && leads(key.key().hashSlot());
     }
 
     private static RespValue row(DatabaseKey key, double rate, boolean hasDatabase) {

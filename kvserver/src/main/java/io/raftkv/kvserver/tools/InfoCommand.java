@@ -183,7 +183,10 @@ final class InfoCommand implements CommandHandler {
         text.bytes("maxmemory", shards.memory.maxBytes())
                 .line(
                         "maxmemory_policy",
-                        shards.memory.cache().policyOf(text.database).toString())
+                        shards.memory
+                                .cache()
+                                .policyOf(text.database == table.sharedDatabase() ? 0 : text.database)
+                                .toString())
                 .line("heap_used", runtime.totalMemory() - runtime.freeMemory())
                 .line("heap_max", runtime.maxMemory());
         Scripts.Counts scripts = table.withScripts().stream()
@@ -328,6 +331,9 @@ final class InfoCommand implements CommandHandler {
                 .line("raft_leads", table.led().size())
                 .line("raft_map_version", table.state().map().version())
                 .line("raft_reads", reads());
+        if (table.sharedDatabase() != 0) {
+            text.line("raft_shared_database", PlainDatabases.forClients(table.sharedDatabase()));
+        }
         for (ShardGroup group : groups) {
             GroupStatus status = group.group().status();
             text.line(

@@ -43,6 +43,10 @@ final class RdbDownload {
     private final PeerConnector peers;
     private final Iterator<Source> sources;
     private final Reply reply;
+
+    /** The number of the shared database whose keys the sources have, or -1. */
+    private final int shared;
+
     private final RespConnection connection;
     private final String mark = newMark();
     private final Unsent unsent = new Unsent();
@@ -71,7 +75,8 @@ final class RdbDownload {
     }
 
     /** @param reply of a connection whose input is paused */
-    RdbDownload(PeerConnector peers, List<Source> sources, Reply reply) {
+    RdbDownload(PeerConnector peers, List<Source> sources, int shared, Reply reply) {
+        this.shared = shared;
         this.peers = peers;
         this.sources = sources.iterator();
         this.reply = reply;
@@ -109,11 +114,13 @@ final class RdbDownload {
             Fields facts = Fields.of(opened);
             String backup = Long.toString(facts.number("backup"));
             CompletableFuture<Void> copied = new CompletableFuture<>();
-            if (Objects.equals(facts.text("slots"), source.slots())) {
-                copyPart(server, backup, 0, copied);
-            } else {
+            boolean isSharedNow =
+                    source.slots() == null && shared < 0 && !facts.get("shared").isNull();
+            if (isSharedNow || !Objects.equals(facts.text("slots"), source.slots())) {
                 copied.completeExceptionally(
                         new IOException("TRYAGAIN keys of shard " + source.shard() + " have moved"));
+            } else {
+                copyPart(server, backup, 0, copied);
             }
             return copied.handle((done, failure) -> ask(server, "RKV.BACKUP", "CLOSE", backup))
                     .thenCompose(closed -> closed)

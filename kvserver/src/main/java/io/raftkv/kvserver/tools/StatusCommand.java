@@ -1,9 +1,13 @@
 package io.raftkv.kvserver.tools;
 
 import io.raftkv.config.HostPort;
+import io.raftkv.kvserver.admin.LockAge;
+import io.raftkv.kvserver.apply.OpenTransactions;
+import io.raftkv.kvserver.apply.Sharing;
 import io.raftkv.kvserver.cluster.LeaderBalancer;
 import io.raftkv.kvserver.cluster.Reconciler;
 import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.migration.MigrationStatus;
 import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.shard.LeaderView;
@@ -78,6 +82,7 @@ final class StatusCommand implements CommandHandler {
     private RespValue open(ShardGroup group, @Nullable HostPort preferred) {
         GroupStatus status = group.group().status();
         LeaderView view = group.view();
+        OpenTransactions.Counts open = group.transactions().counts();
         return new Fields()
                 .add("shard", group.shard())
                 .add("group-id", status.groupId())
@@ -108,7 +113,23 @@ final class StatusCommand implements CommandHandler {
                 .add("middle", view.ready() ? group.middle() : -1)
                 .add("migration", view.ready() ? MigrationStatus.waitsFor(table, group) : "")
                 .add("zone", zone)
+                .add("locks", open.locks())
+                .add("locked-keys", open.lockedKeys())
+                .add("oldest-lock-ms", LockAge.ofOldestMs(open))
+                .add("locked-requests", group.lockedRequests())
+                .add("open-commits", open.commits())
+                .add("shared-database", PlainDatabases.forClients(table.sharedDatabase()))
+                .add("frozen-database", frozenDatabase(group))
                 .toReply();
+    }
+
+    /** Returns the database of this shard whose writes wait until it is shared, or -1. Shard 0 also notes those of other shards. */
+    private int frozenDatabase(ShardGroup group) {
+        Sharing sharing = group.sharing();
+        boolean isFrozen = sharing.phase() == Sharing.Phase.FROZEN || sharing.phase() == Sharing.Phase.COPYING;
+        return isFrozen && table.shardOfDatabase(sharing.database()) == group.shard()
+                ? PlainDatabases.forClients(sharing.database())
+                : -1;
     }
 
     private static String state(ShardGroup group, @Nullable GroupFailure failure) {

@@ -3,15 +3,16 @@ package io.raftkv.kvserver.tools;
 import io.raftkv.config.DatabaseSet;
 import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.cluster.ShardTable;
-import io.raftkv.kvserver.cluster.Topology;
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Errors;
+import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.Handlers;
 import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.route.VisibleShards;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.protocol.ShardMap;
 import io.raftkv.protocol.SlotSets;
 import io.raftkv.resp.CommandTable;
 import io.raftkv.resp.Reply;
@@ -29,6 +30,8 @@ import java.util.List;
 final class SyncCommands {
     private static final String NO_REPLICAS =
             "ERR other programs cannot replicate the data; 'redis-cli --rdb' and 'raftkv export' write an RDB file";
+
+    private static final String MIGRATING = "TRYAGAIN keys move between shards now; 'raftkv export' follows them";
 
     private final LocalShards shards;
     private final ShardTable table;
@@ -69,43 +72,64 @@ final class SyncCommands {
         } else if (client.isListening() || client.receivesMessages()) {
             throw new CommandException("ERR SYNC needs a connection that receives no messages");
         }
+        int shared = PlainDatabases.forClients(table.sharedDatabase());
         List<RdbDownload.Source> sources = isCluster ? ledShards() : databases();
         if (client.syncsOnlyFunctions) {
             sources = sources.stream()
                     .limit(1)
                     .map(first -> first.with("WITHOUT", DatabaseSet.ALL.toString()))
                     .toList();
+        } else if (!isCluster && shared >= 0) {
+            sources.addAll(clusterKeysAs(shared));
         }
         connection.pauseInput();
-        reply.inOrder(new RdbDownload(table.peers(), sources, reply)::start);
+        reply.inOrder(new RdbDownload(table.peers(), sources, shared, reply)::start);
     }
 
     private List<RdbDownload.Source> databases() throws CommandException {
-        List<Topology.Shard> known = table.topology().shards();
+
         List<RdbDownload.Source> sources = new ArrayList<>();
         for (int shard = 0; shard < Math.max(1, table.shardsWithDatabases()); shard++) {
-            Topology.Node leader = shard < known.size() ? known.get(shard).leader() : null;
-            if (leader == null) {
-                throw new CommandException(table.leaderless(shard, 0, false).errorMessage());
-            }
-            HostPort server = table.group(shard) == null ? leader.address() : table.self();
-            sources.add(new RdbDownload.Source(server, shard, null, List.of("DATABASES")));
+            sources.add(new RdbDownload.Source(serverOf(shard), shard, null, List.of("DATABASES")));
         }
         return sources;
+    }
+
+    private List<RdbDownload.Source> clusterKeysAs(int database) throws CommandException {
+        ShardMap map = table.state().map();
+        if (!map.layout().migrations().isEmpty()) {
+            throw new CommandException(MIGRATING);
+        }
+        List<RdbDownload.Source> sources = new ArrayList<>();
+        for (int shard = 0; shard < map.shards(); shard++) {
+            BitSet slots = map.owners().slotsOf(shard);
+            if (!slots.isEmpty()) {
+                sources.add(keysOf(serverOf(shard), shard, slots).with("AS", Integer.toString(database)));
+            }
+        }
+        return sources;
+    }
+
+    private HostPort serverOf(int shard) throws CommandException {
+        HostPort leader = ShardLeaders.addressOf(table, shard);
+        return table.group(shard) == null ? leader : table.self();
+    }
+
+    private static RdbDownload.Source keysOf(HostPort server, int shard, BitSet slots) {
+        String text = SlotSets.text(slots);
+        return new RdbDownload.Source(server, shard, text, List.of("KEYS", "SLOTS", text));
     }
 
     private List<RdbDownload.Source> ledShards() throws CommandException {
         VisibleShards visible = new VisibleShards(shards);
         if (visible.areMigrating()) {
-            throw new CommandException("TRYAGAIN keys move between shards now; 'raftkv export' follows them");
+            throw new CommandException(MIGRATING);
         }
         List<RdbDownload.Source> sources = new ArrayList<>();
         for (ShardGroup group : visible.all()) {
             BitSet served = group.ownership().served();
             if (!served.isEmpty()) {
-                String slots = SlotSets.text(served);
-                sources.add(
-                        new RdbDownload.Source(table.self(), group.shard(), slots, List.of("KEYS", "SLOTS", slots)));
+                sources.add(keysOf(table.self(), group.shard(), served));
             }
         }
         return sources;

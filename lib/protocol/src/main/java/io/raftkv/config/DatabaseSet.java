@@ -47,6 +47,11 @@ public record DatabaseSet(int bits) {
         return bits == 0;
     }
 
+    /** Returns this set with one more database. */
+    public DatabaseSet with(int database) {
+        return new DatabaseSet(bits | bit(database));
+    }
+
     /** Returns all other databases. */
     public DatabaseSet complement() {
         return new DatabaseSet(ALL.bits & ~bits);
