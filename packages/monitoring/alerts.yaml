@@ -34,6 +34,14 @@ groups:
           summary: "{{ $value }} shards miss a server"
           description: "They serve, but another failure can stop them. Start the servers that raftkv ctl status names."
 
+      - alert: RaftKVKeysStayLocked
+        expr: max by (job) (raftkv_oldest_lock_age_seconds) > 30
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A transaction across shards has locked keys for {{ $value | humanizeDuration }}"
+          description: "It waits for its highest shard, which has no majority. raftkv ctl status names the shards, and raftkv ctl explain SHARD the servers to start."
+
       - alert: RaftKVReplicaFailed
         expr: raftkv_replicas{state="failed"} > 0
         labels: {severity: critical}

@@ -235,6 +235,19 @@ tests:
         exp_samples:
           - {labels: '{alertname="RaftKVReplicaLags", severity="warning"}', value: 1}
 
+  - name: a lock stays, after others have ended in time
+    interval: 1m
+    input_series:
+      - {series: 'raftkv_oldest_lock_age_seconds{job="raftkv-servers", instance="a"}', values: 0 2 2 2 40 100}
+      - {series: 'raftkv_oldest_lock_age_seconds{job="raftkv-servers", instance="b"}', values: 0x5}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+      - expr: *firing
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="RaftKVKeysStayLocked", severity="critical"}', value: 1}
+
   - name: a move does not end
     interval: 1m
     input_series:

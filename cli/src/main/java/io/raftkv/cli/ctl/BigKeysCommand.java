@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
         name = "bigkeys",
         description = {
             "Show the keys of the cluster that take the most memory. The servers look at all keys, in the background.",
-            "BYTES is what MEMORY USAGE returns. Keys of the plain port have the number of their database."
+            "BYTES is what MEMORY USAGE returns. Keys of a whole database of the plain port have its number."
         })
 final class BigKeysCommand implements Callable<Integer> {
     private static final int MAX_COUNT = 100;
@@ -94,13 +94,14 @@ final class BigKeysCommand implements Callable<Integer> {
         Map<String, BitSet> leaders = view.slotsByLeader();
         try (ProgressLine progress = new ProgressLine(session.console())) {
             search(leaders, null, progress);
-            leaders.keySet().stream().findFirst().ifPresent(server -> readDatabases(server, progress, missing));
+            leaders.keySet().stream().findFirst().ifPresent(server -> readDatabases(view, server, progress, missing));
         }
     }
 
-    private void readDatabases(String server, ProgressLine progress, List<String> missing) {
+    private void readDatabases(ClusterView view, String server, ProgressLine progress, List<String> missing) {
         try {
-            for (int database : PlainKeys.databases(session.servers(), server).join()) {
+            for (int database :
+                    PlainKeys.databases(session.servers(), server, view).join()) {
                 search(Map.of(server, SlotSets.all()), database, progress);
             }
         } catch (CompletionException e) {

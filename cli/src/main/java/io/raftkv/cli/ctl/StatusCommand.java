@@ -42,7 +42,7 @@ final class StatusCommand implements Callable<Integer> {
             ClusterInfo coordinator = session.coordinator().info();
             session.printSummary(view, coordinator);
             session.print(databases(
-                    DatabaseLayout.of(coordinator.databases()), view.map().founders()));
+                    DatabaseLayout.of(coordinator.databases()), view.map().founders(), view.sharedDatabase()));
             if (!view.replicas().isEmpty()) {
                 Survival survival = Survival.of(view);
                 session.print(Table.text(session.console(), survival.severity(), survival.text()));
@@ -61,16 +61,19 @@ final class StatusCommand implements Callable<Integer> {
     }
 
     /** Describes where the databases of clients without cluster support lie. */
-    private static String databases(DatabaseLayout layout, int founders) {
+    private static String databases(DatabaseLayout layout, int founders, int shared) {
+        String head = shared < 0 ? "databases: " : "databases: " + shared + " is shared among all shards; ";
         if (layout == DatabaseLayout.TOGETHER) {
-            return "databases: all in shard 0";
+            return head + (shared < 0 ? "all" : "the others") + " in shard 0";
         }
         Map<Integer, List<String>> byShard = new TreeMap<>();
         for (int database = 0; database < DatabaseLayout.COUNT; database++) {
-            byShard.computeIfAbsent(layout.shardOf(database, founders), shard -> new ArrayList<>())
-                    .add(Integer.toString(database));
+            if (database != shared) {
+                byShard.computeIfAbsent(layout.shardOf(database, founders), shard -> new ArrayList<>())
+                        .add(Integer.toString(database));
+            }
         }
-        return "databases: "
+        return head
                 + byShard.entrySet().stream()
                         .map(entry -> String.join(", ", entry.getValue()) + " in shard " + entry.getKey())
                         .collect(Collectors.joining("; "));
@@ -119,6 +122,9 @@ final class StatusCommand implements Callable<Integer> {
                 view.shards().stream().map(shard -> fields(shard, view)).toList();
         whole.put("shards", shards);
         whole.put("silent", view.silent());
+        if (view.sharedDatabase() >= 0) {
+            whole.put("shared-database", view.sharedDatabase());
+        }
         Survival survival = Survival.of(view);
         Map<String, Object> survives = new LinkedHashMap<>();
         survives.put("servers", survival.servers());
@@ -154,6 +160,9 @@ final class StatusCommand implements Callable<Integer> {
                 fields.put("unapplied-bytes", status.unapplied());
             }
             fields.put("move", status.move());
+            if (status.locks().transactions() + status.locks().commits() > 0) {
+                fields.put("locks", status.locks().toFields());
+            }
         }
         return fields;
     }

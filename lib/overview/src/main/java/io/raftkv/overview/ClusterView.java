@@ -123,6 +123,15 @@ public record ClusterView(
                 .orElse("");
     }
 
+    /** Returns the database of the plain port that shows the keys of the cluster, or -1. */
+    public int sharedDatabase() {
+        return replicas.values().stream()
+                .flatMap(List::stream)
+                .mapToInt(ReplicaStatus::sharedDatabase)
+                .max()
+                .orElse(-1);
+    }
+
     /** Returns all shards in the order of their numbers. */
     public List<Shard> shards() {
         Map<Integer, Map.Entry<String, ReplicaStatus>> leaders = new HashMap<>();
@@ -207,14 +216,24 @@ public record ClusterView(
     public Severity severity(Shard shard) {
         if (!shard.serves()
                 || replicas(shard).values().stream().anyMatch(ReplicaStatus::hasFailed)
-                || lacksDiskSpace(shard)) {
+                || lacksDiskSpace(shard)
+                || hasOldLocks(shard)) {
             return Severity.TROUBLE;
         }
         return silentMembers(shard).isEmpty()
                         && waitingForDisk(shard).isEmpty()
                         && withFullDisk(shard).isEmpty()
+                        && !hasFrozenDatabase(shard)
                 ? Severity.OK
                 : Severity.WARNING;
+    }
+
+    private static boolean hasOldLocks(Shard shard) {
+        return shard.status() != null && shard.status().locks().areOld();
+    }
+
+    private static boolean hasFrozenDatabase(Shard shard) {
+        return shard.status() != null && shard.status().frozenDatabase() >= 0;
     }
 
     /** Returns the highest severity of a shard. */
@@ -265,6 +284,12 @@ public record ClusterView(
         List<String> full = withFullDisk(shard);
         if (!full.isEmpty()) {
             state.add("the disk of " + String.join(", ", full) + " is nearly full");
+        }
+        if (hasOldLocks(shard)) {
+            state.add("keys have been locked for " + leader.locks().oldestMs() / 1_000 + " s");
+        }
+        if (hasFrozenDatabase(shard)) {
+            state.add("writes to database " + leader.frozenDatabase() + " wait until it is shared");
         }
         if (!leader.move().isEmpty()) {
             state.add(leader.move());

@@ -17,14 +17,15 @@ public final class PlainKeys {
                 .toArray(String[]::new);
     }
 
-    /** Returns the databases that have keys; none if the server has a release that cannot show them. */
-    public static CompletableFuture<List<Integer>> databases(ReplicaReader servers, String server) {
+    /** Returns the whole databases that have keys; none if the server has a release that cannot show them. */
+    public static CompletableFuture<List<Integer>> databases(ReplicaReader servers, String server, ClusterView view) {
         return servers.ask(server, on(0, List.of("INFO", "keyspace")))
                 .thenApply(reply -> reply.isError() && reply.errorMessage().startsWith("ERR unknown command")
                         ? List.of()
                         : DATABASE.matcher(reply.asText())
                                 .results()
                                 .map(found -> Integer.valueOf(found.group(1)))
+                                .filter(database -> database != view.sharedDatabase())
                                 .toList());
     }
 }

@@ -31,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  * @param slots how many hash slots the replica serves
  * @param middle the first slot of the upper half of the data; -1 if unknown
  * @param migration what the split or merge of the shard waits for; empty if it goes on, and for followers
+ * @param sharedDatabase the database of the plain port that shows the keys of the cluster; -1 for none
+ * @param frozenDatabase the database of this shard whose writes wait until it is shared; -1 for none
  */
 public record ReplicaStatus(
         int shard,
@@ -53,7 +55,10 @@ public record ReplicaStatus(
         String zone,
         int slots,
         int middle,
-        String migration) {
+        String migration,
+        ShardLocks locks,
+        int sharedDatabase,
+        int frozenDatabase) {
     /** Smaller backlogs are normal under load. Bytes. */
     private static final long MIN_BACKLOG = 1 << 20;
 
@@ -113,7 +118,10 @@ public record ReplicaStatus(
                 text(fields, "zone"),
                 number(fields, "slots", 0),
                 number(fields, "middle", -1),
-                text(fields, "migration"));
+                text(fields, "migration"),
+                ShardLocks.of(fields),
+                number(fields, "shared-database", -1),
+                number(fields, "frozen-database", -1));
     }
 
     private static List<List<RespValue>> rows(Fields fields, String name) {

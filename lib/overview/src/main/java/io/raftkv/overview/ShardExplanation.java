@@ -4,6 +4,7 @@ import io.raftkv.protocol.Migration;
 import io.raftkv.protocol.SlotLayout;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * Explains the state of a shard in sentences: why it has no leader, which replicas are behind, what a move, split or merge waits for.
@@ -53,6 +54,12 @@ public final class ShardExplanation {
                             ? "The shard refuses writes that add data. Delete data, or free some space."
                             : "The other servers accept writes. Free some space."));
         }
+        addLocks(view, shard, leader.locks(), lines);
+        if (leader.frozenDatabase() >= 0) {
+            lines.add("Database " + leader.frozenDatabase()
+                    + " is frozen, and its writes wait: it is being shared. If that command was interrupted, repeat it: ctl database share "
+                    + leader.frozenDatabase() + ".");
+        }
         addClosed(view, shard, lines);
         lines.add(place);
         lines.add(shard.leader() + " is its leader in term " + leader.term() + ".");
@@ -64,6 +71,41 @@ public final class ShardExplanation {
         }
         addSlots(view, shard, lines);
         return lines;
+    }
+
+    private static void addLocks(ClusterView view, ClusterView.Shard shard, ShardLocks locks, List<String> lines) {
+        if (locks.transactions() > 0) {
+            lines.add(String.format(
+                    Locale.ROOT,
+                    "Transactions across shards with locks here: %,d. Locked keys: %,d. Requests that wait for them: %,d. The oldest lock is %.1f s old.",
+                    locks.transactions(),
+                    locks.keys(),
+                    locks.requests(),
+                    locks.oldestMs() / 1_000.0));
+        }
+        if (locks.areOld()) {
+            lines.add("An old lock waits for the highest shard of its transaction, while that shard has no majority. "
+                    + remedyForLocks(view, shard));
+        }
+        if (locks.commits() > 0) {
+            lines.add(String.format(
+                    Locale.ROOT,
+                    "Transactions that it has committed, and that other shards may still have to execute: %,d.",
+                    locks.commits()));
+        }
+    }
+
+    private static String remedyForLocks(ClusterView view, ClusterView.Shard shard) {
+        List<Integer> stopped = view.shards().stream()
+                .filter(other -> other.number() > shard.number()
+                        && !other.serves()
+                        && !other.ranges().isEmpty())
+                .map(ClusterView.Shard::number)
+                .toList();
+        return stopped.isEmpty()
+                ? "All higher shards serve now. If the lock stays, check that this leader reaches their servers."
+                : "These higher shards do not serve: " + stopped + ". For the servers to start: ctl explain "
+                        + stopped.get(0) + ".";
     }
 
     private static void addClosed(ClusterView view, ClusterView.Shard shard, List<String> lines) {

@@ -3,6 +3,7 @@ package io.raftkv.overview;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.protocol.ShardMap;
+import io.raftkv.resp.Fields;
 import io.raftkv.resp.RespValue;
 import java.util.List;
 import java.util.Map;
@@ -68,6 +69,29 @@ class ReplicaStatusTest {
         assertThat(ShardExplanation.of(view, shard))
                 .contains("The disk is nearly full on 127.0.0.1:7002. The shard refuses writes that add data. Delete"
                         + " data, or free some space.");
+    }
+
+    @Test
+    void anOldLockNamesTheHigherShardThatDoesNotServe() {
+        ReplicaStatus locked = ReplicaStatus.of(new Fields()
+                .add("role", "leader")
+                .add("state", "serving")
+                .add("locks", 1)
+                .add("locked-keys", 3)
+                .add("locked-requests", 2)
+                .add("oldest-lock-ms", 61_000)
+                .toReply());
+        String server = "127.0.0.1:7001";
+        ShardMap map = new ShardMap(1, List.of(1, 1), new TreeMap<>(Map.of(1, List.of(server))));
+        ClusterView view = new ClusterView(map, List.of(), Map.of(server, List.of(locked)), Map.of());
+        ClusterView.Shard shard = view.shards().get(0);
+
+        assertThat(view.state(shard)).isEqualTo("serving; keys have been locked for 61 s");
+        assertThat(view.severity(shard)).isEqualTo(Severity.TROUBLE);
+        assertThat(String.join("\n", ShardExplanation.of(view, shard)))
+                .contains(
+                        "Locked keys: 3. Requests that wait for them: 2. The oldest lock is 61.0 s old.",
+                        "ctl explain 1");
     }
 
     @Test

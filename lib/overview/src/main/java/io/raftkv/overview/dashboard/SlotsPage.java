@@ -132,7 +132,7 @@ final class SlotsPage implements Page {
 
     private CompletableFuture<List<BigKey>> bigKeys(ClusterView view, String anyServer, int first) {
         int last = first + SlotTraffic.SLOTS_PER_ROW - 1;
-        return PlainKeys.databases(servers, anyServer).thenCompose(databases -> {
+        return PlainKeys.databases(servers, anyServer, view).thenCompose(databases -> {
             CompletableFuture<List<BigKey>> largest = CompletableFuture.completedFuture(List.of());
             for (Map.Entry<String, BitSet> led : view.slotsByLeader().entrySet()) {
                 if (!led.getValue().get(first, last + 1).isEmpty()) {
