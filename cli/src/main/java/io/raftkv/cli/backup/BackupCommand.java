@@ -124,7 +124,7 @@ public final class BackupCommand implements Callable<Integer> {
         } else if (keep != null && keep < 1) {
             throw new IllegalArgumentException("--keep " + keep + " would keep no backup; allowed: 1 or more");
         }
-        DatabaseSet leftOut = leftOut();
+        DatabaseSet named = leftOut();
         Instant now = Clock.systemUTC().instant().truncatedTo(ChronoUnit.MILLIS);
         try (BackupStore folder = store.open(location, spool, console);
                 ClusterServers cluster = new ClusterServers(options.resolve(console))) {
@@ -132,6 +132,14 @@ public final class BackupCommand implements Callable<Integer> {
                 console.err()
                         .println("WARNING: without the right " + right
                                 + ", large files or the deletion of old backups fail");
+            }
+            int shared = cluster.sharedDatabase();
+            DatabaseSet leftOut = Manifest.leftOutWith(named, shared);
+            if (!leftOut.equals(named)) {
+                console.err()
+                        .println("database " + shared
+                                + " is shared, so it has the keys of cluster clients. These are saved unless both "
+                                + shared + " and cluster are left out");
             }
             BackupSeries series = new BackupSeries(folder, console);
             String id = cluster.id();

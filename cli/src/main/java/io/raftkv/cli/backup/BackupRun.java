@@ -18,7 +18,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -55,12 +54,14 @@ final class BackupRun {
         Manifest known = Manifest.read(folder);
         String id = cluster.id();
         String location = folder.location("");
+        int shared = cluster.sharedDatabase();
         if (known == null) {
             if (!folder.files().isEmpty() || !folder.children().isEmpty()) {
                 throw new IllegalArgumentException(
                         location + " is not empty; choose another folder, or use --keep for several backups in one");
             }
-            Manifest empty = new Manifest(id, now, cluster.routing().map().founders(), leftOut, false, List.of(), null);
+            Manifest empty =
+                    new Manifest(id, now, cluster.routing().map().founders(), leftOut, shared, false, List.of(), null);
             empty.write(folder);
             return empty;
         } else if (known.isComplete()) {
@@ -69,7 +70,7 @@ final class BackupRun {
         } else if (!known.cluster().equals(id)) {
             throw new IllegalArgumentException(
                     location + " has an interrupted backup of another cluster; choose another folder");
-        } else if (!known.leftOut().equals(leftOut)) {
+        } else if (!Manifest.leftOutWith(known.leftOut(), shared).equals(leftOut)) {
             throw new IllegalArgumentException(location + " has an interrupted backup of the databases "
                     + known.leftOut().complement() + "; select the same ones, or choose another folder");
         }
@@ -97,24 +98,10 @@ final class BackupRun {
 
     /** Returns one line about the complete backup. */
     String run(boolean hasOnlyKeys) throws IOException {
-        List<String> options = options();
-        try (TransferProgress progress = new TransferProgress(console, "backup")) {
-            SlotWalk.run(
-                    cluster,
-                    manifest.slots(),
-                    step -> copy(
-                            new ShardCopy(cluster, step.shard(), ShardCopy.KEYS, step.slots(), options),
-                            progress,
-                            part -> step.progress(part) / 2));
-            for (int shard = 0; shard < manifest.shards(); shard++) {
-                int done = shard;
-                if (!manifest.contains(shard, ShardCopy.DATABASES)) {
-                    copy(
-                            new ShardCopy(cluster, shard, ShardCopy.DATABASES, null, options),
-                            progress,
-                            part -> (1 + (done + part) / manifest.shards()) / 2);
-                }
-            }
+        int shared = copyShards();
+        if (shared != ClusterServers.NONE_SHARED && !manifest.hasSharedDatabase()) {
+            beginAgain(shared);
+            copyShards();
         }
         String more = hasOnlyKeys ? complete(null) : completeWithCoordinator();
         return String.format(
@@ -125,6 +112,38 @@ final class BackupRun {
                 Units.bytes(manifest.bytes()),
                 manifest.omission(),
                 more);
+    }
+
+    /** The keys of the database may have reached their shards after these were read. */
+    private void beginAgain(int shared) throws IOException {
+        console.err().println("database " + shared + " was shared during the backup; reading all shards again");
+        manifest = manifest.sharing(shared);
+        manifest.write(folder);
+        folder.delete(Manifest::isData);
+    }
+
+    /** Copies what the manifest lacks. Returns the database that was found shared, or {@link ClusterServers#NONE_SHARED}. */
+    private int copyShards() throws IOException {
+        List<String> options = options();
+        int shared = ClusterServers.NONE_SHARED;
+        try (TransferProgress progress = new TransferProgress(console, "backup")) {
+            SlotWalk.run(cluster, manifest.slots(), step -> copy(
+                            new ShardCopy(cluster, step.shard(), ShardCopy.KEYS, step.slots(), options),
+                            progress,
+                            part -> step.progress(part) / 2)
+                    .slots());
+            for (int shard = 0; shard < manifest.shards(); shard++) {
+                int done = shard;
+                if (!manifest.contains(shard, ShardCopy.DATABASES)) {
+                    ShardCopy.Facts facts = copy(
+                            new ShardCopy(cluster, shard, ShardCopy.DATABASES, null, options),
+                            progress,
+                            part -> (1 + (done + part) / manifest.shards()) / 2);
+                    shared = Math.max(shared, facts.shared());
+                }
+            }
+        }
+        return shared;
     }
 
     /** The files with the keys of cluster clients are made also without these keys, because they have the scripts. */
@@ -141,11 +160,12 @@ final class BackupRun {
     }
 
     /**
-     * Returns the hash slots that it has saved.
+     * Saves one file, unless it would be empty.
      *
      * @param whole computes the progress of the backup from that of this file
      */
-    private BitSet copy(ShardCopy shard, TransferProgress progress, DoubleUnaryOperator whole) throws IOException {
+    private ShardCopy.Facts copy(ShardCopy shard, TransferProgress progress, DoubleUnaryOperator whole)
+            throws IOException {
         String name = manifest.newName(shard.shard(), shard.databases());
         ShardCopy.Facts facts;
         Path draft = folder.draft(name);
@@ -155,8 +175,10 @@ final class BackupRun {
                 bytes += records.length;
                 progress.show(whole.applyAsDouble(part), bytes);
             });
-            if (facts.slots().isEmpty() && copy.keys() == 0) {
-                return facts.slots(); // Most shards have no databases, and the wanted slots may be elsewhere.
+            // An interrupted backup must not continue with a file that lacks the keys of a database.
+            boolean isSharedNow = facts.shared() != ClusterServers.NONE_SHARED && !manifest.hasSharedDatabase();
+            if (facts.slots().isEmpty() && (copy.keys() == 0 || isSharedNow)) {
+                return facts; // Most shards have no databases, and the wanted slots may be elsewhere.
             }
             long length = file.finish();
             manifest = manifest.with(new Manifest.Part(
@@ -172,7 +194,7 @@ final class BackupRun {
         }
         manifest.write(folder);
         folder.put(name);
-        return facts.slots();
+        return facts;
     }
 
     /** The coordinator comes last, so that its counters are at least those that the keys contain. */

@@ -7,6 +7,7 @@ import static io.raftkv.cli.backup.JsonFields.text;
 
 import io.raftkv.cli.transfer.Uploader;
 import io.raftkv.overview.Json;
+import io.raftkv.protocol.AcrossSlots;
 import io.raftkv.protocol.Fence;
 import io.raftkv.protocol.SettingValues;
 import io.raftkv.resp.Fields;
@@ -37,6 +38,12 @@ record CoordinatorBackup(
         Map<String, String> settings,
         Map<String, Service> services) {
     static final String NAME = "coordinator.json";
+
+    /** Drops the number of the shared database. Servers trust it, so only the sharing itself may store it. */
+    CoordinatorBackup {
+        settings = new TreeMap<>(settings);
+        settings.remove(AcrossSlots.SETTING);
+    }
 
     /** A service with its slots by index. */
     record Service(int epoch, Map<Integer, Slot> slots) {}

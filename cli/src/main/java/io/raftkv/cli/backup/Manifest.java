@@ -5,7 +5,10 @@ import static io.raftkv.cli.backup.JsonFields.number;
 import static io.raftkv.cli.backup.JsonFields.text;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import io.raftkv.cli.transfer.ClusterServers;
 import io.raftkv.cli.transfer.ShardCopy;
+import io.raftkv.config.DatabaseLayout;
+import io.raftkv.config.DatabasePolicies;
 import io.raftkv.config.DatabaseSet;
 import io.raftkv.overview.Json;
 import io.raftkv.protocol.SlotOwners;
@@ -32,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param created when the backup began. Every write that was acknowledged before is contained
  * @param shards the number of shards with which the cluster was created. Only these have databases
  * @param leftOut the databases whose keys the backup lacks
+ * @param shared the database that shows the keys of cluster clients, or {@link ClusterServers#NONE_SHARED}
  * @param isComplete whether all files are there
  * @param coordinator the SHA-256 of the file {@value CoordinatorBackup#NAME}, or null if the backup has none
  */
@@ -40,6 +44,7 @@ record Manifest(
         Instant created,
         int shards,
         DatabaseSet leftOut,
+        int shared,
         boolean isComplete,
         List<Part> files,
         @Nullable String coordinator) {
@@ -51,6 +56,9 @@ record Manifest(
     private static final long FORMAT = 3;
     /** Only for a backup that leaves out databases. Earlier releases must refuse it, because they would take it for a whole one. */
     private static final long PARTIAL_FORMAT = 4;
+
+    /** Only for a cluster with a shared database. Earlier releases must refuse it, because they would leave this database empty. */
+    private static final long SHARED_FORMAT = 5;
 
     private static final String PART_NAME = "[a-z]+-\\d+(-\\d+)?\\.rdb";
 
@@ -85,7 +93,25 @@ record Manifest(
     }
 
     Manifest withFiles(List<Part> others) {
-        return new Manifest(cluster, created, shards, leftOut, false, others, null);
+        return new Manifest(cluster, created, shards, leftOut, shared, false, others, null);
+    }
+
+    /** Returns a manifest without files, for a cluster that has shared a database. */
+    Manifest sharing(int database) {
+        return new Manifest(cluster, created, shards, leftOutWith(leftOut, database), database, false, List.of(), null);
+    }
+
+    /** A shared database and {@code cluster} are two names for the same keys. These are saved unless both names are left out. */
+    static DatabaseSet leftOutWith(DatabaseSet leftOut, int shared) {
+        if (shared == ClusterServers.NONE_SHARED
+                || leftOut.contains(shared) == leftOut.contains(DatabasePolicies.CLUSTER)) {
+            return leftOut;
+        }
+        return leftOut.complement().with(shared).with(DatabasePolicies.CLUSTER).complement();
+    }
+
+    boolean hasSharedDatabase() {
+        return shared != ClusterServers.NONE_SHARED;
     }
 
     /** Returns whether a file with this name may belong to a backup, besides the manifest. */
@@ -94,7 +120,7 @@ record Manifest(
     }
 
     Manifest completed(@Nullable String ofCoordinator) {
-        return new Manifest(cluster, created, shards, leftOut, true, files, ofCoordinator);
+        return new Manifest(cluster, created, shards, leftOut, shared, true, files, ofCoordinator);
     }
 
     boolean contains(int shard, String databases) {
@@ -142,9 +168,9 @@ record Manifest(
         String path = folder.location(newest);
         try (InputStream in = folder.open(newest)) {
             Map<?, ?> map = map(Json.parse(new String(in.readAllBytes(), StandardCharsets.UTF_8)));
-            if (number(map, "format") < 1 || number(map, "format") > PARTIAL_FORMAT) {
+            if (number(map, "format") < 1 || number(map, "format") > SHARED_FORMAT) {
                 throw new IOException(
-                        path + " has the format " + map.get("format") + "; this release reads 1 to " + PARTIAL_FORMAT);
+                        path + " has the format " + map.get("format") + "; this release reads 1 to " + SHARED_FORMAT);
             }
             List<Part> files = new ArrayList<>();
             if (map.get("files") instanceof List<?> list) {
@@ -156,13 +182,24 @@ record Manifest(
                     text(map, "cluster"),
                     Instant.parse(text(map, "created")),
                     (int) number(map, "shards"),
-                    number(map, "format") < PARTIAL_FORMAT ? DatabaseSet.NONE : DatabaseSet.parse(text(map, "without")),
+                    number(map, "format") == PARTIAL_FORMAT || map.containsKey("without")
+                            ? DatabaseSet.parse(text(map, "without"))
+                            : DatabaseSet.NONE,
+                    number(map, "format") < SHARED_FORMAT ? ClusterServers.NONE_SHARED : shared(map),
                     Boolean.TRUE.equals(map.get("complete")),
                     files,
                     map.get("coordinator") == null ? null : text(map, "coordinator"));
         } catch (JsonProcessingException | RuntimeException e) {
             throw new IOException(path + " is damaged: " + e.getMessage(), e);
         }
+    }
+
+    private static int shared(Map<?, ?> manifest) {
+        long database = number(manifest, "shared");
+        if (database < 0 || database >= DatabaseLayout.COUNT) {
+            throw new IllegalArgumentException("the shared database " + database + " does not exist");
+        }
+        return (int) database;
     }
 
     private static Part part(Map<?, ?> map, Map<?, ?> manifest) {
@@ -194,12 +231,15 @@ record Manifest(
     /** Replaces the manifest of a folder. */
     void write(BackupStore folder) throws IOException {
         Map<String, Object> map = new LinkedHashMap<>();
-        map.put("format", leftOut.isEmpty() ? FORMAT : PARTIAL_FORMAT);
+        map.put("format", hasSharedDatabase() ? SHARED_FORMAT : leftOut.isEmpty() ? FORMAT : PARTIAL_FORMAT);
         map.put("cluster", cluster);
         map.put("created", created);
         map.put("shards", shards);
         if (!leftOut.isEmpty()) {
             map.put("without", leftOut.toString());
+        }
+        if (hasSharedDatabase()) {
+            map.put("shared", shared);
         }
         map.put("complete", isComplete);
         map.put("coordinator", coordinator);

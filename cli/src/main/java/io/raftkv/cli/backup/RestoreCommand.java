@@ -12,6 +12,7 @@ import io.raftkv.config.DatabasePolicies;
 import io.raftkv.config.DatabaseSet;
 import java.io.IOException;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -67,10 +68,9 @@ public final class RestoreCommand implements Callable<Integer> {
                     Transfer databases =
                             backup.source(true).files().isEmpty() ? null : transfer(backup, cluster, true);
                     Transfer keys = transfer(backup, cluster, false)) {
-                if (databases != null) {
-                    databases.check();
-                }
+                Set<Integer> used = databases == null ? Set.of() : databases.check();
                 keys.check();
+                new SharingRestore(backup, cluster, console).prepare(used);
                 keys.writeScripts(); // The files of the databases have the same.
                 if (coordinator != null) {
                     coordinator.restorePolicies();

@@ -126,7 +126,8 @@ public final class ImportCommand implements Callable<Integer> {
         Keyspace target = databases.in(cluster, !source.isCluster());
         if (target.database() != null) {
             throw new IllegalArgumentException("--from imports all databases; use it without --database");
-        } else if (source.isCluster() != target.isPlain() && source.belongTo(cluster)) {
+        } else if ((source.isCluster() != target.isPlain() || cluster.sharedDatabase() != ClusterServers.NONE_SHARED)
+                && source.belongTo(cluster)) {
             throw new IllegalArgumentException(
                     source.name() + " is a server of this cluster; the source would be the target");
         } else if (!scans) {

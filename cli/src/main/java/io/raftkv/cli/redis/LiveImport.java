@@ -109,9 +109,10 @@ final class LiveImport implements AutoCloseable {
 
     /** Returns the end of the last message. */
     private String followToEnd(ImportMarker marker, Capacity capacity) throws IOException {
-        List<Replay> replays = feeds.stream()
-                .map(feed -> new Replay(marker, capacity, feed.name(), !source.isCluster()))
-                .toList();
+        List<Replay> replays = new ArrayList<>();
+        for (Feed feed : feeds) {
+            replays.add(new Replay(marker, capacity, feed.name(), !source.isCluster()));
+        }
         Instant end;
         try (ProgressLine line = new ProgressLine(console)) {
             for (boolean isAnnounced = false; options.follows && !options.shouldEnd.getAsBoolean(); ) {

@@ -2,7 +2,9 @@ package io.raftkv.cli.redis;
 
 import static io.raftkv.cli.transfer.ServerLink.word;
 
+import io.raftkv.cli.redis.Lanes.Lane;
 import io.raftkv.cli.transfer.Capacity;
+import io.raftkv.cli.transfer.ClusterServers;
 import io.raftkv.cli.transfer.Keyspace;
 import io.raftkv.cli.transfer.OwnKeys;
 import io.raftkv.cli.transfer.ServerLink;
@@ -13,20 +15,13 @@ import io.raftkv.protocol.KeySlot;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.RespValue;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Executes the writes of one server in the cluster, each one once, also if they are added again after a restart.
  *
- * <p>Each write belongs to a <i>lane</i>: its database at the plain port, its hash slot at the cluster port. A lane has a key with the offset
- * of its last write, which {@code RKV.REPLAY} changes together with the data. Lanes do not wait for each other, except for the few commands
- * that use several databases.
+ * <p>The writes travel in {@link Lanes}, which wait for each other only for the few commands that use several databases.
  *
  * <p>Threads: one.
  */
@@ -42,20 +37,27 @@ final class Replay {
     private final Capacity capacity;
     private final String source;
     private final boolean isOnlySource;
-    /** The arguments of the next request of each lane. */
-    private final Map<Integer, List<byte[]>> lanes = new HashMap<>();
+    private final Lanes lanes;
+
+    /** {@link ClusterServers#NONE_SHARED} also if the target is the cluster port. */
+    private final int sharedDatabase;
+
+    private final SharedReplay shared;
 
     private long waitingBytes;
     private long writes;
 
     /** @param source the name of the server, which may be one of several */
-    Replay(ImportMarker marker, Capacity capacity, String source, boolean isOnlySource) {
+    Replay(ImportMarker marker, Capacity capacity, String source, boolean isOnlySource) throws IOException {
         this.marker = marker;
         this.target = marker.target();
         this.uploader = marker.uploader();
         this.capacity = capacity;
         this.source = source;
         this.isOnlySource = isOnlySource;
+        this.lanes = new Lanes(uploader, source);
+        this.sharedDatabase = target.isPlain() ? target.cluster().sharedDatabase() : ClusterServers.NONE_SHARED;
+        this.shared = new SharedReplay(sharedDatabase, marker, lanes, source);
     }
 
     /** Throws if the cluster is too old, or if it might evict keys between two writes. */
@@ -104,6 +106,10 @@ final class Replay {
         } else if (!target.hasDatabases()
                 && (keys.isEmpty() || !others.isEmpty() || !isOnlySource && command.database() != 0)) {
             return "needs all databases; use --plain";
+        } else if (others.contains(sharedDatabase)
+                || target.databaseFor(command.database()) == sharedDatabase
+                        && SharedReplay.refusalOf(command) != null) {
+            return "a shared database refuses. Import into a cluster where it is whole, and share it afterwards";
         }
         return target.isPlain() || keys.stream().map(KeySlot::of).distinct().count() == 1
                 ? null
@@ -127,70 +133,65 @@ final class Replay {
         }
         waitingBytes += bytes;
         switch (command.name()) {
-            case "flushall" ->
-                IntStream.range(0, DatabaseLayout.COUNT).forEach(database -> clear(database, command.offset()));
+            case "flushall" -> {
+                for (int database = 0; database < DatabaseLayout.COUNT; database++) {
+                    clear(database, command.offset());
+                }
+            }
             case "flushdb" -> clear(command.database(), command.offset());
             case "swapdb" -> swap(command);
-            default -> {
-                int lane = target.isPlain()
-                        ? target.databaseFor(command.database())
-                        : KeySlot.of(command.keys().get(0));
-                queue(
-                        lane,
-                        command.offset(),
-                        ShiftedDeadlines.shifted(command.withoutLimit(), System.currentTimeMillis()));
-            }
+            default -> queue(command);
         }
         if (usesOthers) {
             flush();
         }
     }
 
-    private void clear(int database, long offset) {
-        queue(database, offset, ServerLink.bytes("FLUSHDB"));
+    private void clear(int database, long offset) throws IOException {
+        if (database == sharedDatabase) {
+            shared.clear(offset);
+            return;
+        }
+        lanes.add(Lane.whole(database), offset, word("FLUSHDB"));
         if (database == marker.database()) {
-            queue(database, offset, ServerLink.bytes(marker.command(ImportMarker.Phase.REPLAYING)));
+            lanes.add(Lane.whole(database), offset, ServerLink.bytes(marker.command(ImportMarker.Phase.REPLAYING)));
         }
     }
 
     /** The keys of the lanes change places too, so they must be equal before. */
     private void swap(StreamCommand command) throws IOException {
         command.otherDatabases()
-                .forEach(database -> queue(database, command.offset() - 1, ServerLink.bytes("EXISTS", OwnKeys.NAME)));
+                .forEach(database -> lanes.add(
+                        Lane.whole(database), command.offset() - 1, ServerLink.bytes("EXISTS", OwnKeys.NAME)));
         flush();
-        queue(marker.database(), command.offset(), ServerLink.bytes("DEL", OwnKeys.NAME));
-        queue(marker.database(), command.offset(), command.words());
-        queue(marker.database(), command.offset(), ServerLink.bytes(marker.command(ImportMarker.Phase.REPLAYING)));
+        if (marker.database() == sharedDatabase) {
+            lanes.add(Lane.whole(command.otherDatabases().get(0)), command.offset(), command.words());
+            return;
+        }
+        Lane lane = Lane.whole(marker.database());
+        lanes.add(lane, command.offset(), ServerLink.bytes("DEL", OwnKeys.NAME));
+        lanes.add(lane, command.offset(), command.words());
+        lanes.add(lane, command.offset(), ServerLink.bytes(marker.command(ImportMarker.Phase.REPLAYING)));
     }
 
-    private void queue(int lane, long offset, byte[][] words) {
-        List<byte[]> request = lanes.computeIfAbsent(
-                lane, absent -> new ArrayList<>(List.of(word("RKV.REPLAY"), keyOf(target, lane), word(source))));
-        request.add(word(offset));
-        request.add(word(words.length));
-        Collections.addAll(request, words);
-    }
-
-    private static byte[] keyOf(Keyspace target, int lane) {
-        return target.isPlain() ? word(OwnKeys.NAME + ":" + OwnKeys.OFFSETS) : OwnKeys.inSlot(lane, OwnKeys.OFFSETS);
+    private void queue(StreamCommand command) throws IOException {
+        int database = target.databaseFor(command.database());
+        byte[][] words = ShiftedDeadlines.shifted(command.withoutLimit(), System.currentTimeMillis());
+        if (database == sharedDatabase) {
+            shared.add(command, words);
+        } else {
+            lanes.add(
+                    target.isPlain()
+                            ? Lane.whole(database)
+                            : new Lane(0, KeySlot.of(command.keys().get(0))),
+                    command.offset(),
+                    words);
+        }
     }
 
     /** Returns when the cluster has executed all writes. */
     void flush() throws IOException {
-        try {
-            for (Map.Entry<Integer, List<byte[]>> lane : lanes.entrySet()) {
-                uploader.require(
-                        target.isPlain() ? lane.getKey() : 0, lane.getValue().toArray(byte[][]::new));
-            }
-            uploader.finish();
-        } catch (IOException e) {
-            // The server speaks of one request.
-            throw new IOException(
-                    String.valueOf(e.getMessage()).replace("; nothing was changed", "")
-                            + ". The import is NOT complete; the cluster has a part of it",
-                    e);
-        }
-        lanes.clear();
+        lanes.flush();
         waitingBytes = 0;
     }
 
@@ -213,8 +214,16 @@ final class Replay {
 
     /** Deletes the keys of all lanes. */
     static void deleteMarkers(Keyspace target, Uploader uploader) throws IOException {
-        for (int lane = 0; lane < (target.isPlain() ? DatabaseLayout.COUNT : KeySlot.SLOTS); lane++) {
-            uploader.require(target.databaseFor(lane), word("DEL"), keyOf(target, lane));
+        int bySlot = target.isPlain() ? target.cluster().sharedDatabase() : 0;
+        boolean hasSlots = bySlot != ClusterServers.NONE_SHARED && target.databaseFor(bySlot) == bySlot;
+        for (int slot = 0; hasSlots && slot < KeySlot.SLOTS; slot++) {
+            uploader.require(bySlot, word("DEL"), new Lane(bySlot, slot).key());
+        }
+        for (int database = 0; target.isPlain() && database < DatabaseLayout.COUNT; database++) {
+            uploader.require(
+                    target.databaseFor(database),
+                    word("DEL"),
+                    Lane.whole(database).key());
         }
         uploader.finish();
     }

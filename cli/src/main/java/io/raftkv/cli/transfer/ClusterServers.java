@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds the servers of a cluster, and connects to them. */
 public final class ClusterServers implements AutoCloseable {
+    /** In place of the number of the shared database. */
+    public static final int NONE_SHARED = -1;
+
     private final ClientConfig config;
     private final RespClient.Options options;
     private final EventLoopGroup loops = SocketIo.newLoops(1, new DefaultThreadFactory("raftkv-backup-loop", true));
@@ -123,6 +126,25 @@ public final class ClusterServers implements AutoCloseable {
         return Integer.parseInt(ask(link -> link.info("raft").getOrDefault("raft_feature_level", "3")));
     }
 
+    /** Returns the database of the plain port that shows the keys of the cluster, or {@link #NONE_SHARED}. */
+    public int sharedDatabase() throws IOException {
+        String wanted = setting("shared-database");
+        return ask(link -> {
+            int shared = sharedDatabaseAt(link);
+            if (shared != NONE_SHARED || wanted == null || Integer.parseInt(wanted) == NONE_SHARED) {
+                return shared;
+            }
+            // A new cluster shares the database of its setting before the first command there, whatever its reply is.
+            link.replyTo(link.send(ServerLink.bytes("RKV.PLAIN", wanted, "EXISTS", OwnKeys.NAME)));
+            return sharedDatabaseAt(link);
+        });
+    }
+
+    private static int sharedDatabaseAt(ServerLink server) throws IOException {
+        String number = server.info("raft").get("raft_shared_database");
+        return number == null ? NONE_SHARED : Integer.parseInt(number);
+    }
+
     /** Returns a setting of a KV server, or null if this user may not read it. */
     public @Nullable String setting(String name) throws IOException {
         List<RespValue> pair = ask(link -> {
@@ -164,6 +186,11 @@ public final class ClusterServers implements AutoCloseable {
 
     ClientConfig config() {
         return config;
+    }
+
+    /** Connects to the plain port of a server. The caller closes the connection. */
+    public ServerLink connectPlain() throws IOException {
+        return connect(plainEndpoints().get(0));
     }
 
     /** Returns the addresses for clients without cluster support. */

@@ -147,6 +147,25 @@ public final class Comparison implements AutoCloseable {
         return new Side(true, IntUnaryOperator.identity(), deadlines);
     }
 
+    /** Returns the differences among the keys that both a database of one source and another source have. */
+    public static Result ofCommonKeys(Source one, int database, Source other, TransferProgress progress)
+            throws IOException {
+        try (Comparison comparison = new Comparison()) {
+            Side first = comparison.new Side(false, IntUnaryOperator.identity(), RealDeadlines.SAME);
+            Side second = comparison.cluster(RealDeadlines.SAME);
+            one.read(
+                    Source.PART_BYTES,
+                    (number, value) -> {
+                        if (number == database) {
+                            first.value(database, value);
+                        }
+                    },
+                    progress);
+            other.read(Source.PART_BYTES, (number, value) -> second.value(database, value), progress);
+            return comparison.result(true, 0, kind -> true);
+        }
+    }
+
     /** Says that a key of the cluster may differ. */
     public void excuse(int database, byte[] key) throws IOException {
         ledger.add(database, key, new Ledger.Note(EXCUSED, 0, new ValueDigest.Result(' ', 0)));

@@ -8,11 +8,14 @@ import java.io.IOException;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of a cluster that a command reads or writes: those of cluster clients, all databases of the plain port, or one of them.
+ * The keys of a cluster that a command reads or writes: those of cluster clients, all databases of the plain port, or one of them. A shared database has
+ * the keys of cluster clients.
  *
  * <p>Threads: one.
  *
@@ -61,33 +64,56 @@ public record Keyspace(
 
     /** Reads all keys once, and the scripts. The keys of a hash slot or a database are from one moment. */
     public void read(Visitor visitor, TransferProgress progress) throws IOException {
+        read(visitor, progress, number -> true);
+    }
+
+    /** @param isNeeded returns false for databases that may be left out */
+    void read(Visitor visitor, TransferProgress progress, IntPredicate isNeeded) throws IOException {
         long[] bytes = {0};
-        read(visitor, (records, part) -> {
+        read(visitor, isNeeded, (records, part) -> {
             bytes[0] += records.length;
             progress.show(part, bytes[0]);
         });
     }
 
-    /** As the method before. The listener receives the progress of the whole. */
+    /** As {@link #read(Visitor, TransferProgress)}. The listener receives the progress of the whole. */
     public void read(Visitor visitor, ShardCopy.Listener listener) throws IOException {
-        if (isPlain || database != null) {
-            readDatabases(visitor, listener);
+        read(visitor, number -> true, listener);
+    }
+
+    private void read(Visitor visitor, IntPredicate isNeeded, ShardCopy.Listener listener) throws IOException {
+        if (!isPlain && database == null) {
+            readClusterKeys(visitor, listener, step -> options(step.done() == 0));
             return;
         }
+        // In this order, a database that is shared meanwhile is read once: before its switch, or after it.
+        int shared = readDatabases(visitor, listener);
+        if (shared != ClusterServers.NONE_SHARED && databaseFor(shared) == shared && isNeeded.test(shared)) {
+            readClusterKeys(visitor, listener, step -> List.of("AS", Integer.toString(shared)));
+        }
+    }
+
+    private void readClusterKeys(
+            Visitor visitor, ShardCopy.Listener listener, Function<SlotWalk.Step, List<String>> options)
+            throws IOException {
         SlotWalk.run(cluster, new BitSet(), step -> new ShardCopy(
-                        cluster, step.shard(), ShardCopy.KEYS, step.slots(), options(step.done() == 0))
+                        cluster, step.shard(), ShardCopy.KEYS, step.slots(), options.apply(step))
                 .read(visitor, (records, part) -> listener.received(records, step.progress(part)))
                 .slots());
     }
 
-    private void readDatabases(Visitor visitor, ShardCopy.Listener listener) throws IOException {
+    /** Returns the database whose keys were not read because it is shared, or {@link ClusterServers#NONE_SHARED}. */
+    private int readDatabases(Visitor visitor, ShardCopy.Listener listener) throws IOException {
         String databases = database != null ? database.toString() : ShardCopy.DATABASES;
         int founders = cluster.routing().map().founders();
+        int shared = ClusterServers.NONE_SHARED;
         for (int shard = 0; shard < founders; shard++) {
             int done = shard;
-            new ShardCopy(cluster, shard, databases, null, options(shard == 0))
+            ShardCopy.Facts facts = new ShardCopy(cluster, shard, databases, null, options(shard == 0))
                     .read(visitor, (records, part) -> listener.received(records, (done + part) / founders));
+            shared = Math.max(shared, facts.shared());
         }
+        return shared;
     }
 
     /** All shards have the same scripts, so only the first one is asked for them. */

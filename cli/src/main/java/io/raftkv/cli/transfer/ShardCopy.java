@@ -46,8 +46,9 @@ public record ShardCopy(
      * @param index that of the last log entry whose effects are contained
      * @param timeMs the time of this entry, in ms since 1970
      * @param slots those of the wanted hash slots that the shard served then
+     * @param shared the database of this shard that was shared then, and so had no keys of its own; or {@link ClusterServers#NONE_SHARED}
      */
-    public record Facts(long index, long timeMs, BitSet slots) {}
+    public record Facts(long index, long timeMs, BitSet slots, int shared) {}
 
     /** Receives the bytes of the records as they arrive. */
     @FunctionalInterface
@@ -152,7 +153,8 @@ public record ShardCopy(
             facts = new Facts(
                     opened.number("index"),
                     opened.number("time"),
-                    served != null ? SlotSets.parse(served) : Objects.requireNonNullElseGet(slots, BitSet::new));
+                    served != null ? SlotSets.parse(served) : Objects.requireNonNullElseGet(slots, BitSet::new),
+                    opened.get("shared").isNull() ? ClusterServers.NONE_SHARED : (int) opened.number("shared"));
             backup = Long.toString(opened.number("backup"));
             keys = opened.number("keys");
         }

@@ -199,7 +199,8 @@ public final class Transfer implements AutoCloseable {
             return hasSucceeded();
         }
         try (TransferProgress progress = new TransferProgress(console, "comparing")) {
-            target.read(comparison.cluster(deadlines), progress);
+            target.read(comparison.cluster(deadlines), progress, number -> inspection.databases().stream()
+                    .anyMatch(used -> target.databaseFor(used) == number));
         } catch (IOException e) {
             if (!(e.getCause() instanceof ServerLink.ErrorReply refusal
                     && refusal.code().equals("NOPERM"))) {

@@ -5,6 +5,8 @@ import io.raftkv.config.EvictionPolicy;
 import io.raftkv.config.EvictionSettings;
 import java.io.IOException;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,9 +44,17 @@ public record WriteOrder(EvictionSettings ofSource, EvictionSettings ofTarget) {
         return new WriteOrder(with(present, saved.get(POLICY), saved.get(OVERRIDES)), present);
     }
 
-    /** A user who may not read the settings gets no policy. */
+    /** A user who may not read the settings gets no policy. A shared database has the policy of the keys of cluster clients. */
     static EvictionSettings policiesOf(ClusterServers cluster) throws IOException {
-        return with(EvictionSettings.NONE, cluster.setting(POLICY), cluster.setting(OVERRIDES));
+        EvictionSettings stored = with(EvictionSettings.NONE, cluster.setting(POLICY), cluster.setting(OVERRIDES));
+        int shared = cluster.sharedDatabase();
+        if (shared == ClusterServers.NONE_SHARED) {
+            return stored;
+        }
+        SortedMap<Integer, EvictionPolicy> overrides =
+                new TreeMap<>(stored.maxmemoryPolicyOverrides().byDatabase());
+        overrides.put(shared, stored.policyOf(DatabasePolicies.CLUSTER));
+        return stored.withOverrides(new DatabasePolicies(overrides));
     }
 
     private static EvictionSettings with(EvictionSettings others, @Nullable String policy, @Nullable String overrides) {
