@@ -91,9 +91,7 @@ public final class DatabaseShards {
      * @param database as the engine numbers it
      */
     public int shardOf(int database) {
-        return table.state()
-                .databases()
-                .shardOf(PlainDatabases.forRights(database), table.state().map().founders());
+        return table.shardOfDatabase(database);
     }
 
     /** Returns the access to any shard. */

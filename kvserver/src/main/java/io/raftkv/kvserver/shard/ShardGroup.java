@@ -37,6 +37,7 @@ import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.util.BitSet;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +48,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loop of the shard, except where said otherwise. See {@link ShardLoop}.
  */
 public final class ShardGroup {
+    private static final long DUMP_PATIENCE_MS = 10_000;
+    private static final long DUMP_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
     private final RaftGroup group;
     private final ShardStateMachine state;
     private final AbsentKeys absentKeys = new AbsentKeys();
@@ -406,17 +410,28 @@ public final class ShardGroup {
      * receiver must close them. Threads: any; the result arrives on the loop of the shard.
      */
     public void dump(Consumer<ShardDump> receiver, Consumer<RaftException> failure) {
-        execute(() -> group.read(ReadMode.ANY, () -> null, new Completion() {
+        execute(() -> dump(receiver, failure, group.clusterTimeMs()));
+    }
+
+    /** The commit of an acknowledged transaction may not have arrived yet. So this waits for the locks from before the call. */
+    private void dump(Consumer<ShardDump> receiver, Consumer<RaftException> failure, long calledMs) {
+        group.read(ReadMode.ANY, () -> null, new Completion() {
             @Override
             public void succeeded(@Nullable Object nothing) {
-                receiver.accept(new ShardDump(state.engine(), state.scripts(), appliedIndex()));
+                if (transactions().counts().oldestMs() > calledMs) {
+                    receiver.accept(new ShardDump(state.engine(), state.scripts(), appliedIndex()));
+                } else if (group.clusterTimeMs() - calledMs < DUMP_PATIENCE_MS) {
+                    group.loop().schedule(DUMP_PAUSE_NANOS, () -> dump(receiver, failure, calledMs));
+                } else {
+                    failure.accept(new RaftException.Busy("a transaction across shards has locked keys", 0));
+                }
             }
 
             @Override
             public void failed(RaftException why) {
                 failure.accept(why);
             }
-        }));
+        });
     }
 
     public ShardService service() {

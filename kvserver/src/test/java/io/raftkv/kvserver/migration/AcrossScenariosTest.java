@@ -2,6 +2,7 @@ package io.raftkv.kvserver.migration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.raft.sim.world.SimWorld;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
@@ -79,6 +80,27 @@ class AcrossScenariosTest {
             cluster.awaitNoLocks();
             assertThat(call(1, "MGET a b c")).as("the keys after a pause").isEqualTo("[1, 1, 1]");
         }
+    }
+
+    @Test
+    void aBackupWaitsForTheCommitOfALockedPart() {
+        write(1, 6, () -> cluster.crash(1));
+        cluster.restart(1);
+        cluster.await(
+                "no leader",
+                () -> cluster.leader(0).filter(group -> group.view().ready()).isPresent());
+        ShardGroup shard = cluster.leader(0).orElseThrow();
+        assertThat(shard.transactions().counts().locks()).isOne();
+
+        List<Object> locksAtDump = new ArrayList<>();
+        shard.dump(
+                dump -> {
+                    locksAtDump.add(shard.transactions().counts().locks());
+                    dump.close();
+                },
+                locksAtDump::add);
+        cluster.await("no dump", () -> !locksAtDump.isEmpty());
+        assertThat(locksAtDump).containsExactly(0);
     }
 
     @Test
