@@ -100,6 +100,11 @@ final class Load implements AutoCloseable {
         return place.connect(working::open);
     }
 
+    /** Like {@link #open}, for the cluster port of {@link #focus}, whichever shards that server leads. */
+    Connection openAtFocus() throws IOException {
+        return working.open(focus);
+    }
+
     /** Returns a connection that stays open after {@link #stop}, with all that the server keeps for it. */
     Connection hold(Place place) throws IOException {
         return place.connect(held::open);

@@ -39,8 +39,12 @@ enum User {
     MOVE(Operators::move, "data old-pages"),
     LAGGING_FOLLOWER(Operators::laggingFollower, "log-entries old-pages"),
     RESTART(Operators::restart, "data log-entries old-pages"),
+    /** Joins the users of every {@link #ACROSS_PERIOD}th seed. */
+    ACROSS_SHARDS(AcrossShards::addTo, "data proposals transactions clients held-requests"),
     /** Only for nodes. */
     SLOTS(Operators::slots, "coordinator");
+
+    private static final int ACROSS_PERIOD = 5;
 
     private final Consumer<Load> work;
     private final String accounts;
@@ -66,11 +70,11 @@ enum User {
                 .collect(Collectors.toSet());
     }
 
-    /** Returns three to five users. Consecutive seeds go through all rows. One user writes, because most others only press beside writes. */
+    /** Returns three to six users. Consecutive seeds go through all rows. One user writes, because most others only press beside writes. */
     static Set<User> of(int seed) {
         SplittableRandom random = new SplittableRandom(seed);
         List<User> rest = new ArrayList<>(List.of(values()));
-        rest.remove(SLOTS);
+        rest.removeAll(List.of(ACROSS_SHARDS, SLOTS));
         Set<User> users = EnumSet.of(
                 rest.get(seed % rest.size()),
                 List.of(PIPELINES, PIPELINES, TINY_VALUES, LARGE_WRITES).get(random.nextInt(4)));
@@ -80,6 +84,9 @@ enum User {
                 rest.removeIf(User::hasVictim);
             }
             users.add(rest.remove(random.nextInt(rest.size())));
+        }
+        if (seed % ACROSS_PERIOD == ACROSS_PERIOD - 1) {
+            users.add(ACROSS_SHARDS);
         }
         return users;
     }
