@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # For scripts that need a small cluster. They continue in a temporary folder. At their end, it is removed with all started programs.
-# Server N has the ports 741N and 841N. The variable `engine` chooses the engine.
+# Server N has the ports 741N and 841N. The variable `engine` chooses the engine, and the array `options` has further options of the servers.
 
 raftkv=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)/bin/raftkv
 work=$(mktemp -d "${TMPDIR:-/tmp}/${0##*/}.XXXXXX")
@@ -32,17 +32,21 @@ await() { # command ...
 
 # ------------------------------------------------------------------------------------------------------------- the servers
 export RAFTKV_COORDINATORS=127.0.0.1:7410
+options=()
 server() { # number
-    start "server-$1" "$raftkv" server --listen "127.0.0.1:741$1" --plain "841$1" --data "server-$1" --engine "${engine:-memory}"
+    start "server-$1" "$raftkv" server --listen "127.0.0.1:741$1" --plain "841$1" --data "server-$1" --engine "${engine:-memory}" \
+        "${options[@]}"
 }
 ctl() { "$raftkv" ctl "$@" > ctl.log 2>&1 || fail "ctl $* has failed"; }
 status() { redis-cli -p "741$1" RKV.STATUS | sed -n "/^$2\$/{n;p}"; } # server, field
 find_leader() { for leader in 1 2 3; do ! leads $leader || return 0; done && false; }
 leads() { [ "$(status "$1" state)" = serving ]; } # server
-start_cluster() { # servers, shards
+start_cluster() { # servers, shards, groups as for ctl setup; by default one group
     start coordinator "$raftkv" coordinator --listen 127.0.0.1:7410 --cluster-size 1 --data coordinator --shards "${2:-1}"
     for i in $(seq "$1"); do server "$i"; done
-    ctl setup --for 180s 1 "$(seq -s , -f :741%g "$1")"
+    local groups=("${@:3}")
+    [ $# -gt 2 ] || groups=(1 "$(seq -s , -f :741%g "$1")")
+    ctl setup --for 180s "${groups[@]}"
 }
 stop_at_once() { # name
     kill -s KILL "${pids[$1]}"

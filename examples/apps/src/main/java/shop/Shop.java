@@ -4,15 +4,18 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpSession;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.provider.redis.spring.RedisLockProvider;
+import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.boot.cache.autoconfigure.RedisCacheManagerBuilderCustomizer;
 import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Profile;
 import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.stereotype.Service;
@@ -27,6 +30,10 @@ import org.springframework.web.bind.annotation.RestController;
 @EnableCaching
 public class Shop {
 
+    public static void main(String[] args) {
+        SpringApplication.run(Shop.class, args);
+    }
+
     @Bean
     LockProvider lockProvider(RedisConnectionFactory connections) {
         return new RedisLockProvider.Builder(connections).safeUpdate(true).build();
@@ -34,6 +41,7 @@ public class Shop {
 
     /** By default, the cache writes and clears in the background, and loses what fails. */
     @Bean
+    @Profile("!defaults")
     RedisCacheManagerBuilderCustomizer cacheWritesBeforeItReturns(RedisConnectionFactory connections) {
         return cache -> cache.cacheWriter(
                 RedisCacheWriter.create(connections, RedisCacheWriter.RedisCacheWriterConfigurer::immediateWrites));
@@ -90,6 +98,20 @@ public class Shop {
         void forget() {
             list.forget();
         }
+    }
+
+    @RestController
+    static class Pages {
+        /** Returns 36 kB, which are new unless they come from the cache. */
+        @GetMapping("/page/{number}")
+        @Cacheable("pages")
+        public String show(@PathVariable int number) {
+            return UUID.randomUUID().toString().repeat(1_000);
+        }
+
+        @DeleteMapping("/pages")
+        @CacheEvict(cacheNames = "pages", allEntries = true)
+        public void forget() {}
     }
 
     /** Stands for a slow source of prices. */
