@@ -48,7 +48,7 @@ class CarelessProgramTest {
     @Test
     void commandsThatChangeTheConnectionAreNotSent() {
         cluster.data.put("a", "1");
-        assertRefused("MULTI", "MULTI was not sent", "use a script");
+        assertRefused("MULTI", "MULTI was not sent", "use KvClient.transaction");
         assertRefused("client Reply skip", "CLIENT REPLY was not sent", "use a Redis client");
         assertRefused("MONITOR", "MONITOR was not sent", "use a Redis client");
         assertRefused("SUBSCRIBE news", "SUBSCRIBE was not sent", "subscriptions");
