@@ -11,6 +11,7 @@ import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespHandler;
 import io.raftkv.resp.RespServer;
 import io.raftkv.resp.RespValue;
+import io.raftkv.testkit.FreePorts;
 import java.net.BindException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -104,7 +105,12 @@ final class FakeCluster implements AutoCloseable {
                 }
             }
         };
-        return RespServer.builder().bossAndWorkers(loops).handler(handler).start();
+        // A port of the system could belong to another test soon after close().
+        return RespServer.builder()
+                .port(FreePorts.next())
+                .bossAndWorkers(loops)
+                .handler(handler)
+                .start();
     }
 
     private synchronized void connect(RespConnection connection, int node) {

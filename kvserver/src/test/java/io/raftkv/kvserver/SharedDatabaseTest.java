@@ -11,8 +11,11 @@ import io.raftkv.net.SocketIo;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.security.MessageDigest;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.BlockingQueue;
@@ -253,6 +256,36 @@ class SharedDatabaseTest {
     }
 
     @Test
+    void aTrialLeavesItsScriptInTheCache() throws Exception {
+        pipeline(shared, List.of("MULTI", "EVAL return(1) 1 b", "SET a 1", "EXEC"));
+
+        byte[] digest = MessageDigest.getInstance("SHA-1").digest("return(1)".getBytes(StandardCharsets.UTF_8));
+        assertThat(ask(shared, "EVALSHA " + HexFormat.of().formatHex(digest) + " 1 b"))
+                .isEqualTo("1");
+    }
+
+    @Test
+    void noShardLocksKeysForAHomeThatDoesNotExist() throws Exception {
+        HostPort leader = cluster.address(cluster.leader(router, "b"));
+        String part = "RKV.FORWARD 0 PART 1-1 6 0 0 1 1 6 100 1 0 2 0 9999 0 0 3 set b 1";
+
+        assertThat(text(router.ask(leader, part.split(" ")))).contains("does not know all shards");
+    }
+
+    @Test
+    void keysAreRenamedAboveMaxmemory() throws Exception {
+        assertThat(ask(shared, "SET b " + "v".repeat(2 << 20))).isEqualTo("OK");
+        String before =
+                get(shared.send("CONFIG", "GET", "maxmemory")).asList().get(1).asText();
+        try {
+            assertThat(ask(shared, "CONFIG SET maxmemory 1mb")).isEqualTo("OK");
+            assertThat(ask(shared, "RENAME b c")).isEqualTo("OK");
+        } finally {
+            assertThat(ask(shared, "CONFIG SET maxmemory " + before)).isEqualTo("OK");
+        }
+    }
+
+    @Test
     void transfersKeepTheirSumInEachRead() throws Exception {
         ask(shared, "MSET a 0 b 0 c 0 d 0");
         List<CompletableFuture<RespValue>> transfers = new ArrayList<>();
@@ -299,9 +332,9 @@ class SharedDatabaseTest {
     @Test
     void eventsOfAllShardsReachEachServer() throws Exception {
         BlockingQueue<String> events = new LinkedBlockingQueue<>();
-        RespClient listener = plain(3, 0, message -> events.add(text(message)));
+        RespClient listener = plain(cluster.leader(router, "a"), 0, message -> events.add(text(message)));
         assertThat(ask(listener, "CONFIG SET notify-keyspace-events EA")).isEqualTo("OK");
-        listener.send("PSUBSCRIBE", "__keyevent@2__:*");
+        listener.send("PSUBSCRIBE", "__keyevent@[02]__:*");
         await().until(() -> !events.isEmpty());
         events.clear();
 

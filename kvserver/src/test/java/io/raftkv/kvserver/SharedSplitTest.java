@@ -11,6 +11,8 @@ import io.raftkv.net.SocketIo;
 import io.raftkv.protocol.AcrossSlots;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -98,6 +100,19 @@ class SharedSplitTest {
         watcher.send("MULTI");
         assertThat(get(watcher.send("EXEC")).isNull()).isTrue();
         assertThat(cluster.control.settings().values()).containsEntry(AcrossSlots.SETTING, "1");
+    }
+
+    @Test
+    void aPausedWriteEndsWhenItsClientHasLeft() throws Exception {
+        assertThat(step(1, "FREEZE")).isEqualTo("1 frozen");
+        try (Socket client = new Socket(cluster.plain.host(), cluster.plain.port())) {
+            client.setSoTimeout(30_000);
+            client.getOutputStream().write("SELECT 1\r\nSET k stale\r\n".getBytes(StandardCharsets.US_ASCII));
+            client.shutdownOutput();
+
+            assertThat(new String(client.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))
+                    .contains("-TRYAGAIN the command was not executed");
+        }
     }
 
     @Test

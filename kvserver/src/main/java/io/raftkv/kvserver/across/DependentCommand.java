@@ -9,6 +9,7 @@ import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.command.dump.TransferredKeys;
 import io.raftkv.kvserver.engine.Key;
+import io.raftkv.protocol.AcrossSlots;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -69,10 +70,20 @@ final class DependentCommand {
             if (error == null) {
                 then.accept(value.asList());
             } else {
-                result.accept(error);
+                fail(error);
             }
         };
         new AcrossRead(errand, commands, () -> write(List.of(), commands, end), end).start();
+    }
+
+    /** Replies with an error. Limits concern the value only because it travels. */
+    private void fail(RespValue error) {
+        String message = error.errorMessage();
+        result.accept(
+                message.startsWith("ERR")
+                        ? RespValue.error(
+                                message + "; the value had to travel to another shard, so " + AcrossSlots.REMEDY)
+                        : error);
     }
 
     private static Queued call(Command command, byte[]... arguments) {
@@ -115,14 +126,17 @@ final class DependentCommand {
     private void transfer(Watched source, long deadlineMs, byte[] payload) {
         boolean isCopy = name.equals("copy");
         boolean replaces = name.equals("rename") || isCopy && args.length > 3;
-        byte[] event = (isCopy ? "copy_to" : "rename_to").getBytes(StandardCharsets.US_ASCII);
-        Queued receive = call(TransferredKeys.RECEIVE, args[2], event, Decimal.bytesOf(deadlineMs), payload);
+        Queued receive = call(
+                isCopy ? TransferredKeys.COPY_TO : TransferredKeys.RENAME_TO,
+                args[2],
+                Decimal.bytesOf(deadlineMs),
+                payload);
         write(
                 replaces ? List.of(source) : List.of(source, absent(args[2])),
                 isCopy ? List.of(receive) : List.of(call(TransferredKeys.RENAMED, args[1]), receive),
                 value -> {
                     if (value.isError()) {
-                        result.accept(value);
+                        fail(value);
                     } else if (!value.isNull()) {
                         result.accept(name.equals("rename") ? RespValue.ok() : RespValue.integer(1));
                     } else if (replaces) {

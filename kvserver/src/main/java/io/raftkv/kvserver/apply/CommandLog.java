@@ -191,18 +191,20 @@ public final class CommandLog {
         this.writes = new WriteAttempts(longWork, this::save);
     }
 
-    /** Returns a task that takes back what a transaction or a script changes outside the engine. */
-    private Runnable save() {
+    /** Saves what a transaction or a script may change outside the engine. */
+    private WriteAttempts.Saved save() {
         int savedPlace = place;
         long savedMicros = lastMicros;
         Runnable restoreChecksum = checksum.save();
         scripts.save();
-        return () -> {
+        return keepsScripts -> {
             counts.clear();
             place = savedPlace;
             lastMicros = savedMicros;
             restoreChecksum.run();
-            scripts.undo();
+            if (!keepsScripts) {
+                scripts.undo();
+            }
         };
     }
 

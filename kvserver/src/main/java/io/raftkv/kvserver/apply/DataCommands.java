@@ -78,9 +78,12 @@ public final class DataCommands {
         add(StreamCommands.rows()); // 210 to 228
         add(ScriptCommands.rows()); // 229 to 234
         add(KeylessCommands.rows()); // 235 to 238
-        // 239, 267 and 268
-        for (Command internal :
-                List.of(ScriptCommands.restricted(239), TransferredKeys.RENAMED, TransferredKeys.RECEIVE)) {
+        // 239, and 267 to 269
+        for (Command internal : List.of(
+                ScriptCommands.restricted(239),
+                TransferredKeys.RENAMED,
+                TransferredKeys.RENAME_TO,
+                TransferredKeys.COPY_TO)) {
             number(internal);
             byName.put(internal.spec().name(), internal);
         }

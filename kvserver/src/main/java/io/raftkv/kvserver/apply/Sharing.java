@@ -29,7 +29,7 @@ public record Sharing(int database, Phase phase, long run) {
     public static final Sharing NONE = new Sharing(0, Phase.WHOLE, 0);
 
     /** The result of a write while the keys are copied. Sessions do not keep it, so the server of the client repeats the write. */
-    static final RespValue PAUSED = RespValue.error(
+    public static final RespValue PAUSED = RespValue.error(
             "TRYAGAIN the database is being shared; if that was interrupted," + " run raftkv ctl database share again");
 
     private static final String CODE = "SHARED";

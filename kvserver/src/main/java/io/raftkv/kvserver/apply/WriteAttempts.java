@@ -35,7 +35,7 @@ final class WriteAttempts {
 
     private static final String UNCHANGED = "; nothing was changed";
 
-    private final Supplier<Runnable> rest;
+    private final Supplier<Saved> rest;
     private final LongWork longWork;
     private final Meter meter;
 
@@ -46,11 +46,17 @@ final class WriteAttempts {
     private long effectBytes;
     private boolean effectsWait;
 
-    /** @param rest saves the state outside the engine, and returns a task that restores it */
-    WriteAttempts(LongWork longWork, Supplier<Runnable> rest) {
+    /** @param rest saves the state outside the engine, */
+    WriteAttempts(LongWork longWork, Supplier<Saved> rest) {
         this.longWork = longWork;
         this.meter = new Meter(QUICK_BYTES, longWork::reserveMemory);
         this.rest = rest;
+    }
+
+    /** The state outside the engine, as it was before a unit. */
+    interface Saved {
+        /** @param keepsScripts whether the scripts of EVAL stay in the cache. The commit of a trial does not store them */
+        void restore(boolean keepsScripts);
     }
 
     /** When the changes of a write are taken back. */
@@ -150,7 +156,7 @@ final class WriteAttempts {
 
     /** Returns null if the unit can end, but was undone because it has too many effects. They need not wait when it is repeated. */
     private @Nullable RespValue runUnit(Write write, Allowance allowance, boolean waits, Engine engine) {
-        Runnable restore = rest.get();
+        Saved saved = rest.get();
         Engine.Savepoint savepoint = engine.save();
         effectsWait = waits;
         effectBytes = 0;
@@ -161,13 +167,13 @@ final class WriteAttempts {
                 throw new LimitException("OOM the command would add data, and the heap is nearly full (maxmemory)");
             }
         } catch (LimitException e) {
-            undo(savepoint, restore);
+            undo(savepoint, saved, false);
             throw e;
         } finally {
             effectsWait = false;
         }
         if (write.undo() == Undo.ALWAYS || effectBytes > MAX_WAITING_BYTES) {
-            undo(savepoint, restore);
+            undo(savepoint, saved, write.undo() == Undo.ALWAYS);
             return write.undo() == Undo.ALWAYS ? reply : null;
         }
         savepoint.keep();
@@ -176,9 +182,9 @@ final class WriteAttempts {
         return reply;
     }
 
-    private void undo(Engine.Savepoint savepoint, Runnable restore) {
+    private void undo(Engine.Savepoint savepoint, Saved saved, boolean keepsScripts) {
         savepoint.undo();
-        restore.run();
+        saved.restore(keepsScripts);
         effects.clear();
     }
 

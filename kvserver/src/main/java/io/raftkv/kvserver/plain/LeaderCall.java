@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.plain;
 
+import io.raftkv.kvserver.apply.Sharing;
 import io.raftkv.kvserver.metrics.MeasuredClient;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
@@ -29,6 +30,8 @@ abstract class LeaderCall extends RetriedCall {
     private final Supplier<ShardWork> work;
     private final Reply reply;
     private final int timeoutMs;
+    /** Whether the last attempt was refused because the database is being shared. So no attempt was executed. */
+    private boolean isPaused;
 
     /** @param work returns the work for each attempt */
     LeaderCall(LeaderLink link, EventLoop loop, Supplier<ShardWork> work, Reply reply) {
@@ -48,10 +51,14 @@ abstract class LeaderCall extends RetriedCall {
 
     @Override
     protected final void attempt() {
-        if (reply.connection().<@Nullable Object>attachment() instanceof MeasuredClient client
-                && client.isDismissed()) {
-            // A late write would undo those that the client has made at another server since then.
+        MeasuredClient client = reply.connection().<@Nullable MeasuredClient>attachment();
+        // A late write would undo those that the client has made on another connection since then.
+        boolean wasPaused = isPaused;
+        isPaused = false;
+        if (client != null && client.isDismissed()) {
             giveUp(new RaftException.OutcomeUnknown("the client was sent to another server"));
+        } else if (wasPaused && reply.connection().isClosing()) {
+            giveUp(new RaftException.Busy("the client has left while its database was being shared", 0));
         } else {
             link.send(work.get(), reply, this);
         }
@@ -59,6 +66,7 @@ abstract class LeaderCall extends RetriedCall {
 
     @Override
     protected final @Nullable RaftException refusal(@Nullable Object result) {
+        isPaused = Sharing.PAUSED.equals(result);
         return result instanceof RespValue.Error error && TEMPORARY.contains(error.code())
                 ? new RaftException.Busy(error.message(), 0)
                 : null;

@@ -94,7 +94,11 @@ public final class KeyspaceEvents {
     }
 
     private void send(byte[] channel, byte[] message, boolean isPlain) {
-        pubsub.publish(null, channel, message);
+        if (isPlain || !hasSharedDatabase()) {
+            pubsub.publish(null, channel, message);
+        } else {
+            pubsub.publishToClusterClients(channel, message); // For the others, database 0 is a whole one.
+        }
         if (isShared || isPlain) {
             peers.publish(channel, message);
         }

@@ -9,6 +9,7 @@ import io.raftkv.resp.Glob;
 import io.raftkv.resp.RespConnection;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -164,16 +165,21 @@ public final class PubSub {
      * @return the number of clients and patterns that get the message
      */
     public int publish(@Nullable RespConnection publisher, byte[] channel, byte[] message) {
-        return SentinelChannel.has(channel) ? 0 : deliver(publisher, channel, message);
+        return SentinelChannel.has(channel) ? 0 : deliver(publisher, channel, message, false);
+    }
+
+    /** Sends a message to the subscribers at the cluster port only. */
+    void publishToClusterClients(byte[] channel, byte[] message) {
+        deliver(null, channel, message, true);
     }
 
     /** Sends a message of this server as a Sentinel. */
     public void announce(SentinelChannel channel, String message) {
-        deliver(null, channel.bytes().toArray(), message.getBytes(StandardCharsets.UTF_8));
+        deliver(null, channel.bytes().toArray(), message.getBytes(StandardCharsets.UTF_8), false);
     }
 
-    private int deliver(@Nullable RespConnection publisher, byte[] channel, byte[] message) {
-        int count = send(channels.of(Bytes.wrap(channel)), publisher, MESSAGE, channel, message);
+    private int deliver(@Nullable RespConnection publisher, byte[] channel, byte[] message, boolean skipsPlain) {
+        int count = send(filtered(channels.of(Bytes.wrap(channel)), skipsPlain), publisher, MESSAGE, channel, message);
         if (patterns.isEmpty()) {
             return count;
         }
@@ -190,9 +196,21 @@ public final class PubSub {
             }
         }
         for (Bytes pattern : matching) {
-            count += send(patterns.of(pattern), publisher, PATTERN_MESSAGE, pattern.toArray(), channel, message);
+            count += send(
+                    filtered(patterns.of(pattern), skipsPlain),
+                    publisher,
+                    PATTERN_MESSAGE,
+                    pattern.toArray(),
+                    channel,
+                    message);
         }
         return count;
+    }
+
+    private static Subscriptions[] filtered(Subscriptions[] receivers, boolean skipsPlain) {
+        return skipsPlain
+                ? Arrays.stream(receivers).filter(client -> !client.isPlain()).toArray(Subscriptions[]::new)
+                : receivers;
     }
 
     /** Sends a message to the subscribers of a channel in a shard that this server leads. Returns their number. */

@@ -84,7 +84,10 @@ final class AcrossLeader {
     }
 
     private void part(ShardGroup group, AcrossWork.Part work, Reply reply) throws CommandException {
-        if (work.keepSlotsMs() > 0) {
+        if (work.part().terms().shards().stream().anyMatch(shard -> shard >= table.shards())) {
+            // Nobody could end the transaction.
+            throw new CommandException("TRYAGAIN this server does not know all shards of the transaction");
+        } else if (work.keepSlotsMs() > 0) {
             group.keepSlotsFor(work.keepSlotsMs());
         }
         Turn turn = new Turn(work.session(), work.sequence());

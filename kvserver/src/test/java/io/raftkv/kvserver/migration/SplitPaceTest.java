@@ -11,6 +11,7 @@ import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -34,18 +35,20 @@ class SplitPaceTest {
         cluster.await("no replies", () -> replies.size() == 800);
 
         cluster.coordinator.execute(new Command.SplitShard(0, KeySlot.SLOTS / 2));
+        // A batch may take less than a millisecond.
+        cluster.world.afterEachEvent(() -> outgoing().ifPresent(batches::add));
         cluster.await("the split does not end", () -> {
-            Ownership.Batch batch = cluster.leader(0).orElseThrow().ownership().outgoing();
-            if (batch != null) {
-                batches.add(batch);
-                millisecondsWithBatch++;
-            }
+            millisecondsWithBatch += outgoing().isPresent() ? 1 : 0;
             milliseconds += batches.isEmpty() ? 0 : 1;
             if (hasClient) {
                 client.send("GET b", reply -> {}); // This key stays.
             }
             return cluster.coordinator.layout().migrations().isEmpty();
         });
+    }
+
+    private Optional<Ownership.Batch> outgoing() {
+        return cluster.leader(0).map(leader -> leader.ownership().outgoing());
     }
 
     @Test

@@ -105,6 +105,11 @@ public interface RespConnection {
     /** Executes no further commands, and closes the connection after all due replies are written. */
     void closeAfterReplies();
 
+    /** Returns whether no further commands are executed, mostly because the client has gone. */
+    default boolean isClosing() {
+        return false;
+    }
+
     /** Closes the connection immediately and drops due replies. */
     void close();
 

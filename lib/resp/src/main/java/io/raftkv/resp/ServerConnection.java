@@ -142,8 +142,8 @@ final class ServerConnection implements RespConnection {
         return channel.alloc();
     }
 
-    /** Returns whether no further commands are executed. */
-    boolean isClosing() {
+    @Override
+    public boolean isClosing() {
         return closing;
     }
 

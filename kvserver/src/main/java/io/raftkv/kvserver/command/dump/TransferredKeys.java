@@ -15,8 +15,9 @@ import java.util.Set;
  * The halves of RENAME and COPY between two shards. Only servers create them. They have the keyspace events of the whole commands.
  *
  * <pre>
- * RKV.RENAMED key                            deletes the source
- * RKV.RECEIVE key event deadline payload     stores what DUMP has returned; the deadline is -1 for none
+ * RKV.RENAMED key                      deletes the source
+ * RKV.RENAMETO key deadline payload    stores what DUMP has returned; the deadline is -1 for none
+ * RKV.COPYTO key deadline payload      the same
  * </pre>
  */
 public final class TransferredKeys {
@@ -25,15 +26,21 @@ public final class TransferredKeys {
             .events((events, args) -> events.report('g', "rename_from", args[1]))
             .since(Feature.ONE_KEYSPACE);
 
-    public static final Command RECEIVE = Command.internal(
-                    268, spec("rkv.receive", 5, "write", "denyoom"), TransferredKeys::receive)
-            .events((events, args) -> {
-                events.created(args[1]);
-                events.report('g', CommandSpec.lowerCase(args[2]), args[1]);
-            })
-            .since(Feature.ONE_KEYSPACE);
+    /** Like RENAME, it is allowed above {@code maxmemory}. */
+    public static final Command RENAME_TO = receiving(268, spec("rkv.renameto", 4, "write"), "rename_to");
+
+    public static final Command COPY_TO = receiving(269, spec("rkv.copyto", 4, "write", "denyoom"), "copy_to");
 
     private TransferredKeys() {}
+
+    private static Command receiving(int number, CommandSpec spec, String event) {
+        return Command.internal(number, spec, TransferredKeys::receive)
+                .events((events, args) -> {
+                    events.created(args[1]);
+                    events.report('g', event, args[1]);
+                })
+                .since(Feature.ONE_KEYSPACE);
+    }
 
     private static CommandSpec spec(String name, int arity, String... flags) {
         return new CommandSpec(name, arity, Set.of(flags), 1, 1, 1, "", "raftkv", "");
@@ -47,11 +54,11 @@ public final class TransferredKeys {
     /** Any error ends the whole transaction. Otherwise the source would be deleted. */
     private static RespValue receive(Tx tx, Args args) {
         try {
-            long deadlineMs = args.integer(3);
+            long deadlineMs = args.integer(2);
             DumpCommands.store(
                     tx,
                     args.key(1),
-                    ValueRestorer.whole(args.get(4), args),
+                    ValueRestorer.whole(args.get(3), args),
                     deadlineMs < 0 ? View.NO_DEADLINE : deadlineMs);
         } catch (CommandException e) {
             throw new LimitException(e.reply().errorMessage());

@@ -224,7 +224,9 @@ public final class LockWaits {
         Footprints earlier = new Footprints();
         long now = loop.nowNanos();
         for (Waiter waiter : List.copyOf(waiters)) {
-            if (!earlier.overlaps(waiter.footprint) && !isBlocked(waiter.footprint, waiter.request)) {
+            // A copy of a write may wait for the lock that the original has taken since.
+            if (!earlier.overlaps(waiter.footprint) && !isBlocked(waiter.footprint, waiter.request)
+                    || waiter.request != null && shard.hasResult(waiter.request)) {
                 end(waiter, Outcome.FREE);
             } else if (now - waiter.sinceNanos >= PATIENCE_NANOS) {
                 end(waiter, Outcome.OVERDUE);
