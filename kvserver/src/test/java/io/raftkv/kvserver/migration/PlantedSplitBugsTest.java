@@ -58,16 +58,16 @@ class PlantedSplitBugsTest {
     @Tag("full")
     @ParameterizedTest
     @CsvSource({
-        "read-checks-its-slot-on-arrival, 1",
+        "read-checks-its-slot-on-arrival, 25",
         "session-forgets-a-refusal, 8",
         "each-copy-has-its-own-guest, 4",
         "transaction-without-gate, 16",
         "late-attach-restores-old-values, 4",
         "keys-expire-on-their-way, 4",
-        "old-migration-detaches-again, 68",
-        "new-route-overtakes, 136",
+        "old-migration-detaches-again, 208",
+        "new-route-overtakes, 144",
         "flush-misses-a-batch, 4",
-        "keys-misses-a-batch, 52"
+        "keys-misses-a-batch, 56"
     })
     void theSimulationFinds(String bug, long firstSeed) throws Exception {
         search(bug, SeedRun.class, firstSeed);
@@ -79,8 +79,8 @@ class PlantedSplitBugsTest {
         "parts-execute-at-once, 1",
         "read-has-one-round, 1",
         "read-ignores-locks, 2",
-        "refused-write-is-overtaken, 1",
-        "locked-slots-leave, 4"
+        "refused-write-is-overtaken, 3",
+        "locked-slots-leave, 1"
     })
     void theSimulationOfTransactionsFinds(String bug, long firstSeed) throws Exception {
         search(bug, AcrossRun.class, firstSeed);

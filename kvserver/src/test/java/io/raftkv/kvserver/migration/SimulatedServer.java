@@ -10,11 +10,11 @@ import io.raftkv.kvserver.apply.StoredCommands;
 import io.raftkv.kvserver.cluster.ClusterState;
 import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.cluster.SharedSettings;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.service.KvHandler;
-import io.raftkv.kvserver.service.LocalSettings;
 import io.raftkv.kvserver.service.LocalUsers;
 import io.raftkv.kvserver.shard.LeaderView;
 import io.raftkv.kvserver.shard.ShardGroup;
@@ -47,7 +47,9 @@ import java.io.UncheckedIOException;
 import java.net.ConnectException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /** A KV server on simulated threads, network and disk, from its start to its crash. It has a replica of each shard in its map. */
 final class SimulatedServer implements ShardGroup.Listener {
@@ -109,10 +111,26 @@ final class SimulatedServer implements ShardGroup.Listener {
         AccessControl access = new AccessControl(users.present, users, new AccessLog(), false, false);
         ServerConfig config = ServerConfig.builder().set("ip", table.self()).build();
         handler = new KvHandler(
-                new LocalShards(table, memory, new Limits(1024, 1 << 16)), config, access, new LocalSettings());
+                new LocalShards(table, memory, new Limits(1024, 1 << 16)), config, access, new NoSettings());
         Migrator.start(table, memory, () -> NodePacer.of(node), cluster.sizes);
         if (cluster.forwards) {
             handler.startRecovery(nettyLoop);
+        }
+    }
+
+    /** Stores nothing. So the server asks no other one for its settings, which would use the real clock. */
+    private static final class NoSettings implements SharedSettings {
+        @Override
+        public void follow(Consumer<Map<String, String>> listener) {}
+
+        @Override
+        public CompletableFuture<?> store(Map<String, String> values) {
+            return refresh();
+        }
+
+        @Override
+        public CompletableFuture<?> refresh() {
+            return CompletableFuture.failedFuture(new IOException("the simulated coordinator has no settings"));
         }
     }
 
