@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** {@link KvClient} with keys of four shards on three servers. */
 @Timeout(300)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("full")
 class ClientAcrossShardsTest {
     private static final int SERVERS = 3;
     /** Each in another shard. */
@@ -139,7 +140,6 @@ class ClientAcrossShardsTest {
     }
 
     @Test
-    @Tag("full")
     void oneCallTakesManyKeys() {
         String[] keys = IntStream.range(0, 100_000).mapToObj(i -> "many:" + i).toArray(String[]::new);
         client.putAll(Arrays.stream(keys).collect(Collectors.toMap(key -> key, key -> key)));
@@ -151,7 +151,6 @@ class ClientAcrossShardsTest {
 
     /** The property {@code across.stops} sets the number of rounds. */
     @Test
-    @Tag("full")
     void transfersKeepTheirSumWhileServersStop() throws Exception {
         client.putAll(Map.of("a", "0", "b", "0", "c", "0", "d", "0"));
         AtomicInteger confirmed = new AtomicInteger();

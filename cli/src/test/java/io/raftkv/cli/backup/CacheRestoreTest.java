@@ -12,10 +12,12 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Saves and restores a cache in database 0 beside a queue in database 1. */
+@Tag("full")
 class CacheRestoreTest {
     private static final int CACHED = 600;
     private static final int JOBS = 100;

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Splits and merges the two shards of a server, and copies their keys meanwhile. Each test leaves two shards with half of the slots. */
+@Tag("full")
 class SplitTest {
     private static final int KEYS = 4_000;
 
@@ -113,7 +114,6 @@ class SplitTest {
     }
 
     @Test
-    @Tag("full")
     void aBackupContinuesAfterItsSlotsHaveMoved() throws IOException {
         ok("backup --keys-only " + folder);
         interruptBefore("keys-1.rdb");
@@ -137,7 +137,6 @@ class SplitTest {
     }
 
     @Test
-    @Tag("full")
     void copiesHaveEachKeyOnceWhileSlotsMove() {
         CompletableFuture<Void> moves = CompletableFuture.runAsync(() -> {
             for (int i = 0; i < 2; i++) {
@@ -159,7 +158,6 @@ class SplitTest {
     }
 
     @Test
-    @Tag("full")
     void aSplitThatWaitsSaysWhyAndCanBeCancelled() {
         ok("ctl join 1 " + address + ",127.0.0.1:" + FreePorts.next()); // This server never starts.
         assertFails("ctl split 0 --for 1ms", "it continues; follow with: ctl wait");
