@@ -46,7 +46,9 @@ public enum Feature {
             "`WAIT` and the order of `SORT` in scripts, names of functions in any case, and further errors of Redis."),
     TRACKED_WRITES(5, "Clients with caches keep what their transactions and scripts have read."),
     NODES(5, "Nodes, which the coordinator places by itself, and which can change their address."),
-    ONE_KEYSPACE(5, "A shared database, and atomic commands across shards.");
+    ONE_KEYSPACE(5, "A shared database, and atomic commands across shards."),
+    CHANGE_FEED(5, "The change feed, and mirrors."),
+    ARCHIVES(5, "Archives, from which any moment can be restored.");
 
     /** The level of the last row. */
     static final int NEWEST_LEVEL = 5;
