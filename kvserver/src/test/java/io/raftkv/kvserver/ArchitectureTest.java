@@ -101,6 +101,7 @@ class ArchitectureTest {
         List<String> layers = List.of(
                 "service",
                 "tools",
+                "feed",
                 "route",
                 "across",
                 "plain",
@@ -134,7 +135,8 @@ class ArchitectureTest {
                     @Override
                     public SliceIdentifier getIdentifierOf(JavaClass type) {
                         return type.getPackageName()
-                                        .matches(".*\\.kvserver\\.(service|tools|route|across|plain|shard.*|resources)")
+                                        .matches(
+                                                ".*\\.kvserver\\.(service|tools|feed|route|across|plain|shard.*|resources)")
                                 ? SliceIdentifier.of(type.getName().replaceFirst("\\$.*", ""))
                                 : SliceIdentifier.ignore();
                     }

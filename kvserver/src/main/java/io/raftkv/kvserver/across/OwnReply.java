@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threads: any; no state.
  */
-final class OwnReply implements Reply {
+public final class OwnReply implements Reply {
     private final RespConnection connection;
 
-    OwnReply(EventLoop loop) {
+    public OwnReply(EventLoop loop) {
         this.connection = new NoConnection(loop);
     }
 

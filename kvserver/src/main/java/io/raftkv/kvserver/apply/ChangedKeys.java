@@ -19,6 +19,11 @@ import java.util.function.BiConsumer;
  * <p>Threads: the loop of the shard.
  */
 final class ChangedKeys implements Engine.Listener {
+    /** A larger set is not used again, because it keeps its table, and each later command would clear all of that. */
+    private static final int REUSED_KEYS = 100;
+
+    private boolean hasLargeSet;
+
     private final SortedMap<Integer, Set<Key>> keys = new TreeMap<>();
     private final SortedSet<Integer> replaced = new TreeSet<>();
     /** Those of the keys whose fields have expired. */
@@ -64,9 +69,14 @@ final class ChangedKeys implements Engine.Listener {
         keys.forEach((database, changed) -> {
             if (!changed.isEmpty()) {
                 receiver.accept(database, changed);
+                hasLargeSet |= changed.size() > REUSED_KEYS;
                 changed.clear();
             }
         });
+        if (hasLargeSet) {
+            hasLargeSet = false;
+            keys.clear();
+        }
     }
 
     void reportReplaced(Observer receiver) {

@@ -16,8 +16,6 @@ import io.raftkv.raft.Bytes;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.session.SessionCommand;
 import io.raftkv.resp.RespValue;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -42,13 +40,6 @@ public final class CommandLog {
 
     /** The short writes of one entry after which the shard leaves its event loop, in steps. */
     private static final long QUICK_ENTRY_STEPS = 5 * WriteAttempts.QUICK_STEPS;
-
-    /** Stands before {@link #lastMicros} and {@link #addedBytes} in the state. The first version has the number of scripts there. */
-    private static final int SECOND_VERSION = -2;
-    /** Stands before the {@link Ownership}, if that has changed, and before the second version. */
-    private static final int WITH_SLOTS = -3;
-    /** Stands before the {@link Sharing} and the {@link OpenTransactions}, if there are any, and before the slots. */
-    private static final int WITH_TRANSACTIONS = -4;
 
     /** Users whose rights are kept, because the next script often has the same user. */
     private static final int MAX_USERS = 100;
@@ -124,7 +115,7 @@ public final class CommandLog {
     private @Nullable ScriptListener scriptListener;
     private Evictions.Listener evictionListener = (timeMs, removedBytes, score) -> {};
     private final Map<Bytes, User> users = new LinkedHashMap<>();
-    private @Nullable Observer observer;
+    private final Observers observers = new Observers();
     private final LongWork longWork;
 
     private final Ownership first;
@@ -167,6 +158,7 @@ public final class CommandLog {
     final CallCounts counts = new CallCounts();
     final KeyPreview preview = new KeyPreview();
     final WriteAttempts writes;
+    final ShardFeed feed = new ShardFeed(this::ownership);
 
     /** The steps of all commands until now. */
     long steps;
@@ -189,6 +181,7 @@ public final class CommandLog {
         this.ownership = first;
         this.longWork = longWork;
         this.writes = new WriteAttempts(longWork, this::save);
+        observers.add(feed);
     }
 
     /** Saves what a transaction or a script may change outside the engine. */
@@ -199,6 +192,7 @@ public final class CommandLog {
         scripts.save();
         return keepsScripts -> {
             counts.clear();
+            feed.beginWrite();
             place = savedPlace;
             lastMicros = savedMicros;
             restoreChecksum.run();
@@ -217,9 +211,14 @@ public final class CommandLog {
         writes.whenKept(bytes, effect);
     }
 
-    /** Sets the receiver of the changes of later entries. Without one, commands do not collect their changes. */
-    public void observe(@Nullable Observer newObserver) {
-        observer = newObserver;
+    /** Returns the receivers of the changes of later entries. */
+    public Observers observers() {
+        return observers;
+    }
+
+    /** Returns the change feed and the bookmarks. */
+    public ShardFeed feed() {
+        return feed;
     }
 
     /** Sets the receiver of messages and refusals of scripts. */
@@ -314,6 +313,7 @@ public final class CommandLog {
         }
         RespValue reply = apply(entry, bytes, Allowance.DEFAULT, engine);
         isUnfinished = false;
+        feed.end();
         reportCounts();
         return reply;
     }
@@ -334,7 +334,10 @@ public final class CommandLog {
             lastAllowance = lastAllowance.next(database, in);
             return apply(entry, in, lastAllowance, engine);
         }
-        Observer active = observer != null && observer.isNeeded() ? observer : null;
+        if (feed.isNeeded() || number == LoggedCommand.READERS || number == LoggedCommand.SLOTS) {
+            feed.begin(entry, allowance, engine);
+        }
+        Observer active = observers.isNeeded() ? observers : null;
         engine.listen(active == null ? null : changes);
         Execution execution = executionFor(entry, level, allowance, engine, active);
         growth.allow(execution.maxGrowth());
@@ -375,6 +378,7 @@ public final class CommandLog {
             case LoggedCommand.ACROSS ->
                 new AcrossSteps(this, entry, level, engine, active).apply(database, in.args(), allowance, length);
             case LoggedCommand.SHARING -> share(entry, database, in.args(), engine, active);
+            case LoggedCommand.READERS -> ReaderEntries.apply(database, in.args(), entry, feed);
             default -> throw unknown(level, number);
         };
     }
@@ -390,8 +394,12 @@ public final class CommandLog {
 
     private RespValue share(EntryInfo entry, int database, byte[][] args, Engine engine, @Nullable Observer active) {
         boolean wasShared = sharing.isShared(database);
-        sharing = sharing.after(database, args, engine.size(database) == 0);
+        boolean isEmpty = engine.size(database) == 0;
+        sharing = sharing.after(database, args, isEmpty);
         if (sharing.isShared(database) && !wasShared) {
+            if (!isEmpty) {
+                feed.breakOff(database); // Its readers may have passed the copies in the other shards.
+            }
             flush(entry, database, engine, active);
             onOwnership.run();
         }
@@ -426,6 +434,7 @@ public final class CommandLog {
         if (active != null) {
             changes.reportExpired(active);
         }
+        feed.trim();
         return fields[0] == 0
                 ? RespValue.integer(removed)
                 : RespValue.array(RespValue.integer(removed - fields[0]), RespValue.integer(fields[0]));
@@ -450,6 +459,7 @@ public final class CommandLog {
                         ownership,
                         transactions.locked(),
                         departed,
+                        feed,
                         received -> scripts = received)
                 .apply(args);
         checksum.add(RespValue.ok(), engine.size(), engine.bytes());
@@ -539,48 +549,14 @@ public final class CommandLog {
 
     /** Returns the part of the state that is not in the engine. */
     public State freeze() {
-        ReplicaChecksum sum = checksum.copy();
-        Scripts.Output stored = scripts.freeze();
-        long micros = lastMicros;
-        long added = addedBytes;
-        Ownership slots = ownership;
-        Sharing shared = sharing;
-        OpenTransactions.Output open = transactions.isEmpty() && shared.database() == 0 ? null : transactions.freeze();
-        return target -> {
-            DataOutputStream out = new DataOutputStream(target);
-            sum.writeTo(out);
-            if (open != null) {
-                out.writeInt(WITH_TRANSACTIONS);
-                out.writeByte(shared.database());
-                out.writeByte(shared.phase().ordinal());
-                out.writeLong(shared.run());
-                open.writeTo(out);
-            }
-            if (slots.hasChanged()) {
-                out.writeInt(WITH_SLOTS);
-                SlotCodec.write(out, slots);
-            }
-            if (micros != 0 || added != 0) {
-                out.writeInt(SECOND_VERSION);
-                out.writeLong(micros);
-                out.writeLong(added);
-            }
-            stored.writeTo(out);
-            out.flush();
-        };
+        return new LogState(checksum, feed.readers(), sharing, transactions, ownership, lastMicros, addedBytes, scripts)
+                .freeze();
     }
 
     /** Begins with an empty state. */
     public void clear() {
-        lastExecution = null; // It refers to the engine.
-        scripts = new Scripts();
-        checksum = new ReplicaChecksum();
-        lastMicros = 0;
-        addedBytes = 0;
+        load(LogState.empty(first));
         ownership = first;
-        sharing = Sharing.NONE;
-        transactions = new OpenTransactions();
-        difference = null;
     }
 
     /**
@@ -589,30 +565,22 @@ public final class CommandLog {
      * @return a task that replaces the present state
      */
     public Runnable read(InputStream source) throws IOException {
-        DataInputStream in = new DataInputStream(source);
-        ReplicaChecksum sum = ReplicaChecksum.read(in);
-        int start = in.readInt();
-        boolean hasTransactions = start == WITH_TRANSACTIONS;
-        Sharing shared = hasTransactions
-                ? new Sharing(in.readByte(), Sharing.Phase.values()[in.readByte()], in.readLong())
-                : Sharing.NONE;
-        OpenTransactions open = hasTransactions ? OpenTransactions.read(in) : new OpenTransactions();
-        int head = hasTransactions ? in.readInt() : start;
-        Ownership slots = head == WITH_SLOTS ? SlotCodec.ownership(in) : first;
-        int next = head == WITH_SLOTS ? in.readInt() : head;
-        long micros = next == SECOND_VERSION ? in.readLong() : 0;
-        long added = next == SECOND_VERSION ? in.readLong() : 0;
-        Scripts stored = Scripts.read(next == SECOND_VERSION ? in.readInt() : next, in);
+        LogState state = LogState.read(source, first);
         return () -> {
-            lastExecution = null;
-            checksum = sum;
-            scripts = stored;
-            lastMicros = micros;
-            addedBytes = added;
-            sharing = shared;
-            transactions = open;
-            difference = null;
-            own(slots);
+            load(state);
+            own(state.ownership());
         };
+    }
+
+    private void load(LogState state) {
+        lastExecution = null; // It refers to the engine.
+        checksum = state.checksum();
+        scripts = state.scripts();
+        lastMicros = state.lastMicros();
+        addedBytes = state.addedBytes();
+        sharing = state.sharing();
+        transactions = state.transactions();
+        difference = null;
+        feed.load(state.readers());
     }
 }

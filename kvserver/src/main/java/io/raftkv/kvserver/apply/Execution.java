@@ -223,6 +223,7 @@ sealed class Execution permits EarlyExecution, PartExecution {
     final @Nullable RespValue whole(String name, Undo undo, long length, boolean mayBeLong, Supplier<RespValue> body) {
         Allowance allowed = allowed();
         memory = allowed.memory();
+        log.feed.beginWrite();
         WriteAttempts.Write write = new WriteAttempts.Write(name, undo, length > QUICK_WRITE_BYTES, body);
         RespValue reply = mayBeLong
                 ? log.writes.execute(write, allowed, log.addedBytes(), engine)

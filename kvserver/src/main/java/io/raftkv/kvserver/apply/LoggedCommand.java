@@ -39,6 +39,7 @@ final class LoggedCommand {
     static final int SLOTS = 251;
     static final int ACROSS = 252;
     static final int SHARING = 253;
+    static final int READERS = 254;
 
     private static final byte[] NO_NAME = {};
 

@@ -13,20 +13,17 @@ import java.util.Set;
  * <p>Threads: the loop of the shard.
  */
 public final class Observers implements CommandLog.Observer {
-    private final CommandLog log;
     /** Replaced by each change, because a receiver may remove itself while it is called. */
     private List<CommandLog.Observer> receivers = List.of();
 
-    public Observers(CommandLog log) {
-        this.log = log;
-    }
+    Observers() {}
 
     /** Adds a receiver of the changes of later entries. Adding it again has no effect. */
     public void add(CommandLog.Observer receiver) {
         if (!receivers.contains(receiver)) {
             List<CommandLog.Observer> more = new ArrayList<>(receivers);
             more.add(receiver);
-            replace(more);
+            receivers = List.copyOf(more);
         }
     }
 
@@ -34,13 +31,8 @@ public final class Observers implements CommandLog.Observer {
         if (receivers.contains(receiver)) {
             List<CommandLog.Observer> fewer = new ArrayList<>(receivers);
             fewer.remove(receiver);
-            replace(fewer);
+            receivers = List.copyOf(fewer);
         }
-    }
-
-    private void replace(List<CommandLog.Observer> newReceivers) {
-        receivers = List.copyOf(newReceivers);
-        log.observe(receivers.isEmpty() ? null : this);
     }
 
     @Override

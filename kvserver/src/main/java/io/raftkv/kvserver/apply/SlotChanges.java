@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.apply;
 
+import io.raftkv.kvserver.command.feed.FeedRecord;
 import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.Key;
@@ -34,6 +35,7 @@ final class SlotChanges {
     private final Engine engine;
     private final LongWork longWork;
     private final Consumer<Set<Key>> departed;
+    private final ShardFeed feed;
     private final Consumer<Scripts> scripts;
     private final Ownership before;
     private final Footprints locked;
@@ -49,6 +51,7 @@ final class SlotChanges {
             Ownership before,
             Footprints locked,
             Consumer<Set<Key>> departed,
+            ShardFeed feed,
             Consumer<Scripts> scripts) {
         this.entry = entry;
         this.engine = engine;
@@ -56,6 +59,7 @@ final class SlotChanges {
         this.before = before;
         this.locked = locked;
         this.departed = departed;
+        this.feed = feed;
         this.scripts = scripts;
     }
 
@@ -110,11 +114,15 @@ final class SlotChanges {
         } else if (from.equals(KeyParts.Cursor.START)) {
             begin(SlotEntries.INCOMING).clear();
         }
+        KeyParts.Cursor to = SlotCodec.cursor(in);
         if (!isLast) {
             KeyParts.store(args[2], begin(SlotEntries.INCOMING));
-            return before.withIncoming(new Ownership.Arrival(id, SlotCodec.cursor(in)));
+            return before.withIncoming(new Ownership.Arrival(id, to));
         }
         run(engine.size(SlotEntries.INCOMING), () -> attach(slots, args[2]));
+        if (in.available() > 0) {
+            feed.attached(Readers.Feed.read(in), new FeedRecord.Source(in.readInt(), in.readLong()));
+        }
         if (args.length > 3 && before.served().isEmpty()) {
             DataInputStream texts = new DataInputStream(new ByteArrayInputStream(args[3]));
             scripts.accept(Scripts.read(texts.readInt(), texts));
@@ -144,7 +152,9 @@ final class SlotChanges {
 
     private Ownership learn(SlotOwners known) {
         SlotOwners merged = before.owners().merge(known);
-        if (!merged.runsOf(before.shard()).equals(before.owners().runsOf(before.shard()))) {
+        boolean hasLostMove =
+                !merged.runsOf(before.shard()).equals(before.owners().runsOf(before.shard()));
+        if (hasLostMove) {
             LOG.warn(
                     "shard {}: its log lacks a move of slots; it takes the slots that the shard map names",
                     before.shard());
@@ -153,6 +163,9 @@ final class SlotChanges {
                 .flatMap(range -> before.owners().newPartsOf(range).stream())
                 .toList();
         run(engine.size(0), () -> changed.forEach(this::remove));
+        if (hasLostMove) {
+            feed.breakOff(0);
+        }
         return before.withOwners(merged);
     }
 

@@ -1,5 +1,7 @@
 package io.raftkv.kvserver.apply;
 
+import io.raftkv.kvserver.command.feed.FeedLog;
+import io.raftkv.kvserver.command.feed.FeedRecord;
 import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.View;
@@ -9,10 +11,6 @@ import io.raftkv.protocol.SlotRange;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.session.SessionCommand;
 import io.raftkv.resp.RespValue;
-import java.io.ByteArrayOutputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * DETACH term range                          source: stops to serve the slots, and moves their keys to a system database
  * PART   id range from to, keys              target: stores keys in a system database, if {@code from} is the next place
- * ATTACH id range from to, keys, [scripts]   target: stores the last keys, and serves the slots
+ * ATTACH id range from to [feed], keys, [scripts]   target: stores the last keys, and serves the slots
  * DROP   id                                  source: deletes the keys, which the target has attached
  * CLOSE  migration                           source: refuses further batches of the migration
  * LEARN  owners                              any shard: takes over later epochs, after a manual recovery has lost entries
@@ -93,18 +91,47 @@ public final class SlotEntries {
      * @param scripts for a target without slots; otherwise null
      */
     public static Bytes part(Ownership.Batch batch, KeyParts.Part part, Scripts.@Nullable Output scripts) {
-        Fields fields = out -> {
+        return part(batch, part, scripts, null);
+    }
+
+    /**
+     * The feed of a source, after it has detached a batch.
+     *
+     * @param end its newest record
+     */
+    public record SourceFeed(Readers.Feed settings, FeedRecord.Source end) {
+
+        /** Returns null if the shard has never had a feed. Threads: the loop of the source. */
+        public static @Nullable SourceFeed of(int shard, Readers.Feed settings, Engine source) {
+            return settings.version() == 0
+                    ? null
+                    : new SourceFeed(settings, new FeedRecord.Source(shard, FeedLog.last(ShardFeed.view(source))));
+        }
+    }
+
+    /** Like the method before, for a source that may have a feed. */
+    public static Bytes part(
+            Ownership.Batch batch, KeyParts.Part part, Scripts.@Nullable Output scripts, @Nullable SourceFeed feed) {
+        EntryFields fields = out -> {
             SlotCodec.write(out, batch.id());
             SlotCodec.write(out, batch.slots());
             SlotCodec.write(out, part.from());
             SlotCodec.write(out, part.to());
+            if (feed != null && part.isLast()) {
+                feed.settings.writeTo(out);
+                out.writeInt(feed.end.shard());
+                out.writeLong(feed.end.number());
+            }
         };
         if (!part.isLast()) {
             return encode(PART, fields, part.bytes());
         }
-        return scripts == null
-                ? encode(ATTACH, fields, part.bytes())
-                : encode(ATTACH, fields, part.bytes(), bytesOf(scripts::writeTo));
+        Feature needed = feed == null ? Feature.SPLITS : Feature.CHANGE_FEED;
+        if (scripts == null) {
+            return encode(needed, ATTACH, fields, part.bytes());
+        }
+        EntryFields texts = scripts::writeTo;
+        return encode(needed, ATTACH, fields, part.bytes(), texts.toBytes());
     }
 
     public static Bytes drop(Ownership.BatchId batch) {
@@ -133,29 +160,20 @@ public final class SlotEntries {
                 wanted.toByteArray());
     }
 
-    private interface Fields {
-        void writeTo(DataOutputStream out) throws IOException;
+    private static Bytes encode(int subcommand, EntryFields fields, byte[]... more) {
+        return encode(Feature.SPLITS, subcommand, fields, more);
     }
 
-    private static Bytes encode(int subcommand, Fields fields, byte[]... more) {
-        byte[][] args = new byte[2 + more.length][];
-        args[0] = new byte[0];
-        args[1] = bytesOf(out -> {
+    private static Bytes encode(Feature feature, int subcommand, EntryFields fields, byte[]... more) {
+        EntryFields first = out -> {
             out.writeByte(subcommand);
             fields.writeTo(out);
-        });
+        };
+        byte[][] args = new byte[2 + more.length][];
+        args[0] = new byte[0];
+        args[1] = first.toBytes();
         System.arraycopy(more, 0, args, 2, more.length);
         return SessionCommand.plainAround(
-                LoggedCommand.encode(Feature.SPLITS.level(), LoggedCommand.SLOTS, 0, args, SessionCommand.ROOM_BYTES));
-    }
-
-    private static byte[] bytesOf(Fields fields) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try {
-            fields.writeTo(new DataOutputStream(bytes));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return bytes.toByteArray();
+                LoggedCommand.encode(feature.level(), LoggedCommand.SLOTS, 0, args, SessionCommand.ROOM_BYTES));
     }
 }

@@ -63,6 +63,11 @@ public interface Engine {
     /** Sets the receiver of changed keys. */
     void listen(@Nullable Listener changed);
 
+    /** Runs work of the server itself between two commands. It counts against no limit, and is neither a change nor a use for any listener. */
+    default void unobserved(Runnable work) {
+        work.run();
+    }
+
     /** Sets what notes the uses of keys by later commands and reads, or null. */
     default void track(@Nullable KeyUsage usage) {}
 

@@ -70,6 +70,27 @@ final class KeyspaceTx extends KeyspaceView implements Tx {
         }
     }
 
+    /** See {@link Engine#unobserved}. */
+    void unobserved(Runnable work) {
+        Engine.Listener ofChanges = listener;
+        NewPages estimate = newPages;
+        Meter meter = steps.meter;
+        KeyUsage ofUses = usage;
+        listener = null;
+        newPages = null;
+        steps.meter = null;
+        usage = null;
+        try {
+            work.run();
+            end();
+        } finally {
+            listener = ofChanges;
+            newPages = estimate;
+            steps.meter = meter;
+            usage = ofUses;
+        }
+    }
+
     /** Forgets a command that will be undone. */
     void abandon() {
         created.clear();

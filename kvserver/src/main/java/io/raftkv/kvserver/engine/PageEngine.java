@@ -175,6 +175,18 @@ public final class PageEngine implements Engine {
     }
 
     @Override
+    public void unobserved(Runnable work) {
+        KeyUsage usage = view.usage;
+        end();
+        view.usage = null;
+        try {
+            tx.unobserved(work);
+        } finally {
+            view.usage = usage;
+        }
+    }
+
+    @Override
     public void track(@Nullable KeyUsage usage) {
         tx.usage = usage;
         view.usage = usage;

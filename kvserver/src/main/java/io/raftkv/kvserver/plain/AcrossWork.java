@@ -215,7 +215,7 @@ public sealed interface AcrossWork extends ShardWork {
                     default -> null;
                 };
         if (work == null) {
-            return ShardWork.parse(args, limits);
+            return FeedWork.parse(args, limits);
         }
         in.end();
         return work;

@@ -88,7 +88,12 @@ abstract class LeaderCall extends RetriedCall {
 
     /** Executes work that may be executed twice. */
     static void repeat(LeaderLink link, EventLoop loop, ShardWork work, Reply reply, Consumer<RespValue> result) {
-        new LeaderCall(link, loop, () -> work, reply) {
+        repeat(link, loop, TIMEOUT_MS, work, reply, result);
+    }
+
+    static void repeat(
+            LeaderLink link, EventLoop loop, int timeoutMs, ShardWork work, Reply reply, Consumer<RespValue> result) {
+        new LeaderCall(link, loop, timeoutMs, () -> work, reply) {
             @Override
             void done(RespValue value) {
                 result.accept(value);

@@ -74,7 +74,7 @@ public final class LeaderLink implements LeaderConnection.Sender {
     private @Nullable HostPort registeredThen;
 
     private @Nullable LeaderConnection connection;
-    /** For {@link AcrossWork}, by server. The links of all shards share them, so that one packet carries the work for many. */
+    /** By server, for work that mostly concerns many shards. All links share these connections, so one packet carries several requests. */
     private final Map<HostPort, LeaderConnection> common;
 
     private long lastWait;
@@ -160,8 +160,8 @@ public final class LeaderLink implements LeaderConnection.Sender {
         } else if (leader == null) {
             completion.failed(new RaftException.Busy("the leader of shard " + shard + " is not known", 0));
         } else {
-            LeaderConnection way =
-                    work instanceof AcrossWork && cache == null ? commonTo(leader) : connectionTo(leader);
+            boolean isForMany = work instanceof AcrossWork || work instanceof FeedWork;
+            LeaderConnection way = isForMany && cache == null ? commonTo(leader) : connectionTo(leader);
             way.send(this, work, new Completion() {
                 @Override
                 public void succeeded(@Nullable Object result) {

@@ -110,6 +110,11 @@ public final class ShardClient {
         LeaderCall.repeat(link, loop, work, reply, result);
     }
 
+    /** Like {@link #repeat(ShardWork, Reply, Consumer)}, for a caller that can do without the result after some time. */
+    public void repeat(ShardWork work, int timeoutMs, Reply reply, Consumer<RespValue> result) {
+        LeaderCall.repeat(link, loop, timeoutMs, work, reply, result);
+    }
+
     /** Executes commands in their order. The parameters are those of {@link #read}. */
     public void write(List<Queued> commands, Reply reply, Consumer<RespValue> result) {
         once((session, sequence) -> new ShardWork.Write(session, sequence, commands), reply, result);

@@ -23,6 +23,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
     private final ServerMemory memory;
     private final BooleanSupplier mayWait;
     private final Tab data;
+    private final Tab feed;
     private final Tab freeSlots;
     private final Tab oldPages;
     private final Tab rest;
@@ -34,6 +35,8 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
 
     /** The data before the present long write; {@link Long#MAX_VALUE} without one. */
     private long lastingBytes = Long.MAX_VALUE;
+
+    private long feedBytes;
 
     private int readers;
     /** The size of the engine when it was dropped. */
@@ -48,6 +51,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
         this.memory = memory;
         this.mayWait = mayWait;
         this.data = memory.data.tab();
+        this.feed = memory.feed.tab();
         this.freeSlots = memory.freeSlots.tab();
         this.oldPages = memory.oldPages.tab();
         this.rest = memory.data.tab();
@@ -62,11 +66,22 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
     @Override
     public synchronized void count(long dataBytes, long freeSlotBytes, long passingBytes) {
         if (!isClosed) {
-            data.set(Math.min(dataBytes, lastingBytes));
-            growth.set(dataBytes - data.bytes());
+            feed.set(Math.min(dataBytes, feedBytes));
+            data.set(Math.min(dataBytes - feed.bytes(), lastingBytes));
+            growth.set(dataBytes - feed.bytes() - data.bytes());
             freeSlots.set(freeSlotBytes);
             oldPages.set(passingBytes);
         }
+    }
+
+    /** States how much of the engine belongs to the change feed. That part does not count against {@code maxmemory}. */
+    public synchronized void countFeed(long bytes) {
+        feedBytes = bytes;
+        count(engineBytes(), freeSlots.bytes(), oldPages.bytes());
+    }
+
+    private long engineBytes() {
+        return data.bytes() + feed.bytes() + growth.bytes();
     }
 
     /** States the size of what the replica keeps outside its engine, such as sessions and scripts. */
@@ -91,7 +106,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
     public synchronized void endLongWrite() {
         lastingBytes = Long.MAX_VALUE;
         longWrite.set(0);
-        count(data.bytes() + growth.bytes(), freeSlots.bytes(), oldPages.bytes());
+        count(engineBytes(), freeSlots.bytes(), oldPages.bytes());
     }
 
     /**
@@ -155,12 +170,11 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
     public synchronized void grew() {
         long left = memory.bytesUntilClosing();
         if (left < 0) {
-            long own = data.bytes()
+            long own = engineBytes()
                     + freeSlots.bytes()
                     + oldPages.bytes()
                     + rest.bytes()
                     + longWrite.bytes()
-                    + growth.bytes()
                     + command.bytes();
             throw new NoRoomException(own, own + left);
         }
@@ -168,7 +182,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
 
     /** The engine is dropped. Its memory returns to the ledger when its last reader has ended. */
     public synchronized void dropEngine() {
-        droppedBytes += data.bytes() + growth.bytes() + freeSlots.bytes() + oldPages.bytes();
+        droppedBytes += engineBytes() + freeSlots.bytes() + oldPages.bytes();
         countDropped();
         count(0, 0, 0);
     }

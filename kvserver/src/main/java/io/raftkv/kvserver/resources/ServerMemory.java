@@ -47,6 +47,9 @@ public final class ServerMemory {
     /** Keys, sessions and scripts. */
     final Account data;
 
+    /** The records of the change feed. */
+    final Account feed;
+
     final Account freeSlots;
     /** The pages that only frozen states hold, and the free slots that a compaction can return. */
     final Account oldPages;
@@ -99,6 +102,7 @@ public final class ServerMemory {
         base = ledger.open("base", Kind.LASTING, 0);
         base.add(Math.min(BASE_BYTES, heapBytes / 4));
         data = ledger.open("data", Kind.LASTING, 0);
+        feed = ledger.open("feed", Kind.LASTING, 0);
         freeSlots = ledger.open("free-slots", Kind.LASTING, 0);
         oldPages = ledger.open("old-pages", Kind.PASSING, 0);
         droppedStates = ledger.open("dropped-states", Kind.PASSING, 0);

@@ -12,6 +12,7 @@ import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.plain.AcrossWork;
+import io.raftkv.kvserver.plain.FeedWork;
 import io.raftkv.kvserver.plain.LeaderLink;
 import io.raftkv.kvserver.plain.ShardWork;
 import io.raftkv.kvserver.pubsub.PlainCache;
@@ -47,6 +48,7 @@ public final class LocalLeader implements LeaderLink.Leader {
     private final Limits limits;
     private final CommandStatistics statistics;
     private final AcrossLeader across;
+    private final FeedLeader feed;
 
     public LocalLeader(LocalShards shards, CommandStatistics statistics) {
         this.shards = shards;
@@ -54,6 +56,7 @@ public final class LocalLeader implements LeaderLink.Leader {
         this.limits = shards.limits;
         this.statistics = statistics;
         this.across = new AcrossLeader(shards, statistics);
+        this.feed = new FeedLeader(shards);
     }
 
     @Override
@@ -95,6 +98,8 @@ public final class LocalLeader implements LeaderLink.Leader {
                 shards.write(shards.writes.pipeline(shard, slotOf(write.commands()), write.commands(), turn), reply);
             } else if (work instanceof AcrossWork ofClusterKeys) {
                 across.execute(shard, ofClusterKeys, cache, reply);
+            } else if (work instanceof FeedWork ofFeed) {
+                feed.execute(shard, ofFeed, reply);
             } else if (work instanceof ShardWork.Exec exec) {
                 Turn turn = new Turn(exec.session(), exec.sequence());
                 int slot = slotOf(exec.commands());

@@ -5,6 +5,7 @@ import io.raftkv.kvserver.across.SharedDatabase;
 import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.apply.RightsEncoder;
 import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.feed.FeedCommands;
 import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.metrics.Monitors;
 import io.raftkv.kvserver.route.AllShards;
@@ -49,6 +50,7 @@ final class CommandTables {
     private final ToolCommands tools;
     private final CommandStatistics statistics;
     private final LocalLeader leader;
+    private final FeedCommands feed;
 
     CommandTables(
             LocalShards shards,
@@ -63,6 +65,7 @@ final class CommandTables {
         this.tools = tools;
         this.statistics = statistics;
         leader = new LocalLeader(shards, statistics);
+        feed = new FeedCommands(shards, leader);
         plainRoute = new PlainRoute(shards, leader, messages.plain(), shared);
         CommandTable ofSentinel = new CommandTable();
         tools.registerForSentinel(ofSentinel);
@@ -103,6 +106,7 @@ final class CommandTables {
         Handlers.add(rows, "function", new FunctionCommand(shards.table, all));
         new ServerCommands(shards.table).register(rows);
         new DurabilityCommands(shards).register(rows);
+        feed.register(rows);
         tools.register(rows, isCluster, on(route, DataCommands.get("memory")));
         messages.commands().register(rows);
         TransactionCommands transactions = new TransactionCommands(rows, route, shards, statistics);

@@ -1,10 +1,12 @@
 package io.raftkv.kvserver.shard;
 
 import io.raftkv.kvserver.apply.CommandLog;
+import io.raftkv.kvserver.apply.FeedEnd;
 import io.raftkv.kvserver.apply.Footprint;
 import io.raftkv.kvserver.apply.Observers;
 import io.raftkv.kvserver.apply.OpenTransactions;
 import io.raftkv.kvserver.apply.Ownership;
+import io.raftkv.kvserver.apply.Readers;
 import io.raftkv.kvserver.apply.Sharing;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.dump.ShardDump;
@@ -21,6 +23,7 @@ import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.kvserver.shard.upkeep.KeyEviction;
 import io.raftkv.kvserver.shard.upkeep.KeyExpiry;
 import io.raftkv.kvserver.shard.upkeep.ReplicaComparison;
+import io.raftkv.protocol.Bookmark;
 import io.raftkv.protocol.ShardSize;
 import io.raftkv.protocol.SlotRange;
 import io.raftkv.raft.Bytes;
@@ -36,6 +39,7 @@ import io.raftkv.raft.session.SessionMachine;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.util.BitSet;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -57,6 +61,7 @@ public final class ShardGroup {
     private final KeyStamps stamps;
     private final SessionMachine sessions;
     private final ShardService service;
+    private final FeedWaits feedWaits;
     private final KeyExpiry keyExpiry;
     private final KeyEviction eviction;
     private final ReplicaComparison comparison;
@@ -113,6 +118,7 @@ public final class ShardGroup {
         this.service = new ShardService(group, state, sessions, directory, memory, eviction);
         state.countAlso(
                 () -> sessions.heapBytes() + eviction.heapBytes() + absentKeys.heapBytes() + stamps.heapBytes());
+        this.feedWaits = new FeedWaits(group.loop(), state);
         this.keyExpiry = new KeyExpiry(group, state);
         this.comparison = new ReplicaComparison(group, state);
         this.listener = listener;
@@ -132,6 +138,7 @@ public final class ShardGroup {
             }
             state.log().onOwnership(this::slotsChanged);
             state.log().onUnlocked(service::unlocked);
+            state.log().feed().onRecords(feedWaits::changed);
             listener.slotsChanged(this);
             group.setListener(new Leadership());
         });
@@ -139,6 +146,7 @@ public final class ShardGroup {
 
     private void slotsChanged() {
         stamps.clear();
+        feedWaits.changed();
         listener.slotsChanged(this);
         group.loop().execute(service::slotsChanged);
     }
@@ -201,6 +209,21 @@ public final class ShardGroup {
     /** Returns the database of the plain port that this shard has shared, or is sharing. Threads: any. */
     public Sharing sharing() {
         return state.log().sharing();
+    }
+
+    /** Returns the settings of the feed, and the bookmarks, as far as this replica has applied the log. Threads: any. */
+    public Readers readers() {
+        return state.log().feed().readers();
+    }
+
+    /** Threads: any. */
+    public List<Bookmark> bookmarks() {
+        return readers().bookmarks();
+    }
+
+    /** Passes the end of the feed on as soon as it differs from a known one, or after a second. Threads: any; the result arrives on the loop. */
+    public void awaitFeed(FeedEnd known, Consumer<FeedEnd> receiver) {
+        execute(() -> feedWaits.add(known, receiver));
     }
 
     /** Returns the transactions across shards that have not ended here. Threads: the loop; any for their counts. */

@@ -114,7 +114,7 @@ class ReplicasAndModelTest {
 
         Replica(Engine engine) {
             this.engine = engine;
-            log.observe(this);
+            log.observers().add(this);
         }
 
         RespValue apply(Entry entry) {

@@ -28,7 +28,7 @@ class KeyStampsTest {
     private long timeMs = 1_000;
 
     KeyStampsTest() {
-        log.observe(stamps);
+        log.observers().add(stamps);
     }
 
     private void write(String command) throws CommandException {

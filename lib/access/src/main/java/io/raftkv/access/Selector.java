@@ -60,6 +60,13 @@ final class Selector {
         return missing != null || hasAllChannels ? missing : command.checkChannels(this, args);
     }
 
+    /** See {@link User#mayRead}. */
+    boolean allowsReading(GuardedCommand command, int database, byte @Nullable [] key) {
+        return commands.allow(command, new byte[1][0])
+                && (databases == null || databases.contains(database))
+                && (key == null || allowsKey(key, KeyPattern.READ));
+    }
+
     /** Returns whether a command may do what it {@code needs} with a key. */
     boolean allowsKey(byte[] key, int needs) {
         if (hasAllKeys) {

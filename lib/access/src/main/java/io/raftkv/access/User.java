@@ -280,6 +280,16 @@ public final class User implements ConnectionUser {
         return isUnrestricted || selectors.stream().anyMatch(selector -> selector.allowsChannel(channel, isPattern));
     }
 
+    /**
+     * Returns whether a command without keys may show this user the value of a key.
+     *
+     * @param key null for a fact about the whole database
+     */
+    public boolean mayRead(CommandSpec command, int database, byte @Nullable [] key) {
+        GuardedCommand guarded = CommandCatalog.instance().of(command);
+        return selectors.stream().anyMatch(selector -> selector.allowsReading(guarded, database, key));
+    }
+
     /** Returns the words of the first part of a line, such as {@code on} and {@code nopass}. */
     List<String> settings() {
         return settings.words();

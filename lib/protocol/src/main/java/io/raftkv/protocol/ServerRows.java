@@ -337,6 +337,22 @@ final class ServerRows {
                         "admin",
                         "noscript")
                 .keyless(
+                        "rkv.changes",
+                        -2,
+                        OWN_CONNECTION,
+                        "Returns the changes behind a cursor of the change feed, and may wait for them.",
+                        "readonly",
+                        "noscript",
+                        "blocking")
+                .keyless("rkv.feed", -2, SHARED, "Starts, stops or describes the change feed.", "admin", "noscript")
+                .keyless(
+                        "rkv.bookmark",
+                        -3,
+                        SHARED,
+                        "Stores, deletes or lists how far archives and mirrors have come.",
+                        "admin",
+                        "noscript")
+                .keyless(
                         "rkv.clients",
                         -2,
                         SHARED,

@@ -17,7 +17,7 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes values as DUMP returns them. Each type has the simplest of the encodings that Redis reads. */
-final class ValueDumper {
+public final class ValueDumper {
     private static final int MAX_INTEGER_CHARS = 11;
     private static final int DENSE_BYTES = 8_000;
 
@@ -27,7 +27,7 @@ final class ValueDumper {
     private ValueDumper() {}
 
     /** Encodes the value of a key that exists. */
-    static byte[] dump(View view, Key key, Type type, boolean isRedis7) {
+    public static byte[] dump(View view, Key key, Type type, boolean isRedis7) {
         // The search for another encoding takes steps, which would change the results of early entries.
         int code = isRedis7 && type == Type.STREAM ? RdbCode.STREAM : codeOf(view, key, type, false);
         DumpOutput out = new DumpOutput(code);

@@ -41,7 +41,6 @@ public final class ShardStateMachine implements StateMachine {
     private static final int COPIES_OF_COMMAND = 3;
 
     private final CommandLog log;
-    private final Observers observers;
 
     /** Null if all writes run on the event loop. */
     private final @Nullable LongWriteThread longWrites;
@@ -57,6 +56,7 @@ public final class ShardStateMachine implements StateMachine {
     private volatile long neededBytes;
     private LongSupplier besideEngine = () -> 0;
     private long countedRest;
+    private long countedFeed;
     private final @Nullable ShardLoop loop;
     /** Null if the data is in memory. */
     private final @Nullable StoredState stored;
@@ -78,7 +78,6 @@ public final class ShardStateMachine implements StateMachine {
         this.room = newRoom();
         this.longWrites = loop == null ? null : new LongWriteThread(loop, this::engine, () -> room);
         this.log = new CommandLog(longWrites == null ? LongWork.IN_PLACE : longWrites, first);
-        this.observers = new Observers(log);
         this.stored = null;
         this.engine = new PageEngine(room);
     }
@@ -100,7 +99,6 @@ public final class ShardStateMachine implements StateMachine {
         this.room = newRoom();
         this.longWrites = new LongWriteThread(loop, () -> null, () -> room);
         this.log = new CommandLog(longWrites, first);
-        this.observers = new Observers(log);
         this.stored = new StoredState(loop, log, opener);
         this.engine = stored.engine();
     }
@@ -126,6 +124,15 @@ public final class ShardStateMachine implements StateMachine {
         if (Math.abs(bytes - countedRest) > grainBytes) {
             countedRest = bytes;
             room.countRest(bytes);
+        }
+    }
+
+    /** Moves the records of the feed from the account of the data to their own. */
+    private void countFeed() {
+        long bytes = stored == null ? log.feed().bytes(engine) : 0;
+        if (bytes != countedFeed) {
+            countedFeed = bytes;
+            room.countFeed(bytes);
         }
     }
 
@@ -156,6 +163,7 @@ public final class ShardStateMachine implements StateMachine {
     /** Frees memory of deleted values, and space on the disk. Returns whether some is left. Must not be called while a command is applied. */
     public boolean tidy(int maxSteps) {
         countRest(0);
+        countFeed();
         return stored == null || isLoading ? engine.tidy(maxSteps) : stored.tidy(maxSteps);
     }
 
@@ -199,7 +207,7 @@ public final class ShardStateMachine implements StateMachine {
 
     /** Returns the receivers of the changes of later entries. */
     public Observers observers() {
-        return observers;
+        return log.observers();
     }
 
     /** Returns the execution of the log. */
@@ -243,6 +251,9 @@ public final class ShardStateMachine implements StateMachine {
             stored.beginCommand();
         }
         countRest(REST_GRAIN_BYTES);
+        if (entry.index() != log.lastIndex()) {
+            countFeed();
+        }
         boolean isLarge = command.length() > RequestHeap.LARGE_BYTES;
         try {
             if (isLarge) {
@@ -329,6 +340,7 @@ public final class ShardStateMachine implements StateMachine {
             room.close();
             room = next;
             countedRest = 0;
+            countedFeed = 0;
             engine = loaded;
             isLoading = false;
             if (isReleased) {

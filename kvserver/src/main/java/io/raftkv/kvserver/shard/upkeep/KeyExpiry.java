@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes expired keys and fields. They are absent for all commands at once; their removal frees the memory. Every server of the group has one
+ * Removes expired keys and fields, and old records of the feed. Keys and fields are absent for all commands at once; their removal frees the memory. Every server of the group has one
  * instance, and only the leader's acts.
  *
  * <p>Threads: the loop of the shard.
@@ -37,6 +37,7 @@ public final class KeyExpiry {
     /** Whether the leader has seen a deadline at its last check. */
     private boolean hasDeadlines;
 
+    private boolean trimsFeed;
     private boolean isTidy = true;
     private boolean isUnderWay;
     private boolean isClosed;
@@ -48,7 +49,7 @@ public final class KeyExpiry {
 
     /** Starts the periodic check. It continues while the group hibernates. */
     public void start() {
-        boolean isIdle = isTidy && !hasDeadlines && state.engine().expiringKeys() == 0;
+        boolean isIdle = isTidy && !hasDeadlines && !trimsFeed && state.engine().expiringKeys() == 0;
         next = group.loop().schedule(isIdle ? IDLE_NANOS : CHECK_NANOS, () -> {
             if (!isClosed) {
                 try {
@@ -95,7 +96,9 @@ public final class KeyExpiry {
     private boolean isDue() {
         long deadlineMs = state.engine().nextDeadlineMs();
         hasDeadlines = deadlineMs != View.NO_DEADLINE;
-        return deadlineMs <= group.clusterTimeMs();
+        long nowMs = group.clusterTimeMs();
+        trimsFeed = state.log().feed().needsTrim(state.engine(), nowMs);
+        return deadlineMs <= nowMs || trimsFeed;
     }
 
     /** Returns the number of fields that this server has removed as a leader. A hash that expires whole counts as one. Threads: any. */

@@ -1,0 +1,291 @@
+package io.raftkv.kvserver.apply;
+
+import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.Decimal;
+import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.kvserver.command.feed.FeedLog;
+import io.raftkv.kvserver.command.feed.FeedRecord;
+import io.raftkv.kvserver.engine.Engine;
+import io.raftkv.kvserver.engine.Key;
+import io.raftkv.kvserver.engine.Tx;
+import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.FeedSettings;
+import io.raftkv.protocol.SlotSets;
+import io.raftkv.raft.EntryInfo;
+import io.raftkv.raft.MemoryState;
+import java.util.BitSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Records the changes of a shard in its {@link FeedLog}, in the same apply as the change (docs/adr/0039). So all replicas have the same
+ * records, and a write that is undone leaves none. Records count against no limit of a write, and never make one fail.
+ *
+ * <p>Threads: the loop of the shard, except where said otherwise.
+ */
+public final class ShardFeed implements CommandLog.Observer {
+
+    /** The most records that one entry removes because they are old, or because the feed was made smaller. */
+    private static final int MAX_TRIMMED = 20_000;
+
+    /** The records of one entry may take this part of the memory that its writes may take. */
+    private static final int SHARE_OF_ALLOWANCE = 4;
+
+    /** Old records may stay longer by this part of their age, so that one entry removes many. */
+    private static final int AGE_SLACK = 16;
+
+    /** The halves of commands between two shards have the names of the whole commands. */
+    private static final Map<String, String> EVENTS =
+            Map.of("rkv.renamed", "rename", "rkv.renameto", "rename", "rkv.copyto", "copy");
+
+    private final Supplier<Ownership> ownership;
+
+    private volatile Readers readers = Readers.NONE;
+
+    /** Those of {@link #readers}. */
+    private @Nullable FeedSettings settings;
+
+    private Runnable onReaders = () -> {};
+    private Runnable onRecords = () -> {};
+
+    /** The present command, while the feed is on or changes. */
+    private @Nullable Applied applied;
+
+    private record Applied(EntryInfo entry, Allowance allowance, Engine engine) {}
+
+    /** The size of the records before the entry with this index. */
+    private long bytesBefore;
+
+    private long sizedIndex;
+
+    private boolean beginsWrite = true;
+    private boolean hasChanged;
+
+    /** The arguments of the last command if that was SWAPDB; otherwise null. */
+    private byte @Nullable [][] swapped;
+
+    ShardFeed(Supplier<Ownership> ownership) {
+        this.ownership = ownership;
+    }
+
+    /** Threads: any. */
+    public Readers readers() {
+        return readers;
+    }
+
+    /** Sets a task that runs after each change of {@link #readers}, also by a snapshot. It must not use the engine. */
+    public void onReaders(Runnable task) {
+        onReaders = task;
+    }
+
+    /** Sets a task that runs after each command that may have added records, or has changed the settings. It must not use the engine. */
+    public void onRecords(Runnable task) {
+        onRecords = task;
+    }
+
+    void set(Readers next) {
+        readers = next;
+        settings = next.feed().settings();
+        onReaders.run();
+    }
+
+    /** Continues with the state of a snapshot. */
+    void load(Readers next) {
+        applied = null;
+        sizedIndex = 0;
+        set(next);
+    }
+
+    /** Returns the records as they are now. */
+    public static View view(Engine engine) {
+        return engine.readAll(FeedLog.DATABASE, Long.MIN_VALUE);
+    }
+
+    /** Returns the logical bytes of the records. */
+    public long bytes(Engine engine) {
+        return settings == null ? 0 : FeedLog.bytes(view(engine));
+    }
+
+    /** Names the command that is applied next. */
+    void begin(EntryInfo entry, Allowance allowance, Engine engine) {
+        applied = new Applied(entry, allowance, engine);
+        beginsWrite = true;
+        swapped = null;
+    }
+
+    /** The next record is the first one of a command, transaction or script. */
+    void beginWrite() {
+        beginsWrite = true;
+    }
+
+    /** The command has ended. */
+    void end() {
+        applied = null;
+        if (hasChanged) {
+            hasChanged = false;
+            onRecords.run();
+        }
+    }
+
+    private Applied applied() {
+        return Objects.requireNonNull(applied);
+    }
+
+    private Tx tx() {
+        EntryInfo entry = applied().entry;
+        hasChanged = true;
+        return applied().engine.beginTimeless(FeedLog.DATABASE, entry.index(), entry.clusterTimeMs());
+    }
+
+    private void unobserved(Runnable work) {
+        applied().engine.unobserved(work);
+    }
+
+    /** Takes the settings if they are newer. Another feed begins without records. */
+    void configure(Readers.Feed next) {
+        if (next.version() <= readers.feed().version()) {
+            return;
+        } else if (next.settings() == null) {
+            unobserved(() -> tx().clear());
+        } else if (next.id() != readers.feed().id()) {
+            unobserved(() -> FeedLog.start(tx(), applied().entry.clusterTimeMs()));
+        }
+        set(new Readers(next, readers.bookmarks()));
+    }
+
+    /** Slots have arrived from a shard with these settings. A new shard gets its first settings this way, before its first write. */
+    void attached(Readers.Feed ofSource, FeedRecord.Source source) {
+        configure(ofSource);
+        if (settings != null && settings.id() == ofSource.id()) {
+            beginsWrite = true;
+            unobserved(() -> {
+                Tx feed = tx();
+                FeedLog.appendArrival(feed, head(0), source, maxBytes(feed));
+            });
+        }
+    }
+
+    /** Keys of a database have left or returned without a record. So all readers must begin again. */
+    void breakOff(int database) {
+        if (selects(database)) {
+            unobserved(() -> FeedLog.breakOff(tx(), applied().entry.clusterTimeMs()));
+        }
+    }
+
+    /** Returns whether {@link #trim} should run. */
+    public boolean needsTrim(Engine engine, long nowMs) {
+        return settings != null
+                && (bytes(engine) > settings.maxBytes()
+                        || FeedLog.oldestMs(view(engine))
+                                < nowMs - settings.maxAgeMs() - settings.maxAgeMs() / AGE_SLACK);
+    }
+
+    /** Removes records that are too old, or above the size. */
+    void trim() {
+        FeedSettings limits = settings;
+        if (limits != null) {
+            long beforeMs = applied().entry.clusterTimeMs() - limits.maxAgeMs();
+            unobserved(() -> {
+                Tx feed = tx();
+                FeedLog.trim(feed, FeedLog.bytes(feed) - limits.maxBytes(), beforeMs, MAX_TRIMMED);
+            });
+        }
+    }
+
+    @Override
+    public boolean isNeeded() {
+        return settings != null;
+    }
+
+    @Override
+    public void executed(int database, Command command, byte[][] args, Set<Key> changed) {
+        if (settings != null) {
+            String name = command.spec().name();
+            swapped = name.equals("swapdb") ? args : null;
+            record(database, EVENTS.getOrDefault(name, name), changed, false);
+        }
+    }
+
+    @Override
+    public void expired(int database, Set<Key> keys) {
+        record(database, "expired", keys, true);
+    }
+
+    @Override
+    public void fieldsExpired(int database, Set<Key> keys) {
+        record(database, "hexpired", keys, true);
+    }
+
+    @Override
+    public void evicted(int database, Set<Key> keys) {
+        record(database, "evicted", keys, true);
+    }
+
+    private boolean selects(int database) {
+        return settings != null
+                && database <= PlainDatabases.COUNT
+                && settings.databases().contains(PlainDatabases.forClients(database));
+    }
+
+    /** @param areApart whether each key counts as a write of its own */
+    private void record(int database, String event, Set<Key> keys, boolean areApart) {
+        FeedSettings selection = settings;
+        if (selection == null || keys.isEmpty() || !selects(database)) {
+            return;
+        }
+        unobserved(() -> {
+            for (Key key : keys) {
+                if (selection.selects(PlainDatabases.forClients(database), key.bytes())) {
+                    beginsWrite |= areApart;
+                    // What has expired is in the record until its removal, which gets a record too.
+                    View data = applied().engine.readAll(database, Long.MIN_VALUE);
+                    append(FeedRecord.ofKey(head(database), event, key, data));
+                }
+            }
+        });
+    }
+
+    @Override
+    public void replaced(int database) {
+        if (swapped != null) {
+            int first = PlainDatabases.inEngine((int) Decimal.valueOf(swapped[1]));
+            int second = PlainDatabases.inEngine((int) Decimal.valueOf(swapped[2]));
+            if (database == first && first != second && (selects(first) || selects(second))) {
+                unobserved(() -> append(FeedRecord.ofSwap(head(first), second)));
+            }
+        } else if (selects(database)) {
+            BitSet slots = database == 0 ? ownership.get().served() : SlotSets.all();
+            if (!slots.isEmpty()) {
+                unobserved(() -> append(FeedRecord.ofFlush(head(database), slots)));
+            }
+        }
+    }
+
+    private FeedRecord.Head head(int database) {
+        EntryInfo entry = applied().entry;
+        FeedRecord.Head head = new FeedRecord.Head(beginsWrite, entry.clusterTimeMs(), entry.index(), database);
+        beginsWrite = false;
+        return head;
+    }
+
+    private void append(byte[] record) {
+        Tx feed = tx();
+        FeedLog.append(feed, record, maxBytes(feed));
+    }
+
+    /** Returns the size that the feed may reach in this entry. Without free memory, new records replace old ones. */
+    private long maxBytes(View feed) {
+        Applied now = applied();
+        if (sizedIndex != now.entry.index()) {
+            sizedIndex = now.entry.index();
+            bytesBefore = FeedLog.bytes(feed);
+        }
+        // Rounded, because each removal frees a little more than necessary.
+        long present = (Math.max(0, bytesBefore - 1) / FeedSettings.MIN_BYTES + 1) * FeedSettings.MIN_BYTES;
+        long growth = now.allowance.memory() == MemoryState.FREE ? now.allowance.bytes() / SHARE_OF_ALLOWANCE : 0;
+        return Math.min(Objects.requireNonNull(settings).maxBytes(), present + growth);
+    }
+}

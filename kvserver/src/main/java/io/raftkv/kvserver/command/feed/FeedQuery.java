@@ -1,0 +1,129 @@
+package io.raftkv.kvserver.command.feed;
+
+import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.engine.Rows;
+import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.ChangePage;
+import io.raftkv.resp.RespValue;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Asks one shard for its next changes.
+ *
+ * <p>Threads: immutable.
+ *
+ * @param maxBytes the heap of the changes; the first one may exceed it
+ * @param passes whether the reader has what comes before an ARRIVAL directly behind {@code from}
+ */
+public record FeedQuery(
+        FeedPosition from, boolean passes, int count, long maxBytes, FeedFilter filter, boolean asDump) {
+
+    /** The objects of a change in a reply, besides its key and its value. */
+    private static final int CHANGE_BYTES = 500;
+
+    /** A query ends at the next write after so many steps, so that it mostly stays on the loop of the shard. */
+    private static final int MAX_STEPS = 10_000;
+
+    /** Returns where a new reader begins: behind a record, or as near to it as the feed allows. */
+    public static FeedSlice locate(View feed, long number) {
+        long nearest = Math.max(FeedLog.trimmed(feed), Math.min(number, FeedLog.last(feed)));
+        FeedPosition position = FeedLog.positionBehind(feed, nearest);
+        if (position == null) {
+            throw new IllegalStateException("the feed lacks record " + nearest);
+        }
+        return new FeedSlice(List.of(), 0, position, 0, FeedLog.sourcesUpTo(feed, nearest));
+    }
+
+    /** Ends only between two writes, or before a change for the reader. So it is known whether the last change ends its write. */
+    public FeedSlice run(View feed, int shard) throws CommandException {
+        check(feed, shard);
+        long rank = from.number() - FeedLog.trimmed(feed);
+        Rows records = FeedLog.records(feed);
+        Page page = new Page(shard);
+        long steps = 0;
+        for (Rows.Cursor at = records == null ? null : records.at(rank); at != null && at.next(); ) {
+            FeedRecord record = new FeedRecord(at.value());
+            if (record.begins()) {
+                page.closeChange(true);
+            }
+            if (record.kind() == FeedRecord.Kind.ARRIVAL && !(passes && steps == 0)) {
+                return page.end(record.timeMs(), List.of(record.source()));
+            } else if (record.begins() && (page.isFull() || steps >= MAX_STEPS)) {
+                return page.end(record.timeMs(), List.of());
+            } else if (filter.admits(record, feed)) {
+                page.closeChange(false);
+                if (page.isFull()) {
+                    return page.end(record.timeMs(), List.of());
+                }
+                page.open(record);
+            }
+            page.pass(record);
+            steps += 1 + (record.length() >> 10);
+        }
+        page.closeChange(true);
+        return page.end(feed.timeMs(), List.of());
+    }
+
+    private void check(View feed, int shard) throws CommandException {
+        if (from.number() < FeedLog.trimmed(feed)) {
+            throw compacted("shard " + shard + " keeps only the changes since "
+                    + Instant.ofEpochMilli(FeedLog.sinceMs(feed)) + ", and the cursor is older");
+        } else if (!from.equals(FeedLog.positionBehind(feed, from.number()))) {
+            throw lost(shard);
+        }
+    }
+
+    /** Returns the error for a reader that depends on records which a shard does not have. */
+    public static CommandException lost(int shard) {
+        return compacted("shard " + shard + " has lost changes in a manual recovery");
+    }
+
+    /** Returns the error for a reader that cannot continue. */
+    public static CommandException compacted(String why) {
+        return new CommandException(
+                ChangePage.COMPACTED + " " + why + "; take the cursor $, read all keys again, and continue from it");
+    }
+
+    /** The changes that were found until now. */
+    private final class Page {
+        private final int shard;
+        private final List<RespValue> changes = new ArrayList<>();
+        private long bytes;
+        private FeedPosition next = from;
+
+        /** The newest change, until it is known whether it is the last one of its write. */
+        private @Nullable FeedRecord open;
+
+        Page(int shard) {
+            this.shard = shard;
+        }
+
+        boolean isFull() {
+            return changes.size() >= count || bytes >= maxBytes;
+        }
+
+        void open(FeedRecord record) {
+            open = record;
+        }
+
+        void closeChange(boolean isLast) {
+            if (open != null) {
+                RespValue value = FeedChanges.valueOf(open, asDump);
+                changes.add(FeedChanges.of(open, value, shard, isLast).toReply());
+                bytes += CHANGE_BYTES + open.length() + value.heapBytes();
+                open = null;
+            }
+        }
+
+        void pass(FeedRecord record) {
+            next = FeedPosition.of(next.number() + 1, record.timeMs());
+        }
+
+        FeedSlice end(long untilMs, List<FeedRecord.Source> sources) {
+            return new FeedSlice(changes, bytes, next, untilMs, sources);
+        }
+    }
+}

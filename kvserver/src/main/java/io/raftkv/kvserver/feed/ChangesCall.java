@@ -1,0 +1,126 @@
+package io.raftkv.kvserver.feed;
+
+import io.netty.util.concurrent.Future;
+import io.raftkv.kvserver.command.feed.FeedFilter;
+import io.raftkv.kvserver.plain.FeedWork;
+import io.raftkv.resp.Reply;
+import io.raftkv.resp.RespValue;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One RKV.CHANGES, from its turn in the order of its connection to its reply.
+ *
+ * <p>Threads: the loop of the connection.
+ */
+final class ChangesCall {
+
+    /** A page grows beyond this only with reserved memory. So a reader that waits holds none. */
+    private static final long SMALL_BYTES = 32 << 10;
+
+    private final ChangesRequest request;
+    private final Leaders leaders;
+    private final FeedWatch watch;
+    private final Supplier<FeedFilter> filter;
+    private final Reply reply;
+
+    private Runnable done = () -> {};
+    private @Nullable PageAssembly page;
+    private @Nullable Future<?> timer;
+
+    /** Removes this call from the watch; null unless it waits there. */
+    private @Nullable Runnable waiting;
+
+    private boolean mayWait;
+    private boolean hasEnded;
+
+    ChangesCall(ChangesRequest request, Leaders leaders, FeedWatch watch, Supplier<FeedFilter> filter, Reply reply) {
+        this.request = request;
+        this.leaders = leaders;
+        this.watch = watch;
+        this.filter = filter;
+        this.reply = reply;
+        this.mayWait = request.blockMs() != ChangesRequest.NO_WAIT;
+    }
+
+    /** @param atEnd runs after the reply */
+    void start(Runnable atEnd) {
+        done = atEnd;
+        if (request.blockMs() > 0) {
+            timer = reply.connection()
+                    .eventLoop()
+                    .schedule(() -> endWaiting(RespValue.nil()), request.blockMs(), TimeUnit.MILLISECONDS);
+        }
+        FeedCursor cursor = request.cursor();
+        if (cursor != null) {
+            read(cursor);
+        } else {
+            FeedStart.find(leaders, request.isPresent(), this::read, this::finish);
+        }
+    }
+
+    private void read(FeedCursor cursor) {
+        PageAssembly next = new PageAssembly(
+                leaders, cursor, request.count(), request.asDump(), filter, ThreadLocalRandom.current());
+        page = next;
+        if (request.isPresent() && request.blockMs() == ChangesRequest.NO_WAIT) {
+            finish(next.toReply());
+        } else {
+            fill(next);
+        }
+    }
+
+    private void fill(PageAssembly open) {
+        open.fill(SMALL_BYTES, () -> filled(open), this::finish);
+    }
+
+    private void filled(PageAssembly open) {
+        if (open.isEmpty() && mayWait && !hasEnded) {
+            waiting = watch.add(open.ends(), shard -> {
+                leaveWatch();
+                open.reopen(List.of(shard));
+                fill(open);
+            });
+        } else if (!hasEnded && open.mayGrow() && reply.reserveNow(largeBytes())) {
+            open.fill(largeBytes(), () -> finish(open.toReply()), this::finish);
+        } else {
+            finish(open.toReply());
+        }
+    }
+
+    private long largeBytes() {
+        return Math.min(FeedWork.MAX_BYTES, reply.connection().maxReplyBytes());
+    }
+
+    /** Ends the waiting. The reader gets an error, or else a page, because its cursor may have advanced. */
+    void endWaiting(RespValue end) {
+        mayWait = false;
+        if (end.isError()) {
+            finish(end);
+        } else if (waiting != null && page != null) {
+            finish(page.toReply());
+        }
+    }
+
+    private void leaveWatch() {
+        if (waiting != null) {
+            waiting.run();
+            waiting = null;
+        }
+    }
+
+    private void finish(RespValue value) {
+        if (!hasEnded) {
+            hasEnded = true;
+            leaveWatch();
+            if (timer != null) {
+                timer.cancel(false);
+            }
+            reply.send(value);
+            done.run();
+        }
+    }
+}

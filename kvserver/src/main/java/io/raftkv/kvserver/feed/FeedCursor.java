@@ -1,0 +1,98 @@
+package io.raftkv.kvserver.feed;
+
+import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.feed.FeedPosition;
+import io.raftkv.protocol.KeySlot;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.zip.CRC32C;
+
+/**
+ * The place of a reader in the feeds of all shards. Clients store its text, so later releases must read it.
+ *
+ * <pre>
+ * cursor = base64url of: u8 1 | i64 id of the feed | position* | u32 CRC32C of all bytes before
+ * position = u8 length | the number of a record in so many bytes | u32 check, unless the number is 0
+ * </pre>
+ *
+ * <p>Threads: immutable.
+ *
+ * @param positions by shard. A shard without one begins at its first record
+ */
+record FeedCursor(long feed, List<FeedPosition> positions) {
+
+    private static final int VERSION = 1;
+    private static final int HEAD_BYTES = 1 + Long.BYTES;
+    private static final int POSITION_BYTES = 1 + Long.BYTES + Integer.BYTES;
+
+    /** Begins with the letter A, so that no shell takes it for an option. */
+    String text() {
+        ByteBuffer out = ByteBuffer.allocate(HEAD_BYTES + POSITION_BYTES * positions.size() + Integer.BYTES);
+        out.put((byte) VERSION).putLong(feed);
+        for (FeedPosition position : positions) {
+            int length = Long.BYTES - Long.numberOfLeadingZeros(position.number()) / Byte.SIZE;
+            out.put((byte) length);
+            for (int i = length - 1; i >= 0; i--) {
+                out.put((byte) (position.number() >>> Byte.SIZE * i));
+            }
+            if (length > 0) {
+                out.putInt(position.check());
+            }
+        }
+        out.putInt(checksum(out.array(), out.position()));
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(Arrays.copyOf(out.array(), out.position()));
+    }
+
+    static FeedCursor parse(byte[] text) throws CommandException {
+        try {
+            byte[] bytes = Base64.getUrlDecoder().decode(text);
+            int end = bytes.length - Integer.BYTES;
+            if (end < HEAD_BYTES || ByteBuffer.wrap(bytes).getInt(end) != checksum(bytes, end)) {
+                throw damaged();
+            }
+            ByteBuffer in = ByteBuffer.wrap(bytes, 0, end);
+            if (in.get() != VERSION) {
+                throw new CommandException("ERR the cursor is of a newer release; upgrade this server");
+            }
+            long feed = in.getLong();
+            List<FeedPosition> positions = new ArrayList<>();
+            while (in.hasRemaining() && positions.size() < KeySlot.SLOTS) {
+                positions.add(position(in));
+            }
+            if (feed <= 0 || in.hasRemaining()) {
+                throw damaged();
+            }
+            return new FeedCursor(feed, positions);
+        } catch (IllegalArgumentException | BufferUnderflowException e) {
+            throw damaged();
+        }
+    }
+
+    private static FeedPosition position(ByteBuffer in) throws CommandException {
+        int length = in.get();
+        long number = 0;
+        for (int i = 0; i < length; i++) {
+            number = number << Byte.SIZE | Byte.toUnsignedInt(in.get());
+        }
+        int check = length == 0 ? 0 : in.getInt();
+        if (length < 0 || length > Long.BYTES || number < 0 || check < 0) {
+            throw damaged();
+        }
+        return new FeedPosition(number, check);
+    }
+
+    private static int checksum(byte[] bytes, int length) {
+        CRC32C sum = new CRC32C();
+        sum.update(bytes, 0, length);
+        return (int) sum.getValue();
+    }
+
+    private static CommandException damaged() {
+        return new CommandException(
+                "ERR the cursor is damaged; pass one that RKV.CHANGES has returned, 0 for the oldest change, or $ for the present");
+    }
+}

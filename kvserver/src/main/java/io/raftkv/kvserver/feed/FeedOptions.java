@@ -1,0 +1,111 @@
+package io.raftkv.kvserver.feed;
+
+import io.raftkv.config.DatabaseSet;
+import io.raftkv.config.units.Sizes;
+import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.Decimal;
+import io.raftkv.kvserver.command.Errors;
+import io.raftkv.protocol.Change;
+import io.raftkv.protocol.FeedSettings;
+import io.raftkv.resp.CommandSpec;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The arguments of {@code RKV.FEED ON [DB list] [PREFIX prefix]... [MAXBYTES bytes] [MAXAGE ms] [RESTART]}. What they do not name stays as
+ * it is in a running feed.
+ */
+record FeedOptions(
+        @Nullable DatabaseSet databases,
+        List<byte[]> prefixes,
+        @Nullable Long maxBytes,
+        @Nullable Long maxAgeMs,
+        boolean restarts) {
+
+    private static final long DEFAULT_BYTES = 64 << 20;
+    private static final long DEFAULT_AGE_MS = TimeUnit.DAYS.toMillis(7);
+
+    /** The part of the heap that the feeds of a server take by default, and at most. */
+    private static final int DEFAULT_PART = 8;
+
+    private static final int LARGEST_PART = 2;
+
+    /**
+     * The server that executes the command.
+     *
+     * @param replicasInHeap 0 if its shards are on disk
+     * @param shared the number of the shared database, or -1
+     */
+    record Server(long heapBytes, int replicasInHeap, int shared) {
+
+        /** Returns the size of each feed if all together take a part of the heap. */
+        long bytesAt(int part) {
+            long share = replicasInHeap == 0 ? FeedSettings.MAX_BYTES : heapBytes / part / replicasInHeap;
+            return Math.max(1, share / FeedSettings.MIN_BYTES) * FeedSettings.MIN_BYTES;
+        }
+    }
+
+    static FeedOptions parse(byte[][] args) throws CommandException {
+        DatabaseSet databases = null;
+        List<byte[]> prefixes = new ArrayList<>();
+        Long maxBytes = null;
+        Long maxAgeMs = null;
+        boolean restarts = false;
+        for (int at = 2; at < args.length; ) {
+            String option = CommandSpec.lowerCase(args[at++]);
+            if (option.equals("restart")) {
+                restarts = true;
+                continue;
+            } else if (at == args.length) {
+                throw new CommandException(Errors.SYNTAX);
+            }
+            byte[] value = args[at++];
+            switch (option) {
+                case "db" -> databases = ChangesRequest.databases(value);
+                case "prefix" -> prefixes.add(value);
+                case "maxbytes" -> maxBytes = Decimal.parse(value);
+                case "maxage" -> maxAgeMs = Decimal.parse(value);
+                default -> throw new CommandException(Errors.SYNTAX);
+            }
+        }
+        return new FeedOptions(databases, prefixes, maxBytes, maxAgeMs, restarts);
+    }
+
+    /**
+     * Returns the next settings. They keep the id of a running feed, and so its cursors, unless the options restart it.
+     *
+     * @param newId above all earlier ones
+     */
+    FeedSettings applyTo(@Nullable FeedSettings running, long newId, Server server) throws CommandException {
+        if (maxBytes != null && maxBytes > server.bytesAt(LARGEST_PART) && server.replicasInHeap() > 0) {
+            throw new CommandException("ERR the feeds of " + server.replicasInHeap()
+                    + " shards would take more than half of the heap; allowed are "
+                    + Sizes.text(server.bytesAt(LARGEST_PART)) + " for each, or raise -Xmx");
+        }
+        try {
+            long defaultBytes = Math.min(DEFAULT_BYTES, server.bytesAt(DEFAULT_PART));
+            FeedSettings before = running != null
+                    ? running
+                    : new FeedSettings(newId, DatabaseSet.ALL, List.of(), defaultBytes, DEFAULT_AGE_MS);
+            DatabaseSet selected = Objects.requireNonNullElse(databases, before.databases());
+            FeedSettings next = new FeedSettings(
+                    restarts ? newId : before.id(),
+                    server.shared() >= 0 && selected.contains(server.shared())
+                            ? selected.with(Change.CLUSTER)
+                            : selected,
+                    prefixes.isEmpty() ? before.prefixes() : prefixes,
+                    Objects.requireNonNullElse(maxBytes, before.maxBytes()),
+                    Objects.requireNonNullElse(maxAgeMs, before.maxAgeMs()));
+            if (running != null && !restarts && !next.selectsAs(running)) {
+                throw new CommandException("ERR the running feed has other keys. A new selection needs RESTART"
+                        + " (ctl: --restart), after which all readers get COMPACTED");
+            }
+            return next;
+        } catch (IllegalArgumentException e) {
+            throw new CommandException("ERR " + e.getMessage());
+        }
+    }
+}

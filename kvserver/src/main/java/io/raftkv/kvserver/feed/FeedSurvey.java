@@ -1,0 +1,89 @@
+package io.raftkv.kvserver.feed;
+
+import io.raftkv.kvserver.apply.FeedEnd;
+import io.raftkv.kvserver.apply.Readers;
+import io.raftkv.kvserver.plain.FeedWork;
+import io.raftkv.kvserver.plain.FeedWork.Description;
+import io.raftkv.kvserver.plain.ShardClient;
+import io.raftkv.protocol.Bookmark;
+import io.raftkv.protocol.FeedStatus;
+import io.raftkv.resp.RespValue;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+
+/**
+ * The feeds and the bookmarks of all shards.
+ *
+ * @param shards by number; not empty
+ */
+record FeedSurvey(List<Description> shards) {
+
+    /** Asks all shards, also those that only another shard knows. */
+    static void take(Leaders leaders, Consumer<FeedSurvey> result, Consumer<RespValue> failure) {
+        take(leaders, new ArrayList<>(), leaders.shards(), result, failure);
+    }
+
+    private static void take(
+            Leaders leaders,
+            List<Description> found,
+            int count,
+            Consumer<FeedSurvey> result,
+            Consumer<RespValue> failure) {
+        if (found.size() >= count) {
+            result.accept(new FeedSurvey(found));
+            return;
+        }
+        List<Integer> missing = IntStream.range(found.size(), count).boxed().toList();
+        leaders.sendToAll(missing, shard -> new FeedWork.Describe(), ShardClient.TIMEOUT_MS, results -> {
+            if (!Leaders.fails(results, failure)) {
+                results.values().forEach(value -> found.add(Description.of(value)));
+                int known = found.stream()
+                        .mapToInt(shard -> shard.end().shards())
+                        .max()
+                        .orElse(0);
+                take(leaders, found, known, result, failure);
+            }
+        });
+    }
+
+    /** Returns the settings with the highest version. */
+    Readers.Feed newest() {
+        return shards.stream()
+                .map(shard -> shard.readers().feed())
+                .max(Comparator.comparingLong(Readers.Feed::version))
+                .orElseThrow();
+    }
+
+    /** Returns the shards in use whose settings are older. */
+    List<Integer> behind(Readers.Feed feed) {
+        return shards.stream()
+                .filter(shard -> shard.end().feed() != FeedEnd.UNUSED)
+                .filter(shard -> shard.readers().feed().version() < feed.version())
+                .map(shard -> shard.records().shard())
+                .toList();
+    }
+
+    long timeMs() {
+        return shards.stream().mapToLong(Description::timeMs).max().orElseThrow();
+    }
+
+    FeedStatus status() {
+        Map<String, Bookmark> oldest = new TreeMap<>();
+        for (Description shard : shards) {
+            for (Bookmark bookmark : shard.readers().bookmarks()) {
+                oldest.merge(bookmark.name(), bookmark, (a, b) -> a.timeMs() <= b.timeMs() ? a : b);
+            }
+        }
+        return new FeedStatus(
+                newest().settings(),
+                behind(newest()).isEmpty(),
+                shards.stream().map(Description::records).toList(),
+                List.copyOf(oldest.values()),
+                timeMs());
+    }
+}
