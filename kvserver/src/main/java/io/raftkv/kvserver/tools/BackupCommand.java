@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * Executes RKV.BACKUP, by which a client copies a shard while it serves:
  *
  * <pre>
- * OPEN shard KEYS|DATABASES|database [SCRIPTS] [EXACT] [WITHOUT cluster,0,2] [SLOTS 0-99,105] [AS database]
+ * OPEN shard KEYS|DATABASES|database [SCRIPTS] [EXACT] [WITHOUT cluster,0,2] [SLOTS 0-99,105] [AS database] [ONLY keys]
  *                    freezes the shard. Returns the number of the backup, and facts about it
  * READ backup part   returns a part, see {@link BackupStream#read}
  * CLOSE backup       releases the frozen state
@@ -118,7 +118,7 @@ final class BackupCommand implements CommandHandler {
                 reply.ok();
             } else {
                 throw new CommandException(
-                        "ERR use RKV.BACKUP OPEN shard KEYS|DATABASES|database [SCRIPTS] [EXACT] [WITHOUT databases] [SLOTS ranges] [AS database], "
+                        "ERR use RKV.BACKUP OPEN shard KEYS|DATABASES|database [SCRIPTS] [EXACT] [WITHOUT databases] [SLOTS ranges] [AS database] [ONLY keys], "
                                 + "RKV.BACKUP READ backup part, or RKV.BACKUP CLOSE backup");
             }
         } catch (CommandException e) {
@@ -188,7 +188,9 @@ final class BackupCommand implements CommandHandler {
     }
 
     private FrozenShard freeze(ShardGroup group, BackupRequest request) throws CommandException, InterruptedException {
-        Runnable leave = group.isInHeap() ? room.enter(heapOf(group, request), group::appliedIndex) : () -> {};
+        Runnable leave = group.isInHeap() && request.names() == null
+                ? room.enter(heapOf(group, request), group::appliedIndex)
+                : () -> {};
         CompletableFuture<FrozenShard> result = new CompletableFuture<>();
         try {
             group.dump(

@@ -5,22 +5,28 @@ import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.dump.ShardDump;
+import io.raftkv.kvserver.engine.Key;
 import io.raftkv.protocol.SlotSets;
 import io.raftkv.resp.CommandSpec;
 import java.nio.charset.StandardCharsets;
+import java.util.Base64;
 import java.util.BitSet;
+import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The arguments of RKV.BACKUP OPEN behind the shard.
  *
  * @param slots null without SLOTS
+ * @param names the keys behind ONLY; null without this option
  * @param fileNumber the number of the first database in the file
  */
 record BackupRequest(
         ShardDump.Databases databases,
         DatabaseSet leftOut,
         @Nullable BitSet slots,
+        @Nullable List<Key> names,
         boolean hasScripts,
         boolean isExact,
         int fileNumber) {
@@ -28,6 +34,7 @@ record BackupRequest(
         ShardDump.Databases databases = ShardDump.Databases.parse(args[3]);
         DatabaseSet leftOut = DatabaseSet.NONE;
         BitSet slots = null;
+        List<Key> names = null;
         boolean hasScripts = false;
         boolean isExact = false;
         int fileNumber = databases.fileNumber();
@@ -38,6 +45,8 @@ record BackupRequest(
                     hasScripts = true;
                 } else if (option.equals("exact")) {
                     isExact = true;
+                } else if (option.equals("only") && at < args.length) {
+                    names = names(args[at++]);
                 } else if (option.equals("without") && at < args.length) {
                     leftOut = DatabaseSet.parse(text(args[at++]));
                 } else if (option.equals("slots")
@@ -55,7 +64,15 @@ record BackupRequest(
         } catch (IllegalArgumentException e) {
             throw new CommandException("ERR " + e.getMessage());
         }
-        return new BackupRequest(databases, leftOut, slots, hasScripts, isExact, fileNumber);
+        return new BackupRequest(databases, leftOut, slots, names, hasScripts, isExact, fileNumber);
+    }
+
+    /** Reads keys in Base64, with commas between them. */
+    private static List<Key> names(byte[] argument) {
+        return Stream.of(text(argument).split(",", -1))
+                .map(name -> Key.of(Base64.getDecoder().decode(name)))
+                .distinct()
+                .toList();
     }
 
     private static String text(byte[] argument) {
@@ -77,6 +94,11 @@ record BackupRequest(
                 new ShardDump.Databases(databases.first(), databases.count(), fileNumber),
                 shared == 0 ? leftOut : leftOut.with(PlainDatabases.forClients(shared)),
                 selected,
+                names == null
+                        ? null
+                        : names.stream()
+                                .filter(key -> selected.get(key.hashSlot()))
+                                .toList(),
                 hasScripts && !selected.isEmpty(),
                 isExact);
     }

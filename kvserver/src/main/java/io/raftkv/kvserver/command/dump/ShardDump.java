@@ -19,6 +19,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The data of a shard at one moment, which can be written as the records of an RDB file.
@@ -76,10 +77,16 @@ public final class ShardDump implements AutoCloseable {
      *
      * @param leftOut those of the databases that are not read
      * @param slots the hash slots whose keys are written. The caller must not change the set
+     * @param names null for all keys of these slots; otherwise the only ones that are written
      * @param isExact whether streams may have an encoding after Redis 7.0 to keep the times of their consumers
      */
     public record Content(
-            Databases databases, DatabaseSet leftOut, BitSet slots, boolean hasScripts, boolean isExact) {}
+            Databases databases,
+            DatabaseSet leftOut,
+            BitSet slots,
+            @Nullable List<Key> names,
+            boolean hasScripts,
+            boolean isExact) {}
 
     /** Freezes the present state. {@link #close} has to follow. */
     public ShardDump(Engine engine, Scripts scripts, long index) {
@@ -104,11 +111,15 @@ public final class ShardDump implements AutoCloseable {
     public long keys(Content content) {
         return content.databases
                 .without(content.leftOut)
-                .mapToLong(number -> count(data.read(number), content.slots))
+                .mapToLong(number -> count(data.read(number), content))
                 .sum();
     }
 
-    private static long count(View view, BitSet slots) {
+    private static long count(View view, Content content) {
+        if (content.names != null) {
+            return content.names.size(); // At most. A search could wait for the disk.
+        }
+        BitSet slots = content.slots;
         long keys = 0;
         for (int first = slots.nextSetBit(0), end; first >= 0; first = slots.nextSetBit(end)) {
             end = slots.nextClearBit(first);
@@ -140,21 +151,33 @@ public final class ShardDump implements AutoCloseable {
         }
         databases.without(content.leftOut).forEach(number -> {
             View view = data.read(number);
-            long keys = count(view, content.slots);
+            long keys = count(view, content);
             if (keys > 0) {
                 out.type(RdbCode.DATABASE);
                 out.length(number - databases.first + databases.fileNumber);
                 out.type(RdbCode.SIZES);
                 out.length(keys);
                 out.length(0); // The keys with a deadline, which is a hint only.
-                BitSet slots = content.slots;
-                for (int first = slots.nextSetBit(0), end; first >= 0; first = slots.nextSetBit(end)) {
-                    end = slots.nextClearBit(first);
-                    write(view, Position.firstOf(first), Position.firstOf(end), content.isExact, out);
-                }
+                write(view, content, out);
             }
         });
         out.flush();
+    }
+
+    private void write(View view, Content content, DumpOutput out) {
+        if (content.names != null) {
+            long count = written;
+            for (Key key : content.names) {
+                write(view, key, content.isExact, out);
+                written = ++count;
+            }
+            return;
+        }
+        BitSet slots = content.slots;
+        for (int first = slots.nextSetBit(0), end; first >= 0; first = slots.nextSetBit(end)) {
+            end = slots.nextClearBit(first);
+            write(view, Position.firstOf(first), Position.firstOf(end), content.isExact, out);
+        }
     }
 
     private void write(View view, long from, long to, boolean isExact, DumpOutput out) {
@@ -173,7 +196,7 @@ public final class ShardDump implements AutoCloseable {
     private static void write(View view, Key key, boolean isExact, DumpOutput out) {
         Type type = view.type(key);
         if (type == null) {
-            return; // The key has expired.
+            return; // The key is missing, or has expired.
         }
         long deadlineMs = view.deadlineMs(key);
         if (deadlineMs != View.NO_DEADLINE) {
