@@ -9,6 +9,7 @@ import io.raftkv.cli.certs.CertsCommand;
 import io.raftkv.cli.combined.CombinedCommand;
 import io.raftkv.cli.ctl.CtlCommand;
 import io.raftkv.cli.log.LogCommand;
+import io.raftkv.cli.mirror.MirrorCommand;
 import io.raftkv.cli.node.CoordinatorCommand;
 import io.raftkv.cli.node.DevCommand;
 import io.raftkv.cli.node.ServerCommand;
@@ -142,6 +143,7 @@ public final class Main {
                 .add("export", () -> new ExportCommand(console))
                 .add("import", () -> new ImportCommand(console))
                 .add("compare", () -> new CompareCommand(console))
+                .add("mirror", () -> new MirrorCommand(console))
                 .add("log", () -> new LogCommand(console))
                 .add("certs", () -> new CertsCommand(console))
                 .add("service", () -> new ServiceCommand(console))

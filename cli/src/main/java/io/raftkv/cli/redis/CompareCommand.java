@@ -16,7 +16,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -81,14 +80,7 @@ public final class CompareCommand implements Callable<Integer> {
             }
             Comparison.Result result = comparison.result(false, source.deadlineErrorMs());
             result.print(console.out());
-            console.out()
-                    .println(String.format(
-                            Locale.ROOT,
-                            "%,d keys are equal, %s",
-                            result.equal(),
-                            result.different() == 0
-                                    ? "no difference"
-                                    : String.format(Locale.ROOT, "%,d DIFFER", result.different())));
+            console.out().println(result.summary());
             return result.different() == 0 ? ExitCode.OK : ExitCode.FAILED;
         }
     }

@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options that name a running Redis. */
-final class RedisOptions {
+public final class RedisOptions {
     /** Also redis-cli reads this variable. No password should be an argument, which other users of the machine can see. */
-    private static final String PASSWORD = "REDISCLI_AUTH";
+    public static final String PASSWORD = "REDISCLI_AUTH";
 
     @Option(
             names = "--from",

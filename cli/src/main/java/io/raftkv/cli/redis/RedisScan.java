@@ -22,6 +22,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntPredicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -30,7 +31,7 @@ import java.util.regex.Pattern;
  *
  * <p>Threads: one.
  */
-final class RedisScan implements Source {
+public final class RedisScan implements Source {
     /** Redis 6 tells only the time that is left, and replicates it in this form too. */
     private static final long RELATIVE_ERROR_MS = 2_000;
 
@@ -43,6 +44,7 @@ final class RedisScan implements Source {
 
     private final RedisSource.Nodes nodes;
     private final EventLoopGroup loops;
+    private final IntPredicate isWanted;
     private long deadlineErrorMs;
     /** How many keys are requested at once. Follows their size, so that the replies take little memory. */
     private int window = 1;
@@ -50,6 +52,12 @@ final class RedisScan implements Source {
     private long bytes;
 
     RedisScan(RedisSource.Nodes nodes, EventLoopGroup loops) {
+        this(nodes, loops, database -> true);
+    }
+
+    /** @param isWanted selects the databases */
+    public RedisScan(RedisSource.Nodes nodes, EventLoopGroup loops, IntPredicate isWanted) {
+        this.isWanted = isWanted;
         this.nodes = nodes;
         this.loops = loops;
     }
@@ -72,6 +80,7 @@ final class RedisScan implements Source {
                 Node node = new Node(link, partBytes, visitor);
                 node.readFunctions();
                 SortedMap<Integer, Long> sizes = sizes(link);
+                sizes.keySet().removeIf(database -> !isWanted.test(database));
                 double total =
                         sizes.values().stream().mapToLong(Long::longValue).sum();
                 long done = 0;
@@ -135,7 +144,7 @@ final class RedisScan implements Source {
     }
 
     /** Returns the number of keys in each database that has some. */
-    static SortedMap<Integer, Long> sizes(ServerLink link) throws IOException {
+    public static SortedMap<Integer, Long> sizes(ServerLink link) throws IOException {
         SortedMap<Integer, Long> sizes = new TreeMap<>();
         link.info("keyspace").forEach((name, counts) -> {
             Matcher keys = Pattern.compile("keys=([1-9]\\d*).*").matcher(counts);

@@ -17,20 +17,22 @@ import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Redis whose data are imported, and how to connect to it.
+ * A running Redis, and how to connect to it.
  *
  * <p>Threads: immutable.
  *
  * @param credentials null if it needs no password
  * @param tls null if it accepts connections without TLS
  */
-record RedisSource(
+public record RedisSource(
         HostPort address,
         @Nullable Credentials credentials,
         @Nullable ClientTls tls) {
@@ -39,18 +41,19 @@ record RedisSource(
     private static final int MAX_LINE_BYTES = 64 << 10;
 
     /** Opens a connection for usual commands. */
-    ServerLink connect(EventLoopGroup loops) throws IOException {
+    public ServerLink connect(EventLoopGroup loops) throws IOException {
         RespClient.Options options = ServerLink.OPTIONS.withCredentials(credentials);
         return ServerLink.connect(loops, address, tls == null ? options : options.withTls(tls));
     }
 
     /** Returns the nodes that have the keys: the primaries if this is a node of a Redis Cluster, otherwise only this server. */
-    Nodes nodes(EventLoopGroup loops) throws IOException {
+    public Nodes nodes(EventLoopGroup loops) throws IOException {
         try (ServerLink link = connect(loops)) {
             if (!"1".equals(link.info("cluster").get("cluster_enabled"))) {
-                return new Nodes(address.toString(), false, List.of(this));
+                return new Nodes(address.toString(), false, List.of(this), Collections.nCopies(KeySlot.SLOTS, this));
             }
             SortedMap<String, RedisSource> primaries = new TreeMap<>();
+            RedisSource[] owners = new RedisSource[KeySlot.SLOTS];
             long slots = 0;
             for (RespValue range : link.call("CLUSTER", "SLOTS").asList()) {
                 List<RespValue> fields = range.asList();
@@ -59,20 +62,29 @@ record RedisSource(
                 boolean isSameHost = host == null || host.isEmpty() || host.equals("?");
                 HostPort node = new HostPort(host == null || isSameHost ? address.host() : host, (int)
                         primary.get(1).asLong());
-                primaries.put(node.toString(), new RedisSource(node, credentials, tls));
+                RedisSource owner = primaries.computeIfAbsent(node.toString(), name -> at(node));
+                Arrays.fill(owners, fields.get(0).asInt(), fields.get(1).asInt() + 1, owner);
                 slots += fields.get(1).asLong() - fields.get(0).asLong() + 1;
             }
             if (slots != KeySlot.SLOTS) {
                 throw new IOException("the nodes of the Redis Cluster at " + address + " have " + slots + " of "
                         + KeySlot.SLOTS + " hash slots; repair it first");
             }
-            return new Nodes(address.toString(), true, List.copyOf(primaries.values()));
+            return new Nodes(address.toString(), true, List.copyOf(primaries.values()), List.of(owners));
         }
     }
 
-    /** The servers that have the keys of a Redis. */
-    record Nodes(String name, boolean isCluster, List<RedisSource> all) {
-        boolean belongTo(ClusterServers cluster) throws IOException {
+    private RedisSource at(HostPort node) {
+        return new RedisSource(node, credentials, tls);
+    }
+
+    /**
+     * The servers that have the keys of a Redis.
+     *
+     * @param owners the server of each hash slot
+     */
+    public record Nodes(String name, boolean isCluster, List<RedisSource> all, List<RedisSource> owners) {
+        public boolean belongTo(ClusterServers cluster) throws IOException {
             try (ServerLink link = all.get(0).connect(cluster.loops())) {
                 return cluster.id().equals(link.info("raft").get("raft_cluster_id"));
             }

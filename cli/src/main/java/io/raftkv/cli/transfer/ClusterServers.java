@@ -36,7 +36,7 @@ public final class ClusterServers implements AutoCloseable {
         return loops;
     }
 
-    ServerLink connect(HostPort server) throws IOException {
+    public ServerLink connect(HostPort server) throws IOException {
         return ServerLink.connect(loops, server, options);
     }
 
@@ -71,6 +71,15 @@ public final class ClusterServers implements AutoCloseable {
             servers.add(address);
         }
         return servers;
+    }
+
+    /** Returns all servers of the groups, also those without shards. */
+    public List<HostPort> members() throws IOException {
+        return routing().map().groups().values().stream()
+                .flatMap(List::stream)
+                .map(HostPort::parse)
+                .distinct()
+                .toList();
     }
 
     private static Set<HostPort> all(ShardRouting routing) throws IOException {

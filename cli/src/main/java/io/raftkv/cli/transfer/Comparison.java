@@ -39,6 +39,16 @@ public final class Comparison implements AutoCloseable {
 
     private final BitSet withdrawn = new BitSet();
     private int lastBatch = EXCUSED;
+    private final String clusterName;
+
+    public Comparison() {
+        this("the cluster");
+    }
+
+    /** @param clusterName names the second side in the differences */
+    public Comparison(String clusterName) {
+        this.clusterName = clusterName;
+    }
 
     /** A key that differs. */
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
@@ -61,6 +71,15 @@ public final class Comparison implements AutoCloseable {
      * @param first the first differences, or all of them
      */
     public record Result(long equal, long excused, long evicted, long different, List<Difference> first) {
+        /** Returns one line about a comparison of two whole sides. */
+        public String summary() {
+            return String.format(
+                    Locale.ROOT,
+                    "%,d keys are equal, %s",
+                    equal,
+                    different == 0 ? "no difference" : String.format(Locale.ROOT, "%,d DIFFER", different));
+        }
+
         /** Prints some differences. */
         public void print(PrintStream out) {
             first.stream().limit(SHOWN).forEach(out::println);
@@ -147,6 +166,11 @@ public final class Comparison implements AutoCloseable {
         return new Side(true, IntUnaryOperator.identity(), deadlines);
     }
 
+    /** Returns the visitor for a second side whose keys stand for those of this keyspace. */
+    public Side cluster(Keyspace keys) {
+        return new Side(true, keys::databaseFor, RealDeadlines.SAME);
+    }
+
     /** Returns the differences among the keys that both a database of one source and another source have. */
     public static Result ofCommonKeys(Source one, int database, Source other, TransferProgress progress)
             throws IOException {
@@ -190,6 +214,8 @@ public final class Comparison implements AutoCloseable {
             Ledger.Note source = last(notes, false);
             Ledger.Note cluster = last(notes, true);
             if (notes.stream().anyMatch(note -> note.batch() == EXCUSED)) {
+                counts[1]++;
+            } else if (OwnKeys.isOfMirror(name.key().array()) && (source == null || cluster == null)) {
                 counts[1]++;
             } else if (source != null
                     || !allowsMore
@@ -266,22 +292,24 @@ public final class Comparison implements AutoCloseable {
                     || only.value().sum() == 0
                             && only.value().firstDeadlineMs() <= expiredMs
                             && only.value().sumAfter(expiredMs - begunMs) == 0;
-            return mayHaveExpired ? null : source == null ? "is only in the cluster" : "is missing in the cluster";
+            return mayHaveExpired
+                    ? null
+                    : source == null ? "is only in " + clusterName : "is missing in " + clusterName;
         }
         ValueDigest.Result expected = source.value();
         ValueDigest.Result found = cluster.value();
         boolean fieldsHaveExpired = Math.min(expected.firstDeadlineMs(), found.firstDeadlineMs()) <= expiredMs;
         if (expected.type() != found.type()) {
-            return "has another type in the cluster";
+            return "has another type in " + clusterName;
         } else if (expected.sum() != found.sum()
                 || (fieldsHaveExpired
                         ? expected.sumAfter(expiredMs - begunMs) != found.sumAfter(expiredMs - begunMs)
                         : expected.expiringSum() != found.expiringSum())) {
-            return "has another value in the cluster";
+            return "has another value in " + clusterName;
         }
         return Math.abs(source.deadlineMs() - cluster.deadlineMs()) <= deadlineErrorMs
                 ? null
-                : "expires " + when(cluster.deadlineMs()) + " in the cluster, and " + when(source.deadlineMs())
+                : "expires " + when(cluster.deadlineMs()) + " in " + clusterName + ", and " + when(source.deadlineMs())
                         + " in the source";
     }
 

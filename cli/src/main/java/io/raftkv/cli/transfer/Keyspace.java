@@ -2,8 +2,10 @@ package io.raftkv.cli.transfer;
 
 import io.raftkv.config.DatabaseLayout;
 import io.raftkv.config.DatabasePolicies;
+import io.raftkv.config.DatabaseSet;
 import io.raftkv.config.EvictionPolicy;
 import io.raftkv.config.EvictionSettings;
+import io.raftkv.protocol.SlotSets;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.List;
@@ -70,7 +72,7 @@ public record Keyspace(
     /** @param isNeeded returns false for databases that may be left out */
     void read(Visitor visitor, TransferProgress progress, IntPredicate isNeeded) throws IOException {
         long[] bytes = {0};
-        read(visitor, isNeeded, (records, part) -> {
+        read(Source.PART_BYTES, visitor, isNeeded, (records, part) -> {
             bytes[0] += records.length;
             progress.show(part, bytes[0]);
         });
@@ -78,39 +80,45 @@ public record Keyspace(
 
     /** As {@link #read(Visitor, TransferProgress)}. The listener receives the progress of the whole. */
     public void read(Visitor visitor, ShardCopy.Listener listener) throws IOException {
-        read(visitor, number -> true, listener);
+        read(Source.PART_BYTES, visitor, listener);
     }
 
-    private void read(Visitor visitor, IntPredicate isNeeded, ShardCopy.Listener listener) throws IOException {
+    /** As the method before, with another length of the parts of large values. */
+    public void read(int partBytes, Visitor visitor, ShardCopy.Listener listener) throws IOException {
+        read(partBytes, visitor, number -> true, listener);
+    }
+
+    private void read(int partBytes, Visitor visitor, IntPredicate isNeeded, ShardCopy.Listener listener)
+            throws IOException {
         if (!isPlain && database == null) {
-            readClusterKeys(visitor, listener, step -> options(step.done() == 0));
+            readClusterKeys(partBytes, visitor, listener, step -> options(step.done() == 0));
             return;
         }
         // In this order, a database that is shared meanwhile is read once: before its switch, or after it.
-        int shared = readDatabases(visitor, listener);
+        int shared = readDatabases(partBytes, visitor, listener);
         if (shared != ClusterServers.NONE_SHARED && databaseFor(shared) == shared && isNeeded.test(shared)) {
-            readClusterKeys(visitor, listener, step -> List.of("AS", Integer.toString(shared)));
+            readClusterKeys(partBytes, visitor, listener, step -> List.of("AS", Integer.toString(shared)));
         }
     }
 
     private void readClusterKeys(
-            Visitor visitor, ShardCopy.Listener listener, Function<SlotWalk.Step, List<String>> options)
+            int partBytes, Visitor visitor, ShardCopy.Listener listener, Function<SlotWalk.Step, List<String>> options)
             throws IOException {
         SlotWalk.run(cluster, new BitSet(), step -> new ShardCopy(
                         cluster, step.shard(), ShardCopy.KEYS, step.slots(), options.apply(step))
-                .read(visitor, (records, part) -> listener.received(records, step.progress(part)))
+                .read(partBytes, visitor, (records, part) -> listener.received(records, step.progress(part)))
                 .slots());
     }
 
     /** Returns the database whose keys were not read because it is shared, or {@link ClusterServers#NONE_SHARED}. */
-    private int readDatabases(Visitor visitor, ShardCopy.Listener listener) throws IOException {
+    private int readDatabases(int partBytes, Visitor visitor, ShardCopy.Listener listener) throws IOException {
         String databases = database != null ? database.toString() : ShardCopy.DATABASES;
         int founders = cluster.routing().map().founders();
         int shared = ClusterServers.NONE_SHARED;
         for (int shard = 0; shard < founders; shard++) {
             int done = shard;
             ShardCopy.Facts facts = new ShardCopy(cluster, shard, databases, null, options(shard == 0))
-                    .read(visitor, (records, part) -> listener.received(records, (done + part) / founders));
+                    .read(partBytes, visitor, (records, part) -> listener.received(records, (done + part) / founders));
             shared = Math.max(shared, facts.shared());
         }
         return shared;
@@ -119,6 +127,21 @@ public record Keyspace(
     /** All shards have the same scripts, so only the first one is asked for them. */
     private static List<String> options(boolean isFirst) {
         return isFirst ? List.of("SCRIPTS") : List.of();
+    }
+
+    /** Reads only the functions and scripts. */
+    public void readScripts(Visitor visitor) throws IOException {
+        List<String> options = List.of("SCRIPTS", "WITHOUT", DatabaseSet.ALL.toString());
+        if (isPlain) {
+            new ShardCopy(cluster, 0, ShardCopy.DATABASES, null, options).read(visitor, (records, part) -> {});
+        } else {
+            BitSet others = SlotSets.all();
+            others.clear(0);
+            SlotWalk.run(
+                    cluster, others, step -> new ShardCopy(cluster, step.shard(), ShardCopy.KEYS, step.slots(), options)
+                            .read(visitor, (records, part) -> {})
+                            .slots());
+        }
     }
 
     /** Returns whether there is a key that has not expired. */

@@ -6,7 +6,7 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * The keys that an import or a restore needs in the cluster until it ends.
+ * The keys that an import or a restore needs in the cluster until it ends, and those of a mirror at its target.
  *
  * <p>Threads: any; no state.
  */
@@ -19,6 +19,8 @@ public final class OwnKeys {
 
     private static final Pattern ALL =
             Pattern.compile(NAME + "(:" + OFFSETS + "|:\\{\\d+}:(" + OFFSETS + "|[0-9a-f-]{36}))?");
+    private static final String MIRROR = "raftkv-mirror:";
+    private static final Pattern OF_MIRRORS = Pattern.compile(MIRROR + "[0-9a-f-]{8,}");
     /** For each hash slot, a number that belongs to it. */
     private static final int[] TAGS = tags();
 
@@ -44,6 +46,25 @@ public final class OwnKeys {
     /** Returns the key under which the parts of a value are collected. Only a key of the same hash slot can be renamed to it. */
     static byte[] forPartsOf(byte[] key) {
         return inSlot(KeySlot.of(key), UUID.nameUUIDFromBytes(key).toString());
+    }
+
+    /** Returns the key in which a mirror of this cluster stores its state. */
+    public static String ofMirror(String clusterId) {
+        return MIRROR + clusterId;
+    }
+
+    /** Returns the key under which a mirror collects the parts of a value of this hash slot. */
+    public static byte[] forMirroredParts(String clusterId, int slot) {
+        return ServerLink.word(ofMirror(clusterId) + ":{" + TAGS[slot] + "}");
+    }
+
+    /** Returns whether a mirror of any cluster stores its state in this key. */
+    static boolean isOfMirror(byte[] key) {
+        return key.length > MIRROR.length()
+                && key[0] == MIRROR.charAt(0)
+                && OF_MIRRORS
+                        .matcher(new String(key, StandardCharsets.ISO_8859_1))
+                        .matches();
     }
 
     public static boolean contain(byte[] key) {

@@ -15,16 +15,27 @@ import java.util.List;
 final class RedisServer implements AutoCloseable {
     final int port = FreePorts.next();
     final Path folder;
-    final Keys keys;
-    private final Process process;
+    private final List<Object> command;
+    Keys keys;
+    private Process process;
 
     /** @param folder has the files that the server loads */
     RedisServer(Peer peer, Path folder, Object... options) throws IOException {
         this.folder = Files.createDirectories(folder);
-        List<Object> command = new ArrayList<>(
+        command = new ArrayList<>(
                 List.of(peer.program(), "--port", port, "--bind", "127.0.0.1", "--dir", folder, "--save", ""));
         command.addAll(List.of("--repl-diskless-sync-delay", 0, "--repl-backlog-size", "200mb"));
         command.addAll(List.of(options));
+        start();
+    }
+
+    /** Kills the server, and starts it with the files that it has. */
+    void restart() throws IOException {
+        close();
+        start();
+    }
+
+    private void start() throws IOException {
         process = new ProcessBuilder(command.stream().map(String::valueOf).toList())
                 .redirectErrorStream(true)
                 .redirectOutput(folder.resolve("log").toFile())

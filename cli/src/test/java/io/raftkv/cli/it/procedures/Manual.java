@@ -9,14 +9,14 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /** Reads the commands of the manual. */
-final class Manual {
+public final class Manual {
     /** Indented lines, with the empty lines between them. */
     private static final Pattern BLOCK = Pattern.compile("(?m)^    .*\n(?:\n*    .*\n)*");
 
     private Manual() {}
 
     /** Returns the blocks of commands under a heading. */
-    static List<String> blocks(String page, String heading) throws IOException {
+    public static List<String> blocks(String page, String heading) throws IOException {
         String text = Files.readString(Project.ROOT.resolve("docs").resolve(page));
         assertThat(text).contains("# " + heading + "\n");
         String section = text.substring(text.indexOf("# " + heading + "\n")).split("\n#", -1)[0];

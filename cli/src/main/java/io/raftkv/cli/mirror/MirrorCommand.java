@@ -1,0 +1,86 @@
+package io.raftkv.cli.mirror;
+
+import io.raftkv.cli.ClusterOptions;
+import io.raftkv.cli.Console;
+import io.raftkv.cli.ExitCode;
+import io.raftkv.cli.Failures;
+import io.raftkv.cli.Signals;
+import io.raftkv.cli.transfer.ClusterServers;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code raftkv mirror}. */
+@Command(
+        name = "mirror",
+        description = {
+            "Keep a Redis, a Valkey or a second RaftKV equal to this cluster: keys, deadlines, functions and scripts.",
+            "Copies all keys, then follows the change feed (raftkv ctl feed on). After an interruption, repeat the command."
+        },
+        footer = {
+            "",
+            "Examples: raftkv mirror --plain --to redis://10.0.0.9:6379",
+            "          raftkv mirror switch --plain --to redis://10.0.0.9:6379"
+        })
+public final class MirrorCommand implements Callable<Integer> {
+    private final Console console;
+
+    @Mixin
+    private final MirrorOptions options = new MirrorOptions();
+
+    @Option(names = "--replace", description = "Delete the keys of a target that is no mirror of this cluster yet.")
+    private boolean replaces;
+
+    public MirrorCommand(Console console) {
+        this.console = console;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        try (ClusterServers cluster = options.cluster(console)) {
+            Pairing pairing = options.pairing(cluster, console);
+            new Mirror(console, pairing, replaces).run();
+            console.out().println("switched to " + pairing.name() + "; the mirror has ended");
+        }
+        return ExitCode.OK;
+    }
+
+    @Command(
+            name = "switch",
+            description = {
+                "Pause the writes, wait for the mirror, and prove that both sides are equal. Then the mirror ends, and the writes stay paused.",
+                "The exit code is 0 if both sides are equal, 1 if they differ, and 3 if that is unknown. With 1 and 3, the writes and the mirror continue."
+            },
+            footer = {"", "Example: raftkv mirror switch --plain --to redis://10.0.0.9:6379"})
+    int switchOver(
+            @Mixin MirrorOptions sides,
+            @Option(
+                            names = "--dry-run",
+                            description = "Pause and prove, but then let the writes and the mirror continue.")
+                    boolean isDrill,
+            @Option(
+                            names = "--wait",
+                            paramLabel = "TIME",
+                            defaultValue = "30s",
+                            description = "How long to wait for the mirror, before the pause and in it. Default: 30s.")
+                    String wait) {
+        Duration patience = ClusterOptions.duration("--wait", wait);
+        return Signals.interrupting(() -> {
+            try (ClusterServers cluster = sides.cluster(console)) {
+                Pairing pairing = sides.pairing(cluster, console);
+                try (Target target = new Target(pairing);
+                        ChangeFeed feed = new ChangeFeed(pairing, Selection.of(pairing))) {
+                    return new Switch(console, pairing, target, feed, patience).run(isDrill)
+                            ? ExitCode.OK
+                            : ExitCode.FAILED;
+                }
+            } catch (IOException | IllegalStateException e) {
+                Failures.report(e, console.err());
+                return ExitCode.UNKNOWN;
+            }
+        });
+    }
+}

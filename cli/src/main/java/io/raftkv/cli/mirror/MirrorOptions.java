@@ -1,0 +1,68 @@
+package io.raftkv.cli.mirror;
+
+import io.raftkv.cli.ClusterOptions;
+import io.raftkv.cli.Console;
+import io.raftkv.cli.redis.RedisOptions;
+import io.raftkv.cli.redis.RedisSource;
+import io.raftkv.cli.transfer.ClusterServers;
+import io.raftkv.cli.transfer.DatabaseOptions;
+import io.raftkv.net.tls.ClientTls;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The options that name both sides of a mirror. */
+final class MirrorOptions {
+    @Mixin
+    private final ClusterOptions cluster = new ClusterOptions();
+
+    @Mixin
+    private final DatabaseOptions databases = new DatabaseOptions();
+
+    @Option(
+            names = "--to",
+            paramLabel = "URL",
+            description = "The target: redis://[user:password@]host[:port][/database], rediss:// for TLS, or host:port."
+                    + " Of a cluster, any node. The password is also read from $" + RedisOptions.PASSWORD + ".")
+    private @Nullable String to;
+
+    @Option(
+            names = "--to-tls",
+            description = "Connect to the target with TLS. rediss://, --to-tls-ca and --to-tls-cert imply it.")
+    private boolean isEncrypted;
+
+    @Option(
+            names = "--to-tls-ca",
+            paramLabel = "FILE",
+            description = "The certificates that issue that of the target. Default: those that Java trusts.")
+    private @Nullable Path trusted;
+
+    @Option(names = "--to-tls-cert", paramLabel = "FILE", description = "The certificate to show to the target.")
+    private @Nullable Path certificate;
+
+    @Option(
+            names = "--to-tls-key",
+            paramLabel = "FILE",
+            description = "The private key of --to-tls-cert. Default: --to-tls-cert contains it.")
+    private @Nullable Path key;
+
+    /** The caller closes the result. */
+    ClusterServers cluster(Console console) {
+        return new ClusterServers(cluster.resolve(console));
+    }
+
+    /** Asks both sides what they are, and throws unless they fit together. */
+    Pairing pairing(ClusterServers source, Console console) throws IOException {
+        if (to == null) {
+            throw new IllegalArgumentException("name the target, as in: --to redis://10.0.0.9:6379");
+        }
+        TargetUrl url = TargetUrl.parse(to, console.environment().apply(RedisOptions.PASSWORD));
+        ClientTls tls = url.isEncrypted() || isEncrypted || trusted != null || certificate != null
+                ? ClientTls.openForOthers(trusted, certificate, key)
+                : null;
+        return Pairing.of(
+                databases.in(source, false), new RedisSource(url.address(), url.credentials(), tls), url.database());
+    }
+}

@@ -1,0 +1,93 @@
+package io.raftkv.cli.mirror;
+
+import io.raftkv.cli.Console;
+import io.raftkv.cli.Failures;
+import io.raftkv.cli.redis.RedisSource;
+import io.raftkv.cli.transfer.ClusterServers;
+import io.raftkv.cli.transfer.Keyspace;
+import io.raftkv.protocol.Bookmark;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Both sides of a mirror, as far as they stay the same while it runs.
+ *
+ * <p>Threads: one.
+ *
+ * @param seeds the given server, and the other primaries of its cluster
+ * @param database the only database of the target that belongs to the mirror; null if all do
+ */
+record Pairing(
+        Keyspace source,
+        String clusterId,
+        List<RedisSource> seeds,
+        @Nullable Integer database) {
+    /**
+     * @param named the database in the URL, or null
+     * @throws IllegalArgumentException if the target cannot take these keys
+     */
+    static Pairing of(Keyspace source, RedisSource server, @Nullable Integer named) throws IOException {
+        if (source.hasDatabases() && named != null && named != 0) {
+            throw new IllegalArgumentException(
+                    "--plain copies all databases, and --to names one; use --database N, or leave out /" + named);
+        }
+        String clusterId = source.cluster().id();
+        RedisSource.Nodes nodes = server.nodes(source.cluster().loops());
+        if (nodes.belongTo(source.cluster())) {
+            throw new IllegalArgumentException(nodes.name() + " belongs to this cluster; --to needs another one");
+        } else if (nodes.isCluster() && source.hasDatabases()) {
+            throw new IllegalArgumentException(nodes.name()
+                    + " is a cluster, which has one database; use --database N, or the plain port of a RaftKV");
+        }
+        int only = named != null ? named : nodes.isCluster() ? 0 : source.databaseFor(0);
+        List<RedisSource> seeds = Stream.concat(Stream.of(server), nodes.all().stream())
+                .distinct()
+                .toList();
+        return new Pairing(source, clusterId, seeds, source.hasDatabases() ? null : only);
+    }
+
+    ClusterServers cluster() {
+        return source.cluster();
+    }
+
+    /** Returns the name of the target for messages. */
+    String name() {
+        return seeds.get(0).address() + (databaseFor(0) == 0 ? "" : "/" + database);
+    }
+
+    /** Returns the database of the target for a database that {@link Keyspace#read} names. */
+    int databaseFor(int ofSource) {
+        return database == null ? ofSource : database;
+    }
+
+    /** Returns whether a database of the target belongs to the mirror. */
+    boolean owns(int ofTarget) {
+        return database == null || database == ofTarget;
+    }
+
+    /** Returns the name under which the servers report the lag. */
+    String bookmark() {
+        return Bookmark.MIRROR + name();
+    }
+
+    /** Ends the reports of the lag. A failure is only printed, because the switch has happened. */
+    void deleteBookmark(Console console) {
+        try {
+            cluster().ask(server -> server.call("RKV.BOOKMARK", "DEL", "0", bookmark()));
+        } catch (IOException e) {
+            console.err()
+                    .println("the cluster may still report the lag of this mirror (" + Failures.text(e)
+                            + "); end that with: raftkv ctl feed forget " + bookmark());
+        }
+    }
+
+    /** Returns a warning if cluster clients have no keys, because the user may have forgotten {@code --plain}. */
+    Optional<String> omission() throws IOException {
+        return !source.isPlain() && !source.hasKeys() && new Keyspace(cluster(), true, null).hasKeys()
+                ? Optional.of("warning: all keys are in the databases of the plain port, which need --plain")
+                : Optional.empty();
+    }
+}
