@@ -148,6 +148,22 @@ groups:
           summary: "The last complete backup began {{ $value | humanizeDuration }} ago"
           description: "Read the log of raftkv-backup.service, or of the CronJob."
 
+      - alert: RaftKVArchiveLags
+        expr: max by (job) (raftkv_archive_lag_seconds) > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "An archive lacks the writes of the last {{ $value | humanizeDuration }}"
+          description: "raftkv ctl feed status names it. Start raftkv backup --follow again, or run raftkv ctl feed forget."
+
+      - alert: RaftKVMirrorLags
+        expr: max by (job) (raftkv_mirror_lag_seconds) > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A mirror lacks the writes of the last {{ $value | humanizeDuration }}"
+          description: "raftkv ctl feed status names it. Read the messages of raftkv mirror, or run raftkv ctl feed forget."
+
       - alert: RaftKVCertificateExpiresSoon
         expr: raftkv_certificate_expiry_timestamp_seconds - time() < 21 * 86400
         for: 10m

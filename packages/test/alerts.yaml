@@ -286,6 +286,26 @@ tests:
         exp_samples:
           - {labels: '{alertname="RaftKVBackupIsOld", severity="warning"}', value: 1}
 
+  - name: a mirror and an archiver stop
+    interval: 1m
+    input_series:
+      - {series: 'raftkv_mirror_lag_seconds{job="raftkv-servers", instance="a"}', values: 3+60x20}
+      - {series: 'raftkv_mirror_lag_seconds{job="raftkv-servers", instance="b"}', values: 0x20}
+      - {series: 'raftkv_archive_lag_seconds{job="raftkv-servers", instance="a"}', values: 10+60x20}
+      - {series: 'raftkv_archive_lag_seconds{job="raftkv-servers", instance="b"}', values: 10+60x20}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 5m
+      - expr: *firing
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="RaftKVMirrorLags", severity="warning"}', value: 1}
+      - expr: *firing
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="RaftKVArchiveLags", severity="warning"}', value: 1}
+          - {labels: '{alertname="RaftKVMirrorLags", severity="warning"}', value: 1}
+
   - name: a server is replaced in one cluster, and never in another
     interval: 1m
     input_series:

@@ -6,6 +6,7 @@ import io.raftkv.cli.backup.ExportCommand;
 import io.raftkv.cli.backup.RestoreCommand;
 import io.raftkv.cli.bench.BenchCommand;
 import io.raftkv.cli.certs.CertsCommand;
+import io.raftkv.cli.changes.ChangesCommand;
 import io.raftkv.cli.combined.CombinedCommand;
 import io.raftkv.cli.ctl.CtlCommand;
 import io.raftkv.cli.log.LogCommand;
@@ -144,6 +145,7 @@ public final class Main {
                 .add("import", () -> new ImportCommand(console))
                 .add("compare", () -> new CompareCommand(console))
                 .add("mirror", () -> new MirrorCommand(console))
+                .add("changes", () -> new ChangesCommand(console))
                 .add("log", () -> new LogCommand(console))
                 .add("certs", () -> new CertsCommand(console))
                 .add("service", () -> new ServiceCommand(console))

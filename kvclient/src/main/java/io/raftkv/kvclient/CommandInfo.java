@@ -60,6 +60,8 @@ record CommandInfo(int keyIndex, boolean readOnly, boolean isNumbered, long wait
     private static long waitMs(CommandSpec spec, byte[][] args) {
         if (!spec.accepts(args.length)) {
             return NEVER;
+        } else if (spec.name().equals("rkv.changes")) {
+            return blockMsOfChanges(args);
         } else if (!spec.group().equals("stream")) {
             return ms(args[spec.name().endsWith("mpop") ? 1 : args.length - 1], 1_000);
         }
@@ -81,6 +83,16 @@ record CommandInfo(int keyIndex, boolean readOnly, boolean isNumbered, long wait
         } catch (NumberFormatException e) {
             return NEVER;
         }
+    }
+
+    /** Each option except DUMP has a value, which may look like another option. */
+    private static long blockMsOfChanges(byte[][] args) {
+        for (int i = 2; i + 1 < args.length; i += text(args[i]).equalsIgnoreCase("dump") ? 1 : 2) {
+            if (text(args[i]).equalsIgnoreCase("block")) {
+                return ms(args[i + 1], 1);
+            }
+        }
+        return NEVER;
     }
 
     private static String text(byte[] arg) {

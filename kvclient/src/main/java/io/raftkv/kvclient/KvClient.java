@@ -3,11 +3,13 @@ package io.raftkv.kvclient;
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.client.Completions;
 import io.raftkv.config.Internal;
+import io.raftkv.protocol.ChangePage;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -286,6 +288,36 @@ public final class KvClient implements AutoCloseable {
                 return new String(keys.next(), StandardCharsets.UTF_8);
             }
         };
+    }
+
+    /**
+     * Returns the next page of the change feed, without waiting for changes. {@link WatchOptions#fromNow} returns only a cursor.
+     *
+     * @throws KvException with the code {@link ChangePage#COMPACTED} if the shards no longer have all changes behind the cursor, with {@link
+     *     ChangePage#NO_FEED} while the feed is off, or as for any read
+     */
+    public ChangePage changes(WatchOptions options) {
+        byte[][] command = options.toCommand(0);
+        return ReplyTypes.read(command, await(dispatcher.callWaiting(command)), ChangePage::of);
+    }
+
+    /**
+     * Passes each change behind a cursor to a listener: once, and in order for each key. The feed must be on ({@code raftkv ctl feed on}).
+     * With {@link WatchOptions#fromNow}, the listener gets each write that begins after this call has returned.
+     *
+     * <pre>{@code
+     * KvWatch watch = client.watch(WatchOptions.fromNow().matching("user:*"), page -> page.changes().forEach(System.out::println));
+     * watch.ended().join();
+     * }</pre>
+     *
+     * <p>Each watch has a thread and a connection.
+     *
+     * @throws KvException as {@link #changes}, for the first page. Later failures are in {@link KvWatch#ended}
+     */
+    public KvWatch watch(WatchOptions options, KvWatch.Listener listener) {
+        KvWatch watch = new KvWatch(dispatcher, options, changes(options), Objects.requireNonNull(listener));
+        watch.start();
+        return watch;
     }
 
     /**

@@ -41,7 +41,7 @@ final class BigKeysCommand implements Callable<Integer> {
     private int count = 16;
 
     @Option(names = "--output", paramLabel = "text|json", description = "Default: text.")
-    private OutputOptions.Format format = OutputOptions.Format.TEXT;
+    private FormatOption.Format format = FormatOption.Format.TEXT;
 
     BigKeysCommand(CtlSession session) {
         this.session = session;
@@ -56,7 +56,7 @@ final class BigKeysCommand implements Callable<Integer> {
         largest.clear();
         List<String> missing = new ArrayList<>();
         read(view, missing);
-        if (format == OutputOptions.Format.JSON) {
+        if (format == FormatOption.Format.JSON) {
             session.print(Json.of(largest.stream().map(BigKey::toFields).toList()));
         } else {
             boolean hasDatabases = largest.stream().anyMatch(key -> key.database() != null);

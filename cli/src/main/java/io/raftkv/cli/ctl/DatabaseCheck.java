@@ -15,7 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 
 /** Executes {@code database check}, and prints the result. */
-record DatabaseCheck(CtlSession session, int number, OutputOptions.Format format) {
+record DatabaseCheck(CtlSession session, int number, FormatOption format) {
     int run(Duration time) {
         return Signals.interrupting(() -> {
             try (TrafficCheck check = new TrafficCheck(
@@ -40,7 +40,7 @@ record DatabaseCheck(CtlSession session, int number, OutputOptions.Format format
     }
 
     private int report(TrafficCheck.Result result) {
-        if (format == OutputOptions.Format.JSON) {
+        if (format.json()) {
             session.print(Json.of(fields(result)));
         } else {
             for (Finding finding : result.findings()) {

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -38,14 +39,11 @@ final class DatabaseCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        return status(OutputOptions.Format.TEXT);
+        return status(new FormatOption());
     }
 
     @Command(name = "status", description = "Show which database is shared, or is being shared.")
-    int status(
-            @Option(names = "--output", paramLabel = "text|json", defaultValue = "TEXT", description = "Default: text.")
-                    OutputOptions.Format format)
-            throws IOException {
+    int status(@Mixin FormatOption format) throws IOException {
         SharingState state = SharingState.NONE;
         if (Feature.ONE_KEYSPACE.isIn(session.coordinator().level())) {
             try (ClusterServers cluster = new ClusterServers(session.config())) {
@@ -54,7 +52,7 @@ final class DatabaseCommand implements Callable<Integer> {
         }
         boolean isPaused = state.phase() == Phase.FROZEN || state.phase() == Phase.COPYING;
         Optional<String> run = isPaused ? SharingLock.holder(session.coordinator()) : Optional.empty();
-        if (format == OutputOptions.Format.JSON) {
+        if (format.json()) {
             Map<String, @Nullable Object> fields = new LinkedHashMap<>();
             fields.put("database", state.phase() == Phase.WHOLE ? null : state.database());
             fields.put("phase", state.phase().word());
@@ -90,8 +88,7 @@ final class DatabaseCommand implements Callable<Integer> {
                             defaultValue = "60s",
                             description = "How long to watch. Default: ${DEFAULT-VALUE}.")
                     String time,
-            @Option(names = "--output", paramLabel = "text|json", defaultValue = "TEXT", description = "Default: text.")
-                    OutputOptions.Format format) {
+            @Mixin FormatOption format) {
         return new DatabaseCheck(session, checked(number), format).run(ClusterOptions.duration("--for", time));
     }
 
@@ -115,8 +112,7 @@ final class DatabaseCommand implements Callable<Integer> {
                             defaultValue = "30s",
                             description = "The longest time to wait for another run. Default: ${DEFAULT-VALUE}.")
                     String longest,
-            @Option(names = "--output", paramLabel = "text|json", defaultValue = "TEXT", description = "Default: text.")
-                    OutputOptions.Format format) {
+            @Mixin FormatOption format) {
         return new DatabaseShare(session, checked(number), format)
                 .run(cancels, ClusterOptions.duration("--for", longest));
     }

@@ -29,7 +29,7 @@ import java.util.concurrent.FutureTask;
  *
  * <p>Threads: the run has its own, while the caller waits for it or for CTRL+C.
  */
-record DatabaseShare(CtlSession session, int number, OutputOptions.Format format) {
+record DatabaseShare(CtlSession session, int number, FormatOption format) {
     int run(boolean cancels, Duration longest) {
         int level = session.coordinator().level();
         if (!Feature.ONE_KEYSPACE.isIn(level)) {
@@ -67,7 +67,7 @@ record DatabaseShare(CtlSession session, int number, OutputOptions.Format format
     }
 
     private void printCancelled(SharingRun run, OptionalLong removed) {
-        if (format == OutputOptions.Format.JSON) {
+        if (format.json()) {
             Map<String, Object> fields = fields("whole");
             fields.put("removed", removed.orElse(0));
             session.print(Json.of(fields));
@@ -81,7 +81,7 @@ record DatabaseShare(CtlSession session, int number, OutputOptions.Format format
 
     private void printShared(SharingRun.Summary summary) {
         awaitServers();
-        if (format == OutputOptions.Format.JSON) {
+        if (format.json()) {
             Map<String, Object> fields = fields("shared");
             fields.put("copied", summary.copied());
             fields.put("evicted", summary.evicted());

@@ -37,13 +37,13 @@ final class NodesCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        return list(OutputOptions.Format.TEXT);
+        return list(FormatOption.Format.TEXT);
     }
 
     @Command(name = "list", description = "List the nodes: id, address, state and lag in entries.")
     int list(
             @Option(names = "--output", paramLabel = "text|json", defaultValue = "TEXT", description = "Default: text.")
-                    OutputOptions.Format format) {
+                    FormatOption.Format format) {
         ClusterInfo info = session.coordinator().info();
         CoordinatorNodes nodes;
         String trouble = null;
@@ -56,7 +56,7 @@ final class NodesCommand implements Callable<Integer> {
             trouble = e.getMessage();
             nodes = viewOfOneNode(info);
         }
-        session.print(format == OutputOptions.Format.JSON ? json(info, nodes) : text(info, nodes));
+        session.print(format == FormatOption.Format.JSON ? json(info, nodes) : text(info, nodes));
         if (trouble != null) {
             session.warn("(error) " + trouble + "; this list is the view of one node");
         }

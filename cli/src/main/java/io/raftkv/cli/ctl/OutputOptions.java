@@ -4,24 +4,12 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options of commands that print a list: the format and the service. */
-final class OutputOptions {
-    enum Format {
-        TEXT,
-        JSON
-    }
-
-    @Option(names = "--output", paramLabel = "text|json", description = "Default: text.")
-    private Format format = Format.TEXT;
-
+final class OutputOptions extends FormatOption {
     @Option(
             names = "--service",
             paramLabel = "NAME",
             description = "The service of the coordinator. Default: the service of the ctl command, kv.")
     private @Nullable String service;
-
-    boolean json() {
-        return format == Format.JSON;
-    }
 
     String service(CtlSession session) {
         return session.service(service);

@@ -30,7 +30,7 @@ final class PlanCommand implements Callable<Integer> {
     private final CtlSession session;
 
     @Option(names = "--output", paramLabel = "text|json", description = "Default: text.")
-    private OutputOptions.Format format = OutputOptions.Format.TEXT;
+    private FormatOption.Format format = FormatOption.Format.TEXT;
 
     PlanCommand(CtlSession session) {
         this.session = session;
@@ -39,7 +39,7 @@ final class PlanCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         Plan plan = session.coordinator().plan();
-        if (format == OutputOptions.Format.JSON) {
+        if (format == FormatOption.Format.JSON) {
             session.print(json(plan));
             return ExitCode.OK;
         }

@@ -26,7 +26,7 @@ final class ServersCommand implements Callable<Integer> {
     private final CtlSession session;
 
     @Option(names = "--output", paramLabel = "text|json", description = "Default: text.")
-    private OutputOptions.Format format = OutputOptions.Format.TEXT;
+    private FormatOption.Format format = FormatOption.Format.TEXT;
 
     ServersCommand(CtlSession session) {
         this.session = session;
@@ -36,7 +36,7 @@ final class ServersCommand implements Callable<Integer> {
     public Integer call() {
         ClusterView view = session.shownView();
         List<ProcessStatus> processes = session.processes(view);
-        if (format == OutputOptions.Format.JSON) {
+        if (format == FormatOption.Format.JSON) {
             session.print(Json.of(
                     processes.stream().map(process -> fields(process, view)).toList()));
             return ExitCode.OK;

@@ -31,7 +31,7 @@ final class ServicesCommand implements Callable<Integer> {
     private final CtlSession session;
 
     @Option(names = "--output", paramLabel = "text|json", description = "Default: text.")
-    private OutputOptions.Format format = OutputOptions.Format.TEXT;
+    private FormatOption.Format format = FormatOption.Format.TEXT;
 
     @Parameters(paramLabel = "SERVICE", arity = "0..1", description = "The service to show.")
     private @Nullable String name;
@@ -55,7 +55,7 @@ final class ServicesCommand implements Callable<Integer> {
     }
 
     private void list(List<ServiceSummary> services) {
-        if (format == OutputOptions.Format.JSON) {
+        if (format == FormatOption.Format.JSON) {
             session.print(Json.of(services.stream().map(ServiceFields::of).toList()));
             return;
         }
@@ -90,7 +90,7 @@ final class ServicesCommand implements Callable<Integer> {
         List<String> members = coordinator.alive(service.name());
         List<Holder> locks = coordinator.locks(service.name());
         List<Slot> slots = coordinator.slotsOf(service.name()).list();
-        if (format == OutputOptions.Format.JSON) {
+        if (format == FormatOption.Format.JSON) {
             Map<String, Object> fields = ServiceFields.of(service);
             fields.putAll(ServiceFields.of(members, locks, slots));
             session.print(Json.of(fields));

@@ -23,7 +23,7 @@ final class UpgradeCommand implements Callable<Integer> {
     private final CtlSession session;
 
     @Option(names = "--output", paramLabel = "text|json", description = "Default: text.")
-    private OutputOptions.Format format = OutputOptions.Format.TEXT;
+    private FormatOption.Format format = FormatOption.Format.TEXT;
 
     UpgradeCommand(CtlSession session) {
         this.session = session;
@@ -32,7 +32,7 @@ final class UpgradeCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         FeatureLevels levels = session.coordinator().levels();
-        session.print(format == OutputOptions.Format.JSON ? json(levels) : text(levels, versions()));
+        session.print(format == FormatOption.Format.JSON ? json(levels) : text(levels, versions()));
         return ExitCode.OK;
     }
 

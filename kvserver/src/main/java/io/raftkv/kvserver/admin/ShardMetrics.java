@@ -6,6 +6,7 @@ import io.raftkv.kvserver.apply.OpenTransactions;
 import io.raftkv.kvserver.cluster.Reconciler;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.protocol.Bookmark;
 import io.raftkv.raft.GroupStatus;
 import io.raftkv.raft.ReplicaId;
 import java.util.Map;
@@ -35,6 +36,8 @@ final class ShardMetrics {
     private long lockedKeys;
     private long lockedRequests;
     private long oldestLockMs;
+    private long mirrorLagMs;
+    private long archiveLagMs;
 
     ShardMetrics(ShardTable table) {
         this.table = table;
@@ -51,12 +54,22 @@ final class ShardMetrics {
             return;
         }
         addLocks(group);
+        group.bookmarks().forEach(this::add);
         keys += group.keyCount();
         dataBytes += group.engine().bytes();
         moving += Reconciler.waitsFor(table, group).isEmpty() ? 0 : 1;
         degraded += status.configuration().members().stream().allMatch(this::isAlive) ? 0 : 1;
         for (long match : status.matchIndex().values()) {
             lag = Math.max(lag, status.lastIndex() - match);
+        }
+    }
+
+    private void add(Bookmark bookmark) {
+        long lagMs = System.currentTimeMillis() - bookmark.timeMs();
+        if (bookmark.isArchive()) {
+            archiveLagMs = Math.max(archiveLagMs, lagMs);
+        } else {
+            mirrorLagMs = Math.max(mirrorLagMs, lagMs);
         }
     }
 
@@ -128,5 +141,13 @@ final class ShardMetrics {
                 "raftkv_oldest_lock_age_seconds",
                 "Age of the oldest lock in the shards led here; 0 without any.",
                 oldestLockMs / 1_000.0);
+        metrics.gauge(
+                "raftkv_mirror_lag_seconds",
+                "Time by which the slowest mirror is behind, also a stopped one. The leader of shard 0 reports it; 0 without any.",
+                mirrorLagMs / 1_000.0);
+        metrics.gauge(
+                "raftkv_archive_lag_seconds",
+                "Time by which the slowest archive of the shards led here is behind, also a stopped one; 0 without any.",
+                archiveLagMs / 1_000.0);
     }
 }

@@ -58,7 +58,15 @@ final class ChangesCall {
         if (cursor != null) {
             read(cursor);
         } else {
-            FeedStart.find(leaders, request.isPresent(), this::read, this::finish);
+            FeedStart.find(leaders, request.isPresent(), this::begin, this::finish);
+        }
+    }
+
+    private void begin(FeedCursor cursor, long timeMs) {
+        if (request.isPresent() && request.blockMs() == ChangesRequest.NO_WAIT) {
+            finish(cursor.toPage(List.of(), timeMs));
+        } else {
+            read(cursor);
         }
     }
 
@@ -66,11 +74,7 @@ final class ChangesCall {
         PageAssembly next = new PageAssembly(
                 leaders, cursor, request.count(), request.asDump(), filter, ThreadLocalRandom.current());
         page = next;
-        if (request.isPresent() && request.blockMs() == ChangesRequest.NO_WAIT) {
-            finish(next.toReply());
-        } else {
-            fill(next);
-        }
+        fill(next);
     }
 
     private void fill(PageAssembly open) {

@@ -3,6 +3,7 @@ package io.raftkv.kvserver.feed;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.feed.FeedPosition;
 import io.raftkv.protocol.KeySlot;
+import io.raftkv.resp.RespValue;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -45,6 +46,11 @@ record FeedCursor(long feed, List<FeedPosition> positions) {
         }
         out.putInt(checksum(out.array(), out.position()));
         return Base64.getUrlEncoder().withoutPadding().encodeToString(Arrays.copyOf(out.array(), out.position()));
+    }
+
+    /** Returns the reply that {@link io.raftkv.protocol.ChangePage} reads. */
+    RespValue toPage(List<RespValue> changes, long untilMs) {
+        return RespValue.array(RespValue.bulk(text()), RespValue.array(changes), RespValue.integer(untilMs));
     }
 
     static FeedCursor parse(byte[] text) throws CommandException {

@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 
 /**
  * Finds the cursor for the oldest record, or for the present.
@@ -29,7 +30,7 @@ final class FeedStart {
 
     private final Leaders leaders;
     private final long first;
-    private final Consumer<FeedCursor> result;
+    private final ObjLongConsumer<FeedCursor> result;
     private final Consumer<RespValue> failure;
 
     private final List<FeedPosition> positions = new ArrayList<>();
@@ -37,15 +38,18 @@ final class FeedStart {
     private final Map<Integer, Long> needed = new TreeMap<>();
 
     private final Set<Long> feeds = new HashSet<>();
+    private long timeMs;
 
-    private FeedStart(Leaders leaders, long first, Consumer<FeedCursor> result, Consumer<RespValue> failure) {
+    private FeedStart(Leaders leaders, long first, ObjLongConsumer<FeedCursor> result, Consumer<RespValue> failure) {
         this.leaders = leaders;
         this.first = first;
         this.result = result;
         this.failure = failure;
     }
 
-    static void find(Leaders leaders, boolean isPresent, Consumer<FeedCursor> result, Consumer<RespValue> failure) {
+    /** @param result receives the cursor, and the latest cluster time of the shards */
+    static void find(
+            Leaders leaders, boolean isPresent, ObjLongConsumer<FeedCursor> result, Consumer<RespValue> failure) {
         FeedStart start = new FeedStart(leaders, isPresent ? Long.MAX_VALUE : 0, result, failure);
         Map<Integer, Long> wanted = new TreeMap<>();
         start.addShards(leaders.shards(), wanted);
@@ -81,6 +85,7 @@ final class FeedStart {
             if (slice != null) {
                 positions.set(shard, slice.next());
                 sources.addAll(slice.sources());
+                timeMs = Math.max(timeMs, slice.untilMs());
             }
         });
         for (FeedRecord.Source source : sources) {
@@ -98,7 +103,7 @@ final class FeedStart {
         } else if (feeds.contains(0L)) {
             failure.accept(FeedErrors.OFF);
         } else if (wanted.isEmpty()) {
-            result.accept(new FeedCursor(feeds.iterator().next(), positions));
+            result.accept(new FeedCursor(feeds.iterator().next(), positions), timeMs);
         } else {
             ask(wanted);
         }

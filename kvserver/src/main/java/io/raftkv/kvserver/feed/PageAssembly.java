@@ -124,16 +124,11 @@ final class PageAssembly {
         changed.forEach(number -> shards.get(number).end = null);
     }
 
-    /** Returns {@code [cursor, changes, until]}. */
     RespValue toReply() {
-        return RespValue.array(
-                RespValue.bulk(new FeedCursor(
-                                feed,
-                                shards.stream().map(shard -> shard.position).toList())
-                        .text()),
-                RespValue.array(changes),
-                RespValue.integer(
-                        shards.stream().mapToLong(shard -> shard.untilMs).min().orElse(0)));
+        List<FeedPosition> positions =
+                shards.stream().map(shard -> shard.position).toList();
+        long untilMs = shards.stream().mapToLong(shard -> shard.untilMs).min().orElse(0);
+        return new FeedCursor(feed, positions).toPage(changes, untilMs);
     }
 
     /**

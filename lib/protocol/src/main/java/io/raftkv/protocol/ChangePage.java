@@ -10,7 +10,7 @@ import java.util.List;
  *
  * @param cursor continues behind these changes
  * @param changes those of one key are in their order. Shards have no common order
- * @param untilMs the reader has all changes before this cluster time, in ms since 1970; 0 if a shard has not replied
+ * @param untilMs the reader has all changes before this cluster time, in ms since 1970; 0 if the page was made without some shard
  */
 public record ChangePage(String cursor, List<Change> changes, long untilMs) {
 

@@ -339,7 +339,7 @@ final class ServerRows {
                 .keyless(
                         "rkv.changes",
                         -2,
-                        OWN_CONNECTION,
+                        SHARED,
                         "Returns the changes behind a cursor of the change feed, and may wait for them.",
                         "readonly",
                         "noscript",

@@ -34,7 +34,7 @@ public record FeedQuery(
         if (position == null) {
             throw new IllegalStateException("the feed lacks record " + nearest);
         }
-        return new FeedSlice(List.of(), 0, position, 0, FeedLog.sourcesUpTo(feed, nearest));
+        return new FeedSlice(List.of(), 0, position, feed.timeMs(), FeedLog.sourcesUpTo(feed, nearest));
     }
 
     /** Ends only between two writes, or before a change for the reader. So it is known whether the last change ends its write. */
