@@ -1,5 +1,6 @@
 package io.raftkv.raft;
 
+import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.concurrent.CompletionStage;
@@ -279,6 +280,39 @@ public interface RaftGroup {
     /** Like {@link #takeSnapshot(Completion)}. The stage fails with a {@link RaftException}. */
     default CompletionStage<Long> takeSnapshot() {
         return Completion.stage(this::takeSnapshot);
+    }
+
+    /**
+     * Takes a snapshot as {@link #takeSnapshot()} does, and opens it for reading. It contains the state also if the state machine keeps
+     * that on disk. With {@link #readLog}, a program can rebuild every later state.
+     *
+     * @return the caller must close the result. Fails with a {@link RaftException} or an {@link java.io.IOException}
+     */
+    default CompletionStage<OpenSnapshot> openSnapshot() {
+        // A default, so that implementations in programs for earlier releases still compile.
+        throw new UnsupportedOperationException(getClass().getName() + " cannot open snapshots");
+    }
+
+    /**
+     * Reads entries that this replica has applied and stored, from the index {@code from} on. The stage may complete on the thread that
+     * reads the disk, so its actions must be quick.
+     *
+     * @param maxBytes the limit for all entries, except that a larger first one is returned alone
+     * @return empty if there is no such entry yet. Fails with {@link CompactedException} if the entry was deleted
+     */
+    default CompletionStage<List<CommittedEntry>> readLog(long from, int maxBytes) {
+        throw new UnsupportedOperationException(getClass().getName() + " cannot read its log");
+    }
+
+    /**
+     * Keeps the entries from the index {@code from} on for {@link #readLog}, although snapshots contain them. {@code Long.MAX_VALUE} ends
+     * that. The call is neither replicated nor stored, so make it on all replicas, and again after a restart.
+     *
+     * <p>The server deletes the entries nevertheless if its log exceeds {@link RaftOptions#maxKeptBytes}, or half of the free disk space.
+     * Then it keeps none until a call with another index.
+     */
+    default void keepLog(long from) {
+        throw new UnsupportedOperationException(getClass().getName() + " cannot keep its log");
     }
 
     /**

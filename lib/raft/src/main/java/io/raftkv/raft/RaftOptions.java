@@ -141,6 +141,9 @@ public final class RaftOptions implements Cloneable {
     public int keepSegments = 4;
     /** Number of files above which the groups with the oldest entries take snapshots. Limits the log to about 1 GiB. */
     public int maxSegments = 16;
+
+    /** Size by which the log may exceed {@link #maxSegments} files, for the entries of {@link RaftGroup#keepLog}. */
+    public long maxKeptBytes = 4L << 30;
     /**
      * Free disk space below which new requests are refused; 0 for no limit. The first half of the reserve is for
      * {@link RaftGroup#proposeUsingReserve}. The rest is for elections, and for the snapshots that replace the log.
@@ -199,6 +202,7 @@ public final class RaftOptions implements Cloneable {
         atLeast(0, "preallocateBytes", preallocateBytes);
         atLeast(1, "keepSegments", keepSegments);
         atLeast(keepSegments, "maxSegments", maxSegments);
+        atLeast(0, "maxKeptBytes", maxKeptBytes);
         atLeast(0, "reserveBytes", reserveBytes);
     }
 

@@ -126,8 +126,13 @@ public sealed interface Input {
      * Deletes the log before the newest snapshot, without a tail.
      *
      * @param sparesFollowers whether a leader keeps the entries that followers are about to store
+     * @param sparesKept whether the entries of {@link RaftCore#keepLog} stay
      */
-    record TrimLog(boolean sparesFollowers) implements Input {
+    record TrimLog(boolean sparesFollowers, boolean sparesKept) implements Input {
+        public TrimLog(boolean sparesFollowers) {
+            this(sparesFollowers, false);
+        }
+
         @Override
         public void dispatch(Handler handler) {
             handler.onTrimLog(this);

@@ -9,7 +9,9 @@ import java.util.concurrent.TimeUnit;
  * behind, and on a leader also the entries that followers need after the snapshot that they are receiving. Otherwise
  * these entries could be compacted during the transfer, and the follower would need one snapshot after the other.
  *
- * <p>The log is bounded. Followers that have been silent for long do not count, nor do followers that need more than
+ * <p>The entries of {@link RaftCore#keepLog} stay too, until {@link Input.TrimLog} deletes them.
+ *
+ * <p>The rest of the log is bounded. Followers that have been silent for long do not count, nor do followers that need more than
  * {@link RaftOptions#lagBytes} and more than {@value #SNAPSHOTS_KEPT} times the size of their snapshot. So a transfer succeeds if
  * less than this is written until it ends, including the time in which it waits for other transfers.
  *
@@ -47,7 +49,7 @@ final class LogRetention {
                 keepFrom = needed;
             }
         }
-        return keepFrom;
+        return Math.min(keepFrom, state.keptFrom);
     }
 
     /**

@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +41,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the group's loop.
  */
 final class MembershipChange {
+    private static final long READER_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
     /** The members that were requested, and the tokens of the requests. */
     private record Plan(
             SortedSet<ReplicaId> voters, SortedSet<ReplicaId> readOnly, long mapVersion, List<Long> tokens) {}
@@ -64,6 +67,11 @@ final class MembershipChange {
     private SortedSet<ReplicaId> removed = new TreeSet<>();
 
     private long notifyAgainAt;
+
+    /** The index of the last configuration whose next step has waited for the reader of the log, and the end of that wait. */
+    private long delayedIndex = -1;
+
+    private long delayedUntil;
 
     MembershipChange(
             ReplicaState state, Outbox outbox, Replication replication, LeadershipTransfer transfer, LeaderLog log) {
@@ -217,7 +225,7 @@ final class MembershipChange {
             // version.
             long version = learners.isEmpty() ? current.mapVersion() : wanted.mapVersion();
             log.append(current.next(current.voters(), none(), learners, Math.max(current.mapVersion(), version)));
-        } else if (keepUp(step.joining()) && isMajorityAlive(step.voters())) {
+        } else if (keepUp(step.joining()) && isMajorityAlive(step.voters()) && !waitsForReader(current, step)) {
             log.append(current.next(
                     step.voters(), current.voters(), union(step.following(), wanted.readOnly()), wanted.mapVersion()));
         }
@@ -250,6 +258,21 @@ final class MembershipChange {
         voters.addAll(joining);
         voters.removeAll(leaving.subList(0, Math.min(size, leaving.size())));
         return new Step(voters, new TreeSet<>(joining), new TreeSet<>(following));
+    }
+
+    /**
+     * Returns whether the last step would remove a working replica while the new ones lack entries of {@link RaftCore#keepLog}. A reader
+     * that has stopped delays a change by {@link #READER_PATIENCE_NANOS}.
+     */
+    private boolean waitsForReader(Configuration current, Step step) {
+        boolean losesEntries = step.following().isEmpty()
+                && step.joining().stream().anyMatch(id -> replication.sentSnapshotIndex(id) >= state.keptFrom)
+                && current.voters().stream().anyMatch(id -> !step.voters().contains(id) && replication.isAlive(id));
+        if (losesEntries && delayedIndex != state.configurationIndex()) {
+            delayedIndex = state.configurationIndex();
+            delayedUntil = state.now() + READER_PATIENCE_NANOS;
+        }
+        return losesEntries && state.now() < delayedUntil;
     }
 
     private boolean keepUp(SortedSet<ReplicaId> joining) {

@@ -38,6 +38,9 @@ final class Progress {
 
     /** In mode SNAPSHOT, the index of the snapshot that is being sent; 0 before the driver has reported it. */
     long snapshotIndex;
+
+    /** The last snapshot that this leader has sent, also after the transfer; 0 for none. The log of the follower begins behind it. */
+    long sentSnapshotIndex;
     /** The size of the last snapshot that was sent; 0 once the follower has received the entries after it. */
     long snapshotBytes;
 

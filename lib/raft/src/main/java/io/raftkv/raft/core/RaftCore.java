@@ -221,6 +221,16 @@ public final class RaftCore {
         return roles.transferBytes();
     }
 
+    /** See {@link io.raftkv.raft.RaftGroup#keepLog}. */
+    public void keepLog(long from) {
+        state.keptFrom = from;
+    }
+
+    /** Returns whether {@link #keepLog} leaves nothing that a snapshot could replace. */
+    public boolean keepsWholeLog() {
+        return state.keptFrom <= firstIndex();
+    }
+
     /** Returns the index of the first entry in the log. */
     public long firstIndex() {
         return state.log.start().index() + 1;

@@ -27,6 +27,9 @@ final class ReplicaState {
     /** What the server of this replica lacks. */
     Input.Shortage shortage = Input.Shortage.NONE;
 
+    /** The first entry that the embedding program still needs; {@code Long.MAX_VALUE} for none. */
+    long keptFrom = Long.MAX_VALUE;
+
     private long now;
     private Role role = Role.LEARNER;
     private @Nullable ReplicaId leader;

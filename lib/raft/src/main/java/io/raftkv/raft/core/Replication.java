@@ -81,6 +81,7 @@ final class Replication {
         Progress progress = followers.get(input.peer());
         if (progress != null && progress.mode == Mode.SNAPSHOT) {
             progress.snapshotIndex = input.index();
+            progress.sentSnapshotIndex = input.index();
             progress.snapshotBytes = input.bytes();
         }
     }
@@ -207,6 +208,12 @@ final class Replication {
         if (progress != null) {
             progress.lastReplyNanos = state.now();
         }
+    }
+
+    /** See {@link Progress#sentSnapshotIndex}. */
+    long sentSnapshotIndex(ReplicaId follower) {
+        Progress progress = followers.get(follower);
+        return progress == null ? 0 : progress.sentSnapshotIndex;
     }
 
     boolean keepsUp(ReplicaId learner) {

@@ -209,6 +209,11 @@ final class Roles implements Input.Handler {
     @Override
     public void onTrimLog(Input.TrimLog input) {
         long covered = state.snapshot().index();
+        if (input.sparesKept()) {
+            covered = Math.min(covered, state.keptFrom - 1);
+        } else if (state.keptFrom <= covered) {
+            state.keptFrom = Long.MAX_VALUE; // Later entries are useless without these.
+        }
         state.compactTo(input.sparesFollowers() ? retention.lastUnneeded(covered, followers()) : covered);
     }
 

@@ -1,15 +1,19 @@
 package io.raftkv.raft.driver;
 
 import io.raftkv.raft.Bytes;
+import io.raftkv.raft.CommittedEntry;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.GroupFailure;
 import io.raftkv.raft.GroupStatus;
+import io.raftkv.raft.OpenSnapshot;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.ReadMode;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.core.Input;
 import io.raftkv.raft.replica.Replica;
+import io.raftkv.raft.snapshot.StoredSnapshot;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
@@ -22,12 +26,17 @@ final class GroupHandle implements RaftGroup {
     private final ReplicaParts parts;
     private final Replica replica;
     private final boolean canForward;
+    private final Supplier<CompletionStage<StoredSnapshot>> snapshotWithState;
+
+    /** The last argument of {@link #keepLog}. Only the event loop uses it. */
+    private long keptFrom = Long.MAX_VALUE;
 
     /** @param canForward whether the state machine has a result codec */
-    GroupHandle(ReplicaParts parts, boolean canForward) {
+    GroupHandle(ReplicaParts parts, boolean canForward, Supplier<CompletionStage<StoredSnapshot>> snapshotWithState) {
         this.parts = parts;
         this.replica = parts.replica;
         this.canForward = canForward;
+        this.snapshotWithState = snapshotWithState;
     }
 
     @Override
@@ -192,6 +201,29 @@ final class GroupHandle implements RaftGroup {
                     replica.input(request);
                 },
                 completion);
+    }
+
+    @Override
+    public CompletionStage<OpenSnapshot> openSnapshot() {
+        return snapshotWithState.get().thenCompose(parts.export::open);
+    }
+
+    @Override
+    public CompletionStage<List<CommittedEntry>> readLog(long from, int maxBytes) {
+        if (from < 1) {
+            throw new IllegalArgumentException("the log has no entry " + from + "; the first one is 1");
+        }
+        return parts.export.read(from, maxBytes);
+    }
+
+    @Override
+    public void keepLog(long from) {
+        replica.runInLoop(() -> {
+            if (from != keptFrom) {
+                keptFrom = from;
+                replica.core().keepLog(Math.max(1, from));
+            }
+        });
     }
 
     @Override

@@ -26,6 +26,8 @@ import org.slf4j.LoggerFactory;
  * {@link #transferBytes}. Otherwise a log that grows faster than snapshots are sent would make the receiver request one
  * snapshot after the other.
  *
+ * <p>The entries of {@link io.raftkv.raft.RaftGroup#keepLog} stay until the log exceeds its limit by {@link RaftOptions#maxKeptBytes}.
+ *
  * <p>Threads: the first event loop, except {@link #trimIfTooLong}.
  */
 final class LogTrimmer {
@@ -62,8 +64,12 @@ final class LogTrimmer {
     }
 
     private boolean isTooLong() {
-        int segments = log.stats().segments();
+        return isTooLongWithout(0);
+    }
+
+    private boolean isTooLongWithout(long keptBytes) {
         RaftOptions options = node.raft();
+        long segments = log.stats().segments() - keptBytes / options.segmentBytes;
         return segments > options.maxSegments
                 && segments > 2 * node.snapshots().store().newestBytes() / options.segmentBytes
                 && segments > options.maxSegments + transferBytes() / options.segmentBytes;
@@ -110,7 +116,7 @@ final class LogTrimmer {
         if (replica == null) {
             next.failed(new RaftException.Stopped("group " + groupId + " is not open on this server"));
         } else {
-            replica.trim(new Input.TrimLog(false), next);
+            replica.trim(new Input.TrimLog(false, !isTooLongWithout(node.raft().maxKeptBytes)), next);
         }
     }
 }

@@ -82,7 +82,7 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
         }
         this.parts = new ReplicaParts(replica, machine, format, node, scheduler, this::step);
         this.effects = new EffectExecutor(parts, node, scheduler);
-        this.handle = new GroupHandle(parts, machine.codec() != null);
+        this.handle = new GroupHandle(parts, machine.codec() != null, this::snapshotWithState);
         this.hasDurableState = machine.durable() != null;
         this.timer = new DeadlineTimer(loop, replica::wake);
         this.observedCommitIndex = core.commitIndex();
@@ -188,7 +188,15 @@ final class ReplicaDriver extends LoopScheduler.Participant implements Replica.D
                 UserCode.fail(completion, why);
             }
         };
-        replica.runIfOpen(() -> parts.taker.requestForTrim(thenTrims), thenTrims);
+        replica.runIfOpen(
+                () -> {
+                    if (trim.sparesKept() && core.keepsWholeLog()) {
+                        UserCode.succeed(completion, core.firstIndex() - 1);
+                    } else {
+                        parts.taker.requestForTrim(thenTrims);
+                    }
+                },
+                thenTrims);
     }
 
     /** Takes a snapshot that contains the state, also if the state machine keeps it on disk. Threads: any. */

@@ -41,6 +41,7 @@ final class ReplicaParts {
     final SnapshotRetention retention;
     final SnapshotTaker taker;
     final SnapshotReceiver receiver;
+    final LogExport export;
 
     // Followers.
     final EntryFetcher fetcher;
@@ -113,6 +114,7 @@ final class ReplicaParts {
                     step.accept(new Input.SnapshotReceived(from, snapshot.meta()));
                     replica.wake();
                 }));
+        this.export = new LogExport(replica, applier, node.log(), node.options().readExecutor());
         this.admission =
                 new EntryAdmission(replica.core(), node.log(), node.options().lender(), node.raft());
         this.fetcher = new EntryFetcher(replica, node.log(), node.options().readExecutor(), snapshots.sendThrottle());

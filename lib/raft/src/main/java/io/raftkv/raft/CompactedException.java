@@ -1,4 +1,4 @@
-package io.raftkv.raft.log;
+package io.raftkv.raft;
 
 import java.io.IOException;
 
@@ -6,7 +6,8 @@ import java.io.IOException;
 public final class CompactedException extends IOException {
     private static final long serialVersionUID = 1;
 
-    CompactedException(long groupId, long index, long startIndex) {
+    /** @param startIndex the last deleted entry */
+    public CompactedException(long groupId, long index, long startIndex) {
         super("entry " + index + " of group " + groupId + " is no longer in the log, which starts after index "
                 + startIndex + "; a snapshot contains it");
     }
