@@ -7,6 +7,7 @@ import io.raftkv.config.HostPort;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.kvserver.apply.Allowance;
 import io.raftkv.kvserver.apply.AnswerCodec;
+import io.raftkv.kvserver.cluster.LogKeeper;
 import io.raftkv.kvserver.cluster.ShardOpener;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Limits;
@@ -176,6 +177,7 @@ final class ReplicaManager implements ShardOpener {
             o.snapshotWindowChunks = (int) Math.max(
                     2, Math.min(o.snapshotWindowChunks, Runtime.getRuntime().maxMemory() / 128 / o.snapshotChunkBytes));
             o.snapshotBytesPerSecond = config.fillBytesPerSecond();
+            o.maxKeptBytes = config.operation().archiveBacklog();
         });
     }
 
@@ -396,6 +398,7 @@ final class ReplicaManager implements ShardOpener {
 
     private final class Listener implements ShardGroup.Listener {
         private final LeaderChangeLog leaders;
+        private final LogKeeper keeper = new LogKeeper(table);
 
         Listener(LeaderChangeLog leaders) {
             this.leaders = leaders;
@@ -418,6 +421,11 @@ final class ReplicaManager implements ShardOpener {
         @Override
         public void slotsChanged(ShardGroup shard) {
             table.slotsChanged(shard);
+        }
+
+        @Override
+        public void bookmarksChanged(ShardGroup shard) {
+            keeper.changed(shard);
         }
     }
 

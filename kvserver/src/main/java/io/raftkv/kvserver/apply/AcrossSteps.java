@@ -119,7 +119,7 @@ final class AcrossSteps {
         RespValue result = executes
                 ? execution(PartExecution.UNLIMITED, observer, lock.terms()).repeat(lock)
                 : RespValue.ok();
-        open.unlock(lock);
+        open.unlock(lock, commits);
         log.unlocked();
         return result;
     }

@@ -10,8 +10,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +50,21 @@ public final class OpenTransactions {
         static final Counts NONE = new Counts(0, 0, 0, Long.MAX_VALUE);
     }
 
+    /** Receives the steps that take effect, while their entries are applied. */
+    public interface Listener {
+        Listener NONE = new Listener() {};
+
+        default void locked(Terms terms) {}
+
+        /** The home has executed its part. */
+        default void committed(Terms terms) {}
+
+        /** Another shard has executed its part, and has ended its lock. */
+        default void completed(Terms terms) {}
+    }
+
+    private Listener listener = Listener.NONE;
+
     /** The oldest is first. */
     private final Map<TransactionId, Lock> locks = new LinkedHashMap<>();
 
@@ -69,6 +86,18 @@ public final class OpenTransactions {
 
     public long heapBytes() {
         return heapBytes;
+    }
+
+    public void listen(Listener next) {
+        listener = next;
+    }
+
+    public Set<TransactionId> lockIds() {
+        return new LinkedHashSet<>(locks.keySet());
+    }
+
+    public Set<TransactionId> commitIds() {
+        return new LinkedHashSet<>(commits.keySet());
     }
 
     public boolean hasCommitted(TransactionId id) {
@@ -100,12 +129,16 @@ public final class OpenTransactions {
         locks.put(lock.terms.id(), lock);
         locked.add(lock.footprint);
         count(lock, 1);
+        listener.locked(lock.terms);
     }
 
-    void unlock(Lock lock) {
+    void unlock(Lock lock, boolean isCommitted) {
         locks.remove(lock.terms.id());
         locked.remove(lock.footprint);
         count(lock, -1);
+        if (isCommitted) {
+            listener.completed(lock.terms);
+        }
     }
 
     private void count(Lock lock, int sign) {
@@ -116,6 +149,7 @@ public final class OpenTransactions {
 
     void commit(Terms terms, long timeMs) {
         changed(commits.put(terms.id(), new Commit(terms, timeMs)) == null ? RECORD_BYTES : 0);
+        listener.committed(terms);
     }
 
     void forget(TransactionId id) {

@@ -41,7 +41,7 @@ public final class SlotEntries {
     static final int REPORT = 6;
 
     /** The database of the engine with the keys of the outgoing batch. */
-    static final int OUTGOING = WriteParts.DATABASE + 1;
+    public static final int OUTGOING = WriteParts.DATABASE + 1;
     /** The same for the parts that have arrived. */
     static final int INCOMING = OUTGOING + 1;
 

@@ -91,6 +91,9 @@ public final class ShardGroup {
 
         /** {@link ShardGroup#ownership} has changed. Called before the next command is applied, so it must not use the data. */
         default void slotsChanged(ShardGroup shard) {}
+
+        /** {@link ShardGroup#bookmarks} may have changed. Also called at the start. Must not use the data. */
+        default void bookmarksChanged(ShardGroup shard) {}
     }
 
     /**
@@ -139,6 +142,8 @@ public final class ShardGroup {
             state.log().onOwnership(this::slotsChanged);
             state.log().onUnlocked(service::unlocked);
             state.log().feed().onRecords(feedWaits::changed);
+            state.log().feed().onReaders(() -> listener.bookmarksChanged(this));
+            listener.bookmarksChanged(this);
             listener.slotsChanged(this);
             group.setListener(new Leadership());
         });

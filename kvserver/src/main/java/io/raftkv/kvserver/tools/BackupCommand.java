@@ -3,6 +3,7 @@ package io.raftkv.kvserver.tools;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.apply.Sharing;
+import io.raftkv.kvserver.archive.ArchiveStreams;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
@@ -34,6 +35,7 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,6 +47,8 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * OPEN shard KEYS|DATABASES|database [SCRIPTS] [EXACT] [WITHOUT cluster,0,2] [SLOTS 0-99,105] [AS database] [ONLY keys]
  *                    freezes the shard. Returns the number of the backup, and facts about it
+ * STATE shard        like OPEN, for a snapshot of the whole replicated state
+ * LOG shard from to  like OPEN, for entries of the log. {@link ArchiveStreams} has both formats
  * READ backup part   returns a part, see {@link BackupStream#read}
  * CLOSE backup       releases the frozen state
  * </pre>
@@ -107,6 +111,17 @@ final class BackupCommand implements CommandHandler {
             String subcommand = CommandSpec.lowerCase(args[1]);
             if (subcommand.equals("open") && args.length >= 4) {
                 open(args, reply);
+            } else if (subcommand.equals("state") && args.length == 3) {
+                serve(new StateSource(replica(args[2]).group()), reply);
+            } else if (subcommand.equals("log") && args.length == 5) {
+                serve(
+                        new LogSource(
+                                replica(args[2]).group(),
+                                Decimal.parse(args[3]),
+                                Decimal.parse(args[4]),
+                                partBytes,
+                                account.tab()),
+                        reply);
             } else if (subcommand.equals("read") && args.length == 4) {
                 reply.expect(partBytes);
                 find(args[2]).read(Decimal.parse(args[3]), reply::send);
@@ -119,7 +134,7 @@ final class BackupCommand implements CommandHandler {
             } else {
                 throw new CommandException(
                         "ERR use RKV.BACKUP OPEN shard KEYS|DATABASES|database [SCRIPTS] [EXACT] [WITHOUT databases] [SLOTS ranges] [AS database] [ONLY keys], "
-                                + "RKV.BACKUP READ backup part, or RKV.BACKUP CLOSE backup");
+                                + "RKV.BACKUP STATE shard, RKV.BACKUP LOG shard from to, RKV.BACKUP READ backup part, or RKV.BACKUP CLOSE backup");
             }
         } catch (CommandException e) {
             reply.send(e.reply());
@@ -135,14 +150,27 @@ final class BackupCommand implements CommandHandler {
     }
 
     private void open(byte[][] args, Reply reply) throws CommandException {
-        long shard = Decimal.parse(args[2]);
         BackupRequest request = BackupRequest.parse(args);
+        ShardGroup group = replica(args[2]);
+        onOwnThread(() -> run(group, request, reply), reply);
+    }
+
+    private void serve(BackupStream.Source source, Reply reply) {
+        onOwnThread(() -> stream(source, facts -> {}, reply), reply);
+    }
+
+    private ShardGroup replica(byte[] number) throws CommandException {
+        long shard = Decimal.parse(number);
         ShardGroup group = table.group(shard);
         if (group == null) {
             throw new CommandException("ERR this server has no replica of shard " + shard);
         }
+        return group;
+    }
+
+    private void onOwnThread(Runnable stream, Reply reply) {
         try {
-            encoders.execute(() -> run(group, request, reply));
+            encoders.execute(stream);
         } catch (RejectedExecutionException e) {
             reply.error("TRYAGAIN this server has " + MAX_STREAMS + " open backups");
         }
@@ -161,30 +189,39 @@ final class BackupCommand implements CommandHandler {
             reply.error("ERR the server stops");
             return;
         }
+        stream(
+                frozen,
+                facts -> {
+                    facts.add("index", frozen.dump.index())
+                            .add("time", frozen.dump.timeMs())
+                            .add("keys", frozen.dump.keys(frozen.content));
+                    if (request.slots() != null) {
+                        facts.add("slots", SlotSets.text(frozen.content.slots()));
+                    }
+                    if (frozen.shared != 0) {
+                        facts.add("shared", PlainDatabases.forClients(frozen.shared));
+                    }
+                },
+                reply);
+    }
+
+    /** Replies with the number of a new stream and further facts, and writes the stream. */
+    private void stream(BackupStream.Source source, Consumer<Fields> describe, Reply reply) {
         streams.values().removeIf(BackupStream::isAbandoned);
         long id = lastId.incrementAndGet();
         BackupStream stream = new BackupStream(
                 partBytes, new Pace(pacer.get()), account.tab(), () -> new BackupSpill(folder, id, DISK_RESERVE_BYTES));
         try {
-            Fields facts = new Fields()
-                    .add("backup", id)
-                    .add("index", frozen.dump.index())
-                    .add("time", frozen.dump.timeMs())
-                    .add("keys", frozen.dump.keys(frozen.content));
-            if (request.slots() != null) {
-                facts.add("slots", SlotSets.text(frozen.content.slots()));
-            }
-            if (frozen.shared != 0) {
-                facts.add("shared", PlainDatabases.forClients(frozen.shared));
-            }
+            Fields facts = new Fields().add("backup", id);
+            describe.accept(facts);
             streams.put(id, stream);
             reply.send(facts.toReply());
         } catch (RuntimeException e) {
-            frozen.release();
+            source.release();
             reply.error("ERR the backup failed on the server: " + e);
             throw e;
         }
-        stream.write(frozen);
+        stream.write(source);
     }
 
     private FrozenShard freeze(ShardGroup group, BackupRequest request) throws CommandException, InterruptedException {

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.tools;
 
+import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.tools.BackupSpill.Part;
 import io.raftkv.ledger.Tab;
 import io.raftkv.raft.pace.Pace;
@@ -54,13 +55,15 @@ final class BackupStream {
 
     private long readNanos = System.nanoTime();
 
-    /** A frozen state. */
+    /** A frozen state, a snapshot, or a part of the log. */
     interface Source {
-        /** Writes all records. */
-        void encode(DumpOutput out);
+        /** Writes all records. The client receives the error of an exception. */
+        void encode(DumpOutput out) throws CommandException;
 
         /** Returns the number of keys that were encoded until now. */
-        long encodedKeys();
+        default long encodedKeys() {
+            return 0;
+        }
 
         /** Returns the memory that reading the state takes. */
         default long readerBytes() {
@@ -68,11 +71,14 @@ final class BackupStream {
         }
 
         /** Returns whether the server needs the memory that the state keeps. */
-        boolean isInTheWay();
+        default boolean isInTheWay() {
+            return false;
+        }
 
         /** Returns the error with which the encoding must end now, or null. */
-        @Nullable
-        String obstacle();
+        default @Nullable String obstacle() {
+            return null;
+        }
 
         /** Called once, when the encoding has ended. */
         void release();
@@ -171,6 +177,8 @@ final class BackupStream {
             awaitClient(() -> false);
         } catch (Ended e) {
             // The reason is known to the client, or came from it.
+        } catch (CommandException e) {
+            fail(e.reply().errorMessage());
         } catch (IOException e) {
             failAtFile(e);
         } catch (RuntimeException e) {
@@ -182,7 +190,7 @@ final class BackupStream {
         }
     }
 
-    private void encode(Source source) {
+    private void encode(Source source) throws CommandException {
         long fixedBytes = (long) PARTS_IN_MEMORY * partBytes + source.readerBytes();
         DumpOutput.Receiver receiver = new DumpOutput.Receiver() {
             @Override

@@ -8,6 +8,7 @@ import io.raftkv.config.ServerConfig;
 import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.apply.StoredCommands;
 import io.raftkv.kvserver.cluster.ClusterState;
+import io.raftkv.kvserver.cluster.LogKeeper;
 import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.cluster.SharedSettings;
@@ -91,6 +92,7 @@ final class SimulatedServer implements ShardGroup.Listener {
     private final SimLoop clientLoop;
     private final EventLoop nettyLoop;
     private final RaftNode node;
+    private final LogKeeper keeper;
     private final KvHandler handler;
     private final List<SimulatedConnection> connections = new ArrayList<>();
 
@@ -107,6 +109,7 @@ final class SimulatedServer implements ShardGroup.Listener {
         table = new ShardTable(
                 id, SimulatedCoordinator.address(id), cluster.forwards ? new Links() : PeerConnector.PLAIN);
 
+        keeper = new LogKeeper(table);
         LocalUsers users = new LocalUsers();
         AccessControl access = new AccessControl(users.present, users, new AccessLog(), false, false);
         ServerConfig config = ServerConfig.builder().set("ip", table.self()).build();
@@ -233,6 +236,11 @@ final class SimulatedServer implements ShardGroup.Listener {
     public void slotsChanged(ShardGroup shard) {
         world.trace(() -> process + " at " + shard.appliedIndex() + ": " + shard.ownership());
         table.slotsChanged(shard);
+    }
+
+    @Override
+    public void bookmarksChanged(ShardGroup shard) {
+        keeper.changed(shard);
     }
 
     boolean leadsAll() {

@@ -93,7 +93,16 @@ public record OperationSettings(
                 min = -1,
                 max = 15,
                 defaultValue = "-1")
-        int sharedDatabase) {
+        int sharedDatabase,
+
+        @Setting(
+                name = "archive-backlog",
+                text =
+                        "By how much the log may grow for entries that an [archive](../docs/restore-to-a-moment.md) lacks."
+                                + " Beyond that, the archive gets a gap.",
+                defaultValue = "" + (4L << 30))
+        @In(value = Unit.BYTES, max = "1024gb")
+        long archiveBacklog) {
     static final OperationSettings DEFAULT = new ConfigTable<>(OperationSettings.class, "", List.of(), Map.of())
             .builder()
             .build();

@@ -1,6 +1,7 @@
 package io.raftkv.rdb;
 
 import java.io.ByteArrayOutputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +60,28 @@ public final class DumpOutput {
             receiver.write(out.toByteArray());
             out.reset();
         }
+    }
+
+    /** Returns a stream for bytes of another format. Each of its writes should be shorter than a part. */
+    public OutputStream asStream() {
+        return new OutputStream() {
+            @Override
+            public void write(int value) {
+                out.write(value);
+                flushIfFull();
+            }
+
+            @Override
+            public void write(byte[] bytes, int from, int length) {
+                out.write(bytes, from, length);
+                flushIfFull();
+            }
+
+            @Override
+            public void flush() {
+                DumpOutput.this.flush();
+            }
+        };
     }
 
     private void flushIfFull() {

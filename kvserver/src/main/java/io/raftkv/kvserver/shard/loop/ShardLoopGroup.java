@@ -1,10 +1,12 @@
 package io.raftkv.kvserver.shard.loop;
 
 import io.raftkv.raft.Bytes;
+import io.raftkv.raft.CommittedEntry;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.GroupFailure;
 import io.raftkv.raft.GroupStatus;
+import io.raftkv.raft.OpenSnapshot;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.ReadMode;
@@ -13,6 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -188,6 +192,26 @@ public final class ShardLoopGroup implements RaftGroup {
     @Override
     public void takeSnapshot(Completion completion) {
         group.takeSnapshot(arriving(completion));
+    }
+
+    @Override
+    public CompletionStage<OpenSnapshot> openSnapshot() {
+        return group.openSnapshot();
+    }
+
+    @Override
+    public CompletionStage<List<CommittedEntry>> readLog(long from, int maxBytes) {
+        return group.readLog(from, maxBytes);
+    }
+
+    /** Always in a task. A direct call could overtake an earlier one from another thread. */
+    @Override
+    public void keepLog(long from) {
+        try {
+            group.loop().execute(() -> group.keepLog(from));
+        } catch (RejectedExecutionException serverClosed) {
+            // It deletes no entries any more.
+        }
     }
 
     /** In an event, this is the status when the event occurred. Later entries may have been added since. */

@@ -83,23 +83,26 @@ public final class ShardStateMachine implements StateMachine {
     }
 
     /** Creates a state machine with its state on disk, whose memory no server counts. */
-    public ShardStateMachine(ShardLoop loop, Ownership first, StoredState.Opener opener) throws IOException {
+    public ShardStateMachine(@Nullable ShardLoop loop, Ownership first, StoredState.Opener opener) throws IOException {
         this(loop, first, uncounted(), opener);
     }
 
     /**
      * Creates a state machine with its state on disk.
      *
+     * @param loop null if one thread makes all calls, without a Raft group
      * @throws IOException if the disk has failed
      */
-    public ShardStateMachine(ShardLoop loop, Ownership first, ServerMemory memory, StoredState.Opener opener)
+    public ShardStateMachine(@Nullable ShardLoop loop, Ownership first, ServerMemory memory, StoredState.Opener opener)
             throws IOException {
         this.loop = loop;
         this.memory = memory;
         this.room = newRoom();
-        this.longWrites = new LongWriteThread(loop, () -> null, () -> room);
-        this.log = new CommandLog(longWrites, first);
-        this.stored = new StoredState(loop, log, opener);
+        this.longWrites = loop == null ? null : new LongWriteThread(loop, () -> null, () -> room);
+        this.log = new CommandLog(longWrites == null ? LongWork.IN_PLACE : longWrites, first);
+        this.stored = loop == null
+                ? new StoredState(Runnable::run, System::nanoTime, log, opener)
+                : new StoredState(loop, loop::nowNanos, log, opener);
         this.engine = stored.engine();
     }
 

@@ -6,13 +6,14 @@ import io.raftkv.kvserver.engine.StoredEngine;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.DurableState;
-import io.raftkv.raft.EventLoop;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,7 +27,8 @@ import org.slf4j.LoggerFactory;
 public final class StoredState implements DurableState {
     private static final Logger LOG = LoggerFactory.getLogger(StoredState.class);
 
-    private final EventLoop dataLoop;
+    private final Executor dataLoop;
+    private final LongSupplier nowNanos;
     private final CommandLog log;
     private final StoredEngine stored;
     private final DeletedData deleted;
@@ -38,8 +40,9 @@ public final class StoredState implements DurableState {
     private CompletableFuture<@Nullable Void> lastCheckpoint = CompletableFuture.completedFuture(null);
 
     /** Opens the state on disk. Threads: the one that opens the shard. */
-    StoredState(EventLoop dataLoop, CommandLog log, Opener opener) throws IOException {
+    StoredState(Executor dataLoop, LongSupplier nowNanos, CommandLog log, Opener opener) throws IOException {
         this.dataLoop = dataLoop;
+        this.nowNanos = nowNanos;
         this.log = log;
         this.stored = opener.open(in -> log.read(in).run());
         if (stored.engine().featureLevel() > FeatureLevel.own()) {
@@ -142,7 +145,7 @@ public final class StoredState implements DurableState {
             boolean isSaved = lastCheckpoint.isDone();
             boolean isLeft = stored.isBehind() || stored.tidy(maxSteps);
             if (isSaved && !isLeft) {
-                deleted.step(dataLoop.nowNanos());
+                deleted.step(nowNanos.getAsLong());
             }
             return isLeft;
         } catch (IllegalStateException e) {

@@ -1,0 +1,50 @@
+package io.raftkv.kvserver.cluster;
+
+import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.protocol.Bookmark;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Lets each replica of this server keep the entries that an archive lacks, as its bookmarks show. A new shard has no bookmarks yet. It keeps its
+ * whole log while another replica here has one, so that a split leaves no gap.
+ *
+ * <p>Threads: any.
+ */
+public final class LogKeeper {
+    private final ShardTable table;
+    /** The names of the archives in all replicas. */
+    private Set<String> archives = Set.of();
+
+    public LogKeeper(ShardTable table) {
+        this.table = table;
+    }
+
+    /** A replica has started, or its bookmarks have changed. */
+    public synchronized void changed(ShardGroup shard) {
+        List<ShardGroup> all = table.groups();
+        Set<String> present = all.stream()
+                .flatMap(group -> group.bookmarks().stream())
+                .filter(Bookmark::isArchive)
+                .map(Bookmark::name)
+                .collect(Collectors.toSet());
+        boolean concernsAll = !present.equals(archives);
+        archives = present;
+        for (ShardGroup group : concernsAll ? all : List.of(shard)) {
+            group.group().keepLog(firstNeeded(group.bookmarks()));
+        }
+    }
+
+    /** An archiver reads its last entry again. */
+    private long firstNeeded(List<Bookmark> bookmarks) {
+        return archives.stream()
+                .mapToLong(name -> bookmarks.stream()
+                        .filter(bookmark -> bookmark.name().equals(name))
+                        .mapToLong(Bookmark::index)
+                        .findAny()
+                        .orElse(0))
+                .min()
+                .orElse(Long.MAX_VALUE);
+    }
+}
