@@ -57,7 +57,11 @@ class ArchitectureTest {
                 .resideOutsideOfPackage("io.raftkv.cli.log..")
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage("io.raftkv.raft..", "io.raftkv.coordinator.*..", "io.raftkv.kvserver.*..")
+                .resideInAnyPackage("io.raftkv.raft..", "io.raftkv.coordinator.*..")
+                .orShould()
+                .dependOnClassesThat()
+                // That package exists for this module.
+                .haveNameMatching("io\\.raftkv\\.kvserver\\.(?!archive\\.)[a-z]+\\..*")
                 .check(ALL);
     }
 

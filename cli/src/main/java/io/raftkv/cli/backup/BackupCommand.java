@@ -3,11 +3,13 @@ package io.raftkv.cli.backup;
 import io.raftkv.cli.ClusterOptions;
 import io.raftkv.cli.Console;
 import io.raftkv.cli.ExitCode;
+import io.raftkv.cli.Signals;
 import io.raftkv.cli.Units;
 import io.raftkv.cli.transfer.ClusterServers;
 import io.raftkv.cli.transfer.Inspection;
 import io.raftkv.config.DatabaseSet;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Instant;
@@ -34,6 +36,7 @@ import picocli.CommandLine.Spec;
             "",
             "Examples: raftkv backup /backups/monday",
             "          raftkv backup --keep 7 s3://bucket/raftkv",
+            "          raftkv backup --follow s3://bucket/raftkv",
             "          raftkv backup --exclude-database 1,cluster /backups/jobs"
         })
 public final class BackupCommand implements Callable<Integer> {
@@ -48,6 +51,9 @@ public final class BackupCommand implements Callable<Integer> {
 
     @Mixin
     private final StoreOptions store = new StoreOptions();
+
+    @Mixin
+    private final FollowOptions follow = new FollowOptions();
 
     @Option(
             names = "--keep",
@@ -117,6 +123,26 @@ public final class BackupCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
+    @Command(
+            name = "list",
+            description =
+                    "Show the backups in a folder, and the times that its archives cover. Fails if there are none.",
+            footer = {"", "Example: raftkv backup list s3://bucket/raftkv"})
+    int list(
+            @Mixin StoreOptions access,
+            @Option(names = "--output", paramLabel = "text|json", defaultValue = "TEXT", description = "Default: text.")
+                    Listing.Format format,
+            @Parameters(paramLabel = "FOLDER", description = StoreOptions.FOLDER) String named)
+            throws IOException {
+        try (BackupStore folder = access.open(named, console)) {
+            if (!Listing.print(folder, format, console)) {
+                throw new IOException(
+                        folder.location("") + " has no complete backup, and no archive that covers a time");
+            }
+        }
+        return ExitCode.OK;
+    }
+
     @Override
     public Integer call() throws IOException {
         if (location == null) {
@@ -124,15 +150,15 @@ public final class BackupCommand implements Callable<Integer> {
         } else if (keep != null && keep < 1) {
             throw new IllegalArgumentException("--keep " + keep + " would keep no backup; allowed: 1 or more");
         }
+        follow.check();
+        if (follow.follows) {
+            return follow(location);
+        }
         DatabaseSet named = leftOut();
         Instant now = Clock.systemUTC().instant().truncatedTo(ChronoUnit.MILLIS);
         try (BackupStore folder = store.open(location, spool, console);
                 ClusterServers cluster = new ClusterServers(options.resolve(console))) {
-            for (String right : folder.missingRights(keep != null)) {
-                console.err()
-                        .println("WARNING: without the right " + right
-                                + ", large files or the deletion of old backups fail");
-            }
+            warnOfMissingRights(folder, keep != null);
             int shared = cluster.sharedDatabase();
             DatabaseSet leftOut = Manifest.leftOutWith(named, shared);
             if (!leftOut.equals(named)) {
@@ -150,6 +176,39 @@ public final class BackupCommand implements Callable<Integer> {
             }
         }
         return ExitCode.OK;
+    }
+
+    private void warnOfMissingRights(BackupStore folder, boolean deletes) throws IOException {
+        for (String right : folder.missingRights(deletes)) {
+            console.err()
+                    .println("WARNING: without the right " + right
+                            + ", large files or the deletion of old backups fail");
+        }
+    }
+
+    /** Ends only by a failure or a signal. */
+    private int follow(String named) {
+        if (keep != null) {
+            throw new IllegalArgumentException("--keep counts backups; with --follow, use --retain TIME");
+        } else if (included != null || excluded != null) {
+            throw new IllegalArgumentException("--follow cannot leave out databases, because one log has all of them");
+        }
+        FollowOptions.Schedule schedule = follow.schedule();
+        // The bookmark has this name, whatever the working folder is.
+        String absolute = named.contains("://")
+                ? named
+                : Path.of(named).toAbsolutePath().normalize().toString();
+        return Signals.interrupting(() -> {
+            try (BackupStore ofRounds = store.open(absolute, spool.resolve("log"), console);
+                    BackupStore ofSnapshots = store.open(absolute, spool.resolve("snapshots"), console);
+                    ClusterServers cluster = new ClusterServers(options.resolve(console))) {
+                warnOfMissingRights(ofRounds, true);
+                new FollowRun(console, cluster, schedule, hasOnlyKeys).run(ofRounds, ofSnapshots);
+                return ExitCode.OK;
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        });
     }
 
     private DatabaseSet leftOut() {

@@ -134,6 +134,18 @@ final class BackupSeries {
         }
     }
 
+    /** Returns the complete backups by their locations, also if the folder is a single one. */
+    Map<String, Manifest> complete() throws IOException {
+        Map<String, Manifest> all = new LinkedHashMap<>();
+        Manifest single = Manifest.read(folder);
+        if (single != null) {
+            all.put(folder.location(""), single);
+        }
+        members().forEach(member -> all.put(member.folder.location(""), member.manifest));
+        all.values().removeIf(manifest -> !manifest.isComplete());
+        return all;
+    }
+
     /** Returns the folder of the newest complete backup. */
     BackupStore newest() throws IOException {
         Map<String, Member> byCluster = new LinkedHashMap<>();
@@ -148,6 +160,9 @@ final class BackupSeries {
         if (!unreadable.tailSet(chosen).isEmpty()) {
             throw new IOException("the newest backup, " + folder.location(unreadable.last()) + ", cannot be read"
                     + (locations.isEmpty() ? "" : "; to use an older one, name it: " + String.join(", ", locations)));
+        } else if (locations.isEmpty() && !ArchiveFolder.in(folder).isEmpty()) {
+            throw new IllegalArgumentException(folder.location("")
+                    + " has an archive and no backup; name a moment: raftkv restore --at TIME, or --at latest");
         } else if (locations.isEmpty()) {
             throw new IOException(folder.location("") + " has no backup: the file " + Manifest.NAME + " is missing");
         } else if (locations.size() > 1) {

@@ -3,6 +3,7 @@ package io.raftkv.cli.backup;
 import io.raftkv.cli.ClusterOptions;
 import io.raftkv.cli.Console;
 import io.raftkv.cli.ExitCode;
+import io.raftkv.cli.Units;
 import io.raftkv.cli.transfer.ClusterServers;
 import io.raftkv.cli.transfer.Keyspace;
 import io.raftkv.cli.transfer.RealDeadlines;
@@ -11,9 +12,14 @@ import io.raftkv.cli.transfer.WriteOrder;
 import io.raftkv.config.DatabasePolicies;
 import io.raftkv.config.DatabaseSet;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -28,12 +34,38 @@ import picocli.CommandLine.Parameters;
                     + " interrupted command can be repeated.",
             "Keys that may not be evicted are written first. A cache gets the memory that remains."
         },
-        footer = {"", "Example: raftkv restore /backups/monday"})
+        footer = {
+            "",
+            "Examples: raftkv restore /backups/monday",
+            "          raftkv restore --at '2026-12-29 14:05:30' s3://bucket/raftkv",
+            "          raftkv restore --at '10 minutes ago' --save before /backups/archive"
+        })
 public final class RestoreCommand implements Callable<Integer> {
     private final Console console;
 
     @Mixin
     private final ClusterOptions options = new ClusterOptions();
+
+    @Option(
+            names = "--at",
+            paramLabel = "TIME",
+            description =
+                    "Rebuild this moment from the archive of backup --follow: '2026-12-29 14:05:30', 14:05, 'yesterday 14:05 UTC',"
+                            + " '10 minutes ago', or latest. Without a zone, that of this machine counts.")
+    private @Nullable String at;
+
+    @Option(
+            names = "--save",
+            paramLabel = "FOLDER",
+            description =
+                    "With --at: save the moment as a backup in a new folder on this machine, and change no cluster.")
+    private @Nullable Path saved;
+
+    @Option(
+            names = "--spool",
+            paramLabel = "FOLDER",
+            description = "With --at: the place for temporary files. Default: the temporary folder of the system.")
+    private Path spool = Path.of(System.getProperty("java.io.tmpdir"));
 
     @Option(names = "--replace", description = "Replace the keys, users, settings and slots that exist.")
     private boolean replaces;
@@ -59,38 +91,86 @@ public final class RestoreCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        if (saved != null && at == null) {
+            throw new IllegalArgumentException("--save needs --at");
+        } else if (saved != null && Files.exists(saved) && !isEmpty(new LocalStore(saved))) {
+            throw new IllegalArgumentException("--save: " + saved + " is not empty; choose another folder");
+        } else if (saved != null && saved.toString().startsWith("s3:")) {
+            throw new IllegalArgumentException("--save needs a folder on this machine");
+        }
         try (BackupStore folder = store.open(location, console)) {
-            StoredBackup backup = StoredBackup.open(folder, console);
-            CoordinatorBackup state = hasOnlyKeys ? null : backup.coordinator();
-            try (ClusterServers cluster = new ClusterServers(options.resolve(console));
-                    CoordinatorRestore coordinator =
-                            state == null ? null : new CoordinatorRestore(state, cluster, replaces);
-                    Transfer databases =
-                            backup.source(true).files().isEmpty() ? null : transfer(backup, cluster, true);
-                    Transfer keys = transfer(backup, cluster, false)) {
-                Set<Integer> used = databases == null ? Set.of() : databases.check();
-                keys.check();
-                new SharingRestore(backup, cluster, console).prepare(used);
-                keys.writeScripts(); // The files of the databases have the same.
-                if (coordinator != null) {
-                    coordinator.restorePolicies();
-                }
-                write(
-                        databases == null ? List.of(keys) : List.of(databases, keys),
-                        WriteOrder.of(cluster, backup.settings()));
-                boolean isSound = databases == null || prove("databases", databases);
-                DatabaseSet leftOut = backup.manifest().leftOut();
-                if (!leftOut.contains(DatabasePolicies.CLUSTER)) {
-                    isSound &= prove("cluster keys", keys);
-                }
-                if (!leftOut.isEmpty()) {
-                    console.out().println("NOT in this backup, and not restored: the databases " + leftOut);
-                }
-                if (coordinator != null) {
-                    console.out().println("coordinator: " + coordinator.run());
-                }
-                return isSound ? ExitCode.OK : ExitCode.FAILED;
+            if (at == null) {
+                return restore(StoredBackup.open(folder, console));
             }
+            ArchivedMoment moment = ArchivedMoment.find(folder, at, console);
+            try (ScratchFolder scratch = new ScratchFolder(spool)) {
+                return saved == null ? restore(moment, scratch) : save(moment, scratch, new LocalStore(saved));
+            }
+        }
+    }
+
+    private static boolean isEmpty(BackupStore folder) throws IOException {
+        return folder.files().isEmpty() && folder.children().isEmpty();
+    }
+
+    private int save(ArchivedMoment moment, ScratchFolder scratch, BackupStore target) throws IOException {
+        Manifest manifest;
+        try {
+            manifest = moment.saveTo(target, scratch.child("replay"), console);
+        } catch (IOException | UncheckedIOException e) {
+            target.delete(Manifest::isData); // So the command can be repeated.
+            throw e;
+        }
+        console.out()
+                .println(String.format(
+                        Locale.ROOT,
+                        "saved %,d keys in %s (%s)",
+                        manifest.keys(),
+                        target.location(""),
+                        Units.bytes(manifest.bytes())));
+        return ExitCode.OK;
+    }
+
+    private int restore(ArchivedMoment moment, ScratchFolder scratch) throws IOException {
+        try (ClusterServers cluster = new ClusterServers(options.resolve(console))) {
+            cluster.id(); // A wrong address or password fails before the long replay.
+        }
+        BackupStore rebuilt = new LocalStore(scratch.child("backup"));
+        if (moment.saveTo(rebuilt, scratch.child("replay"), console).coordinator() == null && !hasOnlyKeys) {
+            console.err().println("WARNING: the archive has no users, settings and services for this time");
+        }
+        return restore(StoredBackup.open(rebuilt, console));
+    }
+
+    private int restore(StoredBackup backup) throws IOException {
+        CoordinatorBackup state = hasOnlyKeys ? null : backup.coordinator();
+        try (ClusterServers cluster = new ClusterServers(options.resolve(console));
+                CoordinatorRestore coordinator =
+                        state == null ? null : new CoordinatorRestore(state, cluster, replaces);
+                Transfer databases = backup.source(true).files().isEmpty() ? null : transfer(backup, cluster, true);
+                Transfer keys = transfer(backup, cluster, false)) {
+            Set<Integer> used = databases == null ? Set.of() : databases.check();
+            keys.check();
+            new SharingRestore(backup, cluster, console).prepare(used);
+            keys.writeScripts(); // The files of the databases have the same.
+            if (coordinator != null) {
+                coordinator.restorePolicies();
+            }
+            write(
+                    databases == null ? List.of(keys) : List.of(databases, keys),
+                    WriteOrder.of(cluster, backup.settings()));
+            boolean isSound = databases == null || prove("databases", databases);
+            DatabaseSet leftOut = backup.manifest().leftOut();
+            if (!leftOut.contains(DatabasePolicies.CLUSTER)) {
+                isSound &= prove("cluster keys", keys);
+            }
+            if (!leftOut.isEmpty()) {
+                console.out().println("NOT in this backup, and not restored: the databases " + leftOut);
+            }
+            if (coordinator != null) {
+                console.out().println("coordinator: " + coordinator.run());
+            }
+            return isSound ? ExitCode.OK : ExitCode.FAILED;
         }
     }
 

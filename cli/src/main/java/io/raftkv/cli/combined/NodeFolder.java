@@ -1,5 +1,6 @@
 package io.raftkv.cli.combined;
 
+import io.raftkv.cli.Folders;
 import io.raftkv.cli.LocalNode;
 import io.raftkv.cli.transfer.WholeFile;
 import io.raftkv.config.HostPort;
@@ -11,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -202,11 +202,7 @@ final class NodeFolder implements AutoCloseable {
 
     private static void deleteTree(Path folder) throws IOException {
         if (Files.exists(folder)) {
-            try (Stream<Path> files = Files.walk(folder)) {
-                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.delete(file);
-                }
-            }
+            Folders.delete(folder);
         }
     }
 

@@ -2,6 +2,7 @@ package io.raftkv.cli.node;
 
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
+import io.raftkv.cli.Folders;
 import io.raftkv.config.ConfigBuilder;
 import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
@@ -21,7 +22,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -186,13 +186,7 @@ final class LocalCluster implements AutoCloseable {
 
     private Path temporaryFolder() throws IOException {
         Path folder = Files.createTempDirectory("raftkv-dev-");
-        running.push(() -> {
-            try (Stream<Path> files = Files.walk(folder)) {
-                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.delete(file);
-                }
-            }
-        });
+        running.push(() -> Folders.delete(folder));
         return folder;
     }
 

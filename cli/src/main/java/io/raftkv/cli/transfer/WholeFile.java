@@ -26,7 +26,11 @@ public final class WholeFile {
 
     /** Syncs the temporary file and gives it its final name. Replaces an older file. */
     public static void finish(Path file) throws IOException {
-        Path temporary = temporary(file);
+        finish(temporary(file), file);
+    }
+
+    /** Like {@link #finish(Path)}, for a file whose name was not known before. */
+    public static void finish(Path temporary, Path file) throws IOException {
         try (FileChannel content = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
             content.force(true);
         }
