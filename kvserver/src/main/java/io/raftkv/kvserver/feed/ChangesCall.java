@@ -6,7 +6,6 @@ import io.raftkv.kvserver.plain.FeedWork;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -71,8 +70,7 @@ final class ChangesCall {
     }
 
     private void read(FeedCursor cursor) {
-        PageAssembly next = new PageAssembly(
-                leaders, cursor, request.count(), request.asDump(), filter, ThreadLocalRandom.current());
+        PageAssembly next = new PageAssembly(leaders, cursor, request.count(), request.asDump(), filter);
         page = next;
         fill(next);
     }

@@ -130,7 +130,8 @@ public final class FeedCommands {
                             leaders, survey -> end.accept(survey.status().toReply()), end));
         } else if (subcommand.equals("on") || subcommand.equals("off") && args.length == 2) {
             FeedOptions options = subcommand.equals("on") ? FeedOptions.parse(args) : null;
-            inOrder(reply, end -> new FeedSetup(leaders, end).change(options, server()));
+            inOrder(reply, end -> new FeedSetup(leaders, table.serverId() + connection.id(), end)
+                    .change(options, server()));
         } else {
             throw new CommandException("ERR use RKV.FEED ON [DB list] [PREFIX prefix]... [MAXBYTES bytes] [MAXAGE ms]"
                     + " [RESTART], RKV.FEED OFF, or RKV.FEED STATUS");

@@ -18,10 +18,15 @@ import org.jspecify.annotations.Nullable;
 final class FeedSetup {
 
     private final Leaders leaders;
+    private final long caller;
     private final Consumer<RespValue> result;
 
-    /** @param result receives the status afterwards, or an error */
-    FeedSetup(Leaders leaders, Consumer<RespValue> result) {
+    /**
+     * @param caller differs between the connections of all servers
+     * @param result receives the status afterwards, or an error
+     */
+    FeedSetup(Leaders leaders, long caller, Consumer<RespValue> result) {
+        this.caller = caller;
         this.leaders = leaders;
         this.result = result;
     }
@@ -34,7 +39,7 @@ final class FeedSetup {
     private void change(FeedSurvey survey, @Nullable FeedOptions options, FeedOptions.Server server) {
         Readers.Feed present = survey.newest();
         // With the time, two clusters have different ids. The digits behind it separate two changes at the same moment.
-        long unique = TimeUnit.MILLISECONDS.toNanos(survey.timeMs()) + Math.floorMod(System.nanoTime(), 1_000_000);
+        long unique = TimeUnit.MILLISECONDS.toNanos(survey.timeMs()) + Math.floorMod(caller, 1_000_000);
         long version = Math.max(present.version() + 1, unique);
         try {
             if (options != null) {

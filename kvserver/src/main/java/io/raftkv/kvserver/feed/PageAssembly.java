@@ -19,7 +19,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +44,6 @@ final class PageAssembly {
     private final int count;
     private final boolean asDump;
     private final Supplier<FeedFilter> filter;
-    private final RandomGenerator random;
 
     private final List<Shard> shards = new ArrayList<>();
     private final List<RespValue> changes = new ArrayList<>();
@@ -76,19 +74,12 @@ final class PageAssembly {
     }
 
     /** @param filter is asked in each round, because the rights of a user may change while the reader waits */
-    PageAssembly(
-            Leaders leaders,
-            FeedCursor cursor,
-            int count,
-            boolean asDump,
-            Supplier<FeedFilter> filter,
-            RandomGenerator random) {
+    PageAssembly(Leaders leaders, FeedCursor cursor, int count, boolean asDump, Supplier<FeedFilter> filter) {
         this.leaders = leaders;
         this.feed = cursor.feed();
         this.count = count;
         this.asDump = asDump;
         this.filter = filter;
-        this.random = random;
         cursor.positions().forEach(position -> shards.add(new Shard(shards.size(), position)));
         addShards(leaders.shards());
     }
@@ -143,8 +134,9 @@ final class PageAssembly {
             done.run();
             return;
         }
-        // By chance, so that a small page does not always have the same shards.
-        Collections.rotate(ready, random.nextInt(ready.size()));
+        // Depends on the cursor, so that small pages take turns among the shards.
+        long turn = shards.stream().mapToLong(shard -> shard.position.number()).sum();
+        Collections.rotate(ready, Math.floorMod(Long.hashCode(turn * 0x9E3779B97F4A7C15L) >>> 8, ready.size()));
         int asked = Math.min(Math.min(ready.size(), SHARDS_AT_ONCE), count - changes.size());
         int countOfEach = (count - changes.size()) / asked;
         long bytesOfEach = Math.max(1, (maxBytes - bytes) / asked);

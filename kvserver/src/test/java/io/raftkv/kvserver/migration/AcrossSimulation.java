@@ -79,6 +79,10 @@ final class AcrossSimulation {
         }
     }
 
+    SimulatedCluster cluster() {
+        return cluster;
+    }
+
     KeyspaceHistory history() {
         return history;
     }

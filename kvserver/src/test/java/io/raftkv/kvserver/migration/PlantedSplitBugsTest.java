@@ -110,6 +110,9 @@ class PlantedSplitBugsTest {
         "absent-keys-have-no-stamp, shard.KeyStampsTest, aKeyThatHasComeAndGoneChangesTheStamp, an absent key",
         "timer-unlocks, migration.AcrossScenariosTest, aCrashAtAnyEntryLeavesAllOrNothing, the keys",
         "verdict-without-fence, migration.AcrossScenariosTest, aSlowServerBeginsAgainAfterOthersHaveEndedItsLocks, after a pause",
+        "reader-passes-an-arrival, feed.FeedReadingTest, theChangesOfAKeyKeepTheirOrderThroughMoves, the order of the key",
+        "position-without-time, feed.FeedReadingTest, aCursorFromBeforeALossOfEntriesIsRefused, a reused number",
+        "new-reader-ignores-arrivals, feed.FeedReadingTest, thePresentIsNotBeforeAMoveInOneShardAndBehindItInAnother, the values after",
         "shared-database-stays-open, migration.AcrossScenariosTest, aServerThatKnowsNoSharedDatabaseIsRedirected, at another server"
     })
     void aDirectedTestFinds(String bug, String testClass, String testMethod, String message) throws Exception {

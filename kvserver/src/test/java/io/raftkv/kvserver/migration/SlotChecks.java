@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.migration;
 
 import io.raftkv.kvserver.apply.Ownership;
+import io.raftkv.kvserver.command.feed.FeedLog;
 import io.raftkv.kvserver.engine.Position;
 import io.raftkv.kvserver.migration.SimulatedServer.Replica;
 import io.raftkv.kvserver.shard.ShardGroup;
@@ -102,7 +103,8 @@ final class SlotChecks {
             ShardGroup replica = cluster.replicas(shard).get(0).shard();
             if (!replica.ownership().served().equals(map.slotsOf(shard))) {
                 throw world.failure("the map has " + map + ", but the log " + replica.ownership());
-            } else if (replica.engine().size() != replica.keyCount()) {
+            } else if (replica.engine().size()
+                    != replica.keyCount() + replica.engine().size(FeedLog.DATABASE)) {
                 throw world.failure("shard " + shard + " keeps keys of a batch");
             }
         }

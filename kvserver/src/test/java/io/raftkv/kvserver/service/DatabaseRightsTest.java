@@ -58,6 +58,27 @@ class DatabaseRightsTest {
     }
 
     @Test
+    void theChangeFeedHasOnlyWhatTheUserMayRead() throws IOException {
+        admin.call("RKV.FEED", "ON");
+        for (String database : List.of("1", "3")) {
+            admin.call("SELECT", database);
+            admin.call("MSET", "app:" + database, "v", "in:1", "v", "secret", "v");
+            admin.call("FLUSHDB");
+        }
+        call("SELECT 1");
+        setUser("-@all +@read resetkeys ~app:* %W~in:*");
+        admin.call("ACL", "SETUSER", "u", "(+get ~*)");
+
+        assertThat(client.call("RKV.CHANGES", "0").toString())
+                .containsOnlyOnce("app:1")
+                .containsOnlyOnce("flush")
+                .doesNotContain("app:3", "in:1", "secret");
+        assertThat(call("RKV.FEED OFF")).startsWith("NOPERM");
+        setUser("-@read");
+        assertThat(call("RKV.CHANGES 0")).startsWith("NOPERM");
+    }
+
+    @Test
     void transactionsAndScriptsCannotLeaveThem() throws IOException {
         call("SELECT 1");
         assertThat(call("EVAL return(redis.call('select',3)) 0"))

@@ -41,10 +41,13 @@ enum User {
     RESTART(Operators::restart, "data log-entries old-pages"),
     /** Joins the users of every {@link #ACROSS_PERIOD}th seed. */
     ACROSS_SHARDS(AcrossShards::addTo, "data proposals transactions clients held-requests"),
+    /** Joins the users of every {@link #FEED_PERIOD}th seed. */
+    FEED(FeedReaders::addTo, "feed blocked-clients clients plain-clients"),
     /** Only for nodes. */
     SLOTS(Operators::slots, "coordinator");
 
     private static final int ACROSS_PERIOD = 5;
+    private static final int FEED_PERIOD = 3;
 
     private final Consumer<Load> work;
     private final String accounts;
@@ -74,7 +77,7 @@ enum User {
     static Set<User> of(int seed) {
         SplittableRandom random = new SplittableRandom(seed);
         List<User> rest = new ArrayList<>(List.of(values()));
-        rest.removeAll(List.of(ACROSS_SHARDS, SLOTS));
+        rest.removeAll(List.of(ACROSS_SHARDS, FEED, SLOTS));
         Set<User> users = EnumSet.of(
                 rest.get(seed % rest.size()),
                 List.of(PIPELINES, PIPELINES, TINY_VALUES, LARGE_WRITES).get(random.nextInt(4)));
@@ -87,6 +90,9 @@ enum User {
         }
         if (seed % ACROSS_PERIOD == ACROSS_PERIOD - 1) {
             users.add(ACROSS_SHARDS);
+        }
+        if (seed % FEED_PERIOD == 1) {
+            users.add(FEED);
         }
         return users;
     }
