@@ -3,6 +3,9 @@ package io.raftkv.examples.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftkv.testkit.Project;
+import java.nio.file.Files;
+import java.io.IOException;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.testing.RaftKvExtension;
 import io.raftkv.testing.TestingCluster;
@@ -45,6 +48,14 @@ class SqliteCopyTest {
             send(client, "DEL user:3", "HSET user:5 a bc", "RKV.FEED ON RESTART");
             copyUntil(cluster, "user:5 a 2");
         }
+    }
+
+    @Test
+    void theManualShowsCodeThatIsCompiled() throws IOException {
+        String shown = Files.readString(Project.ROOT.resolve("docs/changes.md")).split("```java", -1)[1];
+
+        assertThat(Files.readString(Path.of("src/main/java/io/raftkv/examples/kv/SqliteCopy.java")))
+                .containsIgnoringWhitespaces(shown.substring(0, shown.indexOf("```")));
     }
 
     private static void send(KvClient client, String... lines) {
