@@ -19,10 +19,14 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -97,6 +101,25 @@ class BackupTest {
             assertThat(copied.values()).containsOnly(value.repeat(1_000));
             call(client, "SET", "early", "1");
         }
+    }
+
+    @Test
+    void returnsOnlyTheNamedKeysThatExist() throws Exception {
+        RespClient client = connect(cluster.plain(0));
+        await().until(() -> call(client, "SET", "", "no name").equals(RespValue.ok()));
+        write(client, "1");
+        List<String> wanted = Stream.concat(
+                        Stream.of(""), IntStream.range(10, KEYS).mapToObj(i -> "key" + i))
+                .toList();
+        String names = Stream.concat(wanted.stream(), Stream.of("missing", "key10"))
+                .map(key -> Base64.getEncoder().encodeToString(key.getBytes(StandardCharsets.UTF_8)))
+                .collect(Collectors.joining(","));
+        RespClient source = connect(cluster.address(1));
+        RespValue opened = call(source, "RKV.BACKUP", "OPEN", "0", "0", "ONLY", names);
+        assertThat(read(source, opened.asMap().get("backup").asLong())).containsOnlyKeys(wanted);
+        assertThat(call(source, "RKV.BACKUP", "OPEN", "0", "0", "ONLY", "no Base64")
+                        .errorMessage())
+                .startsWith("ERR");
     }
 
     private Map<String, String> read(RespClient source, long backup) throws Exception {

@@ -6,7 +6,6 @@ import io.raftkv.protocol.KeySlot;
 import io.raftkv.rdb.RdbRecord;
 import io.raftkv.resp.RespValue;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashSet;
@@ -58,7 +57,11 @@ final class ChangeApplier {
     }
 
     /** @param database as the feed names it */
-    private record Name(int database, ByteBuffer key) {}
+    private record Name(int database, RespValue.Bulk key) {
+        Name(int database, byte[] key) {
+            this(database, new RespValue.Bulk(key));
+        }
+    }
 
     /** The state after an entry of the log of a shard. Indexes of different shards have no order. */
     private record Version(int shard, long index) {
@@ -87,14 +90,14 @@ final class ChangeApplier {
             byte[] key = change.key();
             if (key == null) {
                 Predicate<Name> isGone = name ->
-                        name.database == change.database() && change.slots().get(KeySlot.of(name.key.array()));
+                        name.database == change.database() && change.slots().get(KeySlot.of(name.key.bytes()));
                 last.keySet().removeIf(isGone);
                 versions.keySet().removeIf(isGone);
                 flushed.computeIfAbsent(change.database(), database -> new BitSet())
                         .or(change.slots());
                 continue;
             }
-            Name name = new Name(change.database(), ByteBuffer.wrap(key));
+            Name name = new Name(change.database(), key);
             Version version = versions.get(name);
             if (version == null || !version.contains(change)) {
                 last.put(name, change);
@@ -113,7 +116,7 @@ final class ChangeApplier {
     private void write(Map<Name, Change> last, boolean fetchesAll) throws IOException {
         Map<Integer, Fetch> fetches = new TreeMap<>();
         for (Map.Entry<Name, Change> entry : last.entrySet()) {
-            byte[] key = entry.getKey().key.array();
+            byte[] key = entry.getKey().key.bytes();
             Change change = entry.getValue();
             int database = selection.databaseFor(change.database());
             if (change.isDeletion()) {
@@ -137,7 +140,7 @@ final class ChangeApplier {
         final int database;
         final int recordShard;
         final List<byte[]> wanted = new ArrayList<>();
-        private final Set<ByteBuffer> found = new HashSet<>();
+        private final Set<Name> found = new HashSet<>();
 
         Fetch(int database, int recordShard) {
             this.database = database;
@@ -151,7 +154,7 @@ final class ChangeApplier {
 
         @Override
         public void value(int inFile, RdbRecord.Value value) throws IOException {
-            found.add(ByteBuffer.wrap(value.key()));
+            found.add(new Name(database, value.key()));
             target.put(selection.databaseFor(database), value);
         }
 
@@ -163,10 +166,11 @@ final class ChangeApplier {
         @Override
         public void ended(List<byte[]> keys, int shard, long index) throws IOException {
             for (byte[] key : keys) {
-                if (!found.contains(ByteBuffer.wrap(key))) {
+                Name name = new Name(database, key);
+                if (!found.contains(name)) {
                     target.delete(selection.databaseFor(database), key);
                 }
-                versions.put(new Name(database, ByteBuffer.wrap(key)), new Version(shard, index));
+                versions.put(name, new Version(shard, index));
                 if (versions.size() > MAX_VERSIONS) {
                     versions.remove(versions.keySet().iterator().next());
                 }

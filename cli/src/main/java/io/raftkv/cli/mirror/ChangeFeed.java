@@ -10,17 +10,21 @@ import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the change feed for a mirror. A copy may take longer than the servers keep their records. So {@link #readAhead} stores pages in a
+ * Reads the change feed for a mirror. A copy, or the fetch of a large value, may take longer than the servers keep their records. So {@link #readAhead} stores pages in a
  * temporary file, and {@link #next} returns those first.
  *
  * <p>Threads: one.
  */
 final class ChangeFeed implements AutoCloseable {
     private static final int PAGE_CHANGES = 5_000;
+    /** A page with so many changes shows that the reader is behind. */
+    private static final int MANY_CHANGES = 50;
+
     private static final long AHEAD_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     /** So that writers that are quicker than this reader do not stop the copy. */
     private static final int MAX_PAGES_AHEAD = 100;
@@ -32,7 +36,10 @@ final class ChangeFeed implements AutoCloseable {
     /** Behind the stored pages. */
     private String cursor = ChangePage.NOW;
 
-    private long aheadNanos = System.nanoTime();
+    /** The request for the page at {@link #cursor}, which a server answers while the page before is applied. */
+    private @Nullable CompletableFuture<RespValue> requested;
+
+    private long readNanos = System.nanoTime();
 
     /** The servers no longer have the changes behind the cursor. */
     static final class Gap extends IOException {
@@ -68,15 +75,15 @@ final class ChangeFeed implements AutoCloseable {
     /** Continues at a cursor. */
     void seek(String next) throws IOException {
         stored.clear();
+        requested = null;
         cursor = next;
     }
 
     /** Continues at the present. Returns its cursor. */
     String seekNow() throws IOException {
         seek(ChangePage.NOW);
-        String now = ChangePage.of(request("COUNT", "1")).cursor();
-        seek(now);
-        return now;
+        cursor = ChangePage.of(reply(request())).cursor();
+        return cursor;
     }
 
     /** @param waitMs how long to wait for a change; positive */
@@ -85,20 +92,30 @@ final class ChangeFeed implements AutoCloseable {
             readAhead();
             return ChangePage.of(stored.remove());
         }
-        ChangePage page = ChangePage.of(request("COUNT", "" + PAGE_CHANGES, "BLOCK", "" + waitMs));
-        cursor = page.cursor();
+        ChangePage page = requested == null ? null : ChangePage.of(reply(requested));
+        // An empty page must be from this call, see isLast().
+        if (page == null || page.changes().isEmpty()) {
+            page = ChangePage.of(reply(request("BLOCK", Integer.toString(waitMs))));
+        }
+        advance(page);
         return page;
+    }
+
+    private void advance(ChangePage page) throws IOException {
+        cursor = page.cursor();
+        readNanos = System.nanoTime();
+        requested = page.changes().size() >= MANY_CHANGES ? request() : null;
     }
 
     /** Stores the pages that the servers have, unless it has just done so. */
     void readAhead() throws IOException {
-        if (System.nanoTime() - aheadNanos < AHEAD_NANOS) {
+        if (System.nanoTime() - readNanos < AHEAD_NANOS) {
             return;
         }
-        for (int pages = 0; pages < MAX_PAGES_AHEAD; pages++) {
+        for (int pages = 0; pages < MAX_PAGES_AHEAD && !stored.isFull(); pages++) {
             RespValue reply;
             try {
-                reply = request("COUNT", "" + PAGE_CHANGES);
+                reply = reply(requested == null ? request() : requested);
             } catch (Gap | InterruptedIOException e) {
                 throw e;
             } catch (IOException e) {
@@ -109,20 +126,31 @@ final class ChangeFeed implements AutoCloseable {
             if (!page.changes().isEmpty()) {
                 stored.add(reply);
             }
-            cursor = page.cursor();
-            if (page.changes().size() < PAGE_CHANGES / 100) {
+            advance(page);
+            if (requested == null) {
                 break;
             }
         }
-        aheadNanos = System.nanoTime();
+        readNanos = System.nanoTime();
     }
 
-    private RespValue request(String... options) throws IOException {
-        List<String> command = new ArrayList<>(
-                List.of("RKV.CHANGES", cursor, "DB", selection.databases().toString(), "DUMP"));
+    private CompletableFuture<RespValue> request(String... options) throws IOException {
+        List<String> command = new ArrayList<>(List.of(
+                "RKV.CHANGES",
+                cursor,
+                "DB",
+                selection.databases().toString(),
+                "COUNT",
+                Integer.toString(PAGE_CHANGES),
+                "DUMP"));
         Collections.addAll(command, options);
+        return link().send(ServerLink.bytes(command.toArray(String[]::new)));
+    }
+
+    private RespValue reply(CompletableFuture<RespValue> request) throws IOException {
+        requested = null;
         try {
-            return call(command.toArray(String[]::new));
+            return await(request);
         } catch (ServerLink.ErrorReply e) {
             boolean isDamaged =
                     e.code().equals("ERR") && String.valueOf(e.getMessage()).contains("cursor");
@@ -139,11 +167,23 @@ final class ChangeFeed implements AutoCloseable {
     }
 
     private RespValue call(String... command) throws IOException {
+        return await(link().send(ServerLink.bytes(command)));
+    }
+
+    private ServerLink link() throws IOException {
+        if (link == null) {
+            link = connect();
+        }
+        return link;
+    }
+
+    private RespValue await(CompletableFuture<RespValue> sent) throws IOException {
         try {
-            if (link == null) {
-                link = connect();
+            RespValue reply = link().replyTo(sent);
+            if (reply instanceof RespValue.Error error) {
+                throw new ServerLink.ErrorReply(link().server(), error);
             }
-            return link.call(command);
+            return reply;
         } catch (IOException e) {
             disconnect();
             throw e;
@@ -166,6 +206,7 @@ final class ChangeFeed implements AutoCloseable {
     }
 
     private void disconnect() {
+        requested = null;
         if (link != null) {
             link.close();
             link = null;

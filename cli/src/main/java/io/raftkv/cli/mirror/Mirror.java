@@ -46,6 +46,9 @@ final class Mirror {
                     Selection selection = Selection.of(pairing);
                     try (ChangeFeed feed = new ChangeFeed(pairing, selection)) {
                         feed.check();
+                        if (owner == 0) {
+                            warn(target, selection);
+                        }
                         claim(target, marker);
                         session = new MirrorSession(console, pairing, selection, feed, target, owner);
                         session.run(wasRefused);
@@ -104,15 +107,15 @@ final class Mirror {
                     Marker.PHASE,
                     state.is(Marker.ASKED) ? state.get(Marker.PHASE) : Marker.FOLLOWING);
         });
-        if (isFirst) {
-            pairing.omission().ifPresent(console.err()::println);
-            if (target.mayEvict()) {
-                console.err()
-                        .println("warning: " + pairing.name()
-                                + " may evict keys; set its maxmemory-policy to noeviction");
-            }
-        }
         owner = claimed[0];
+    }
+
+    private void warn(Target target, Selection selection) throws IOException {
+        pairing.warnOfOmissions(selection, console);
+        if (target.mayEvict()) {
+            console.err()
+                    .println("warning: " + pairing.name() + " may evict keys; set its maxmemory-policy to noeviction");
+        }
     }
 
     private void requireEmpty(Target target, Marker.State state) throws IOException {

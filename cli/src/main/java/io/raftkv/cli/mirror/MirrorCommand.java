@@ -62,6 +62,10 @@ public final class MirrorCommand implements Callable<Integer> {
                             description = "Pause and prove, but then let the writes and the mirror continue.")
                     boolean isDrill,
             @Option(
+                            names = "--no-compare",
+                            description = "Shorten the pause: only wait until the mirror has written everything.")
+                    boolean skipsProof,
+            @Option(
                             names = "--wait",
                             paramLabel = "TIME",
                             defaultValue = "30s",
@@ -71,9 +75,11 @@ public final class MirrorCommand implements Callable<Integer> {
         return Signals.interrupting(() -> {
             try (ClusterServers cluster = sides.cluster(console)) {
                 Pairing pairing = sides.pairing(cluster, console);
+                Selection selection = Selection.of(pairing);
+                pairing.warnOfOmissions(selection, console);
                 try (Target target = new Target(pairing);
-                        ChangeFeed feed = new ChangeFeed(pairing, Selection.of(pairing))) {
-                    return new Switch(console, pairing, target, feed, patience).run(isDrill)
+                        ChangeFeed feed = new ChangeFeed(pairing, selection)) {
+                    return new Switch(console, pairing, target, feed, patience, !skipsProof).run(isDrill)
                             ? ExitCode.OK
                             : ExitCode.FAILED;
                 }

@@ -193,7 +193,7 @@ final class MirrorSession {
     }
 
     private void fetch(int database, int shard, List<byte[]> keys, NamedKeys.Receiver receiver) throws IOException {
-        NamedKeys source = new NamedKeys(pairing.cluster(), partBytes);
+        NamedKeys source = new NamedKeys(pairing.cluster(), partBytes, (records, part) -> feed.readAhead());
         if (database == Change.CLUSTER) {
             source.ofCluster(keys, receiver);
         } else {

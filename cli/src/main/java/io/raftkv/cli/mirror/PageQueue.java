@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: one.
  */
 final class PageQueue {
+    private static final long MAX_BYTES = 4L << 30;
     /** The bytes of each reply in the file. */
     private final Queue<Integer> lengths = new ArrayDeque<>();
 
@@ -25,6 +26,11 @@ final class PageQueue {
 
     boolean isEmpty() {
         return lengths.isEmpty();
+    }
+
+    /** Returns whether the file has reached its limit. It shrinks only when the queue is empty. */
+    boolean isFull() throws IOException {
+        return file != null && file.position() >= MAX_BYTES;
     }
 
     void add(RespValue reply) throws IOException {

@@ -5,10 +5,14 @@ import io.raftkv.cli.Failures;
 import io.raftkv.cli.redis.RedisSource;
 import io.raftkv.cli.transfer.ClusterServers;
 import io.raftkv.cli.transfer.Keyspace;
+import io.raftkv.cli.transfer.ServerLink;
+import io.raftkv.config.DatabaseLayout;
+import io.raftkv.config.DatabaseSet;
 import io.raftkv.protocol.Bookmark;
+import io.raftkv.protocol.Change;
+import io.raftkv.resp.RespValue;
 import java.io.IOException;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -84,10 +88,32 @@ record Pairing(
         }
     }
 
-    /** Returns a warning if cluster clients have no keys, because the user may have forgotten {@code --plain}. */
-    Optional<String> omission() throws IOException {
-        return !source.isPlain() && !source.hasKeys() && new Keyspace(cluster(), true, null).hasKeys()
-                ? Optional.of("warning: all keys are in the databases of the plain port, which need --plain")
-                : Optional.empty();
+    /** Warns of databases with keys that the mirror leaves out. The user may have forgotten {@code --plain}. */
+    void warnOfOmissions(Selection selection, Console console) throws IOException {
+        int shared = cluster().sharedDatabase();
+        DatabaseSet omitted = cluster().ask(server -> {
+            DatabaseSet found = DatabaseSet.NONE;
+            for (int number = 0; number < DatabaseLayout.COUNT; number++) {
+                if (number != shared
+                        && !selection.databases().contains(number)
+                        && hasKeys(server, "RKV.PLAIN", Integer.toString(number), "DBSIZE")) {
+                    found = found.with(number);
+                }
+            }
+            server.call("RKV.ACROSS");
+            return !selection.databases().contains(Change.CLUSTER) && hasKeys(server, "DBSIZE")
+                    ? found.with(Change.CLUSTER)
+                    : found;
+        });
+        if (!omitted.isEmpty()) {
+            console.err()
+                    .println("warning: this mirror leaves out the keys of the databases " + omitted
+                            + "; see --plain and --database");
+        }
+    }
+
+    /** A server without a plain port replies with an error. */
+    private static boolean hasKeys(ServerLink server, String... count) throws IOException {
+        return server.replyTo(server.send(ServerLink.bytes(count))) instanceof RespValue.Int keys && keys.value() > 0;
     }
 }

@@ -5,8 +5,8 @@ import io.raftkv.cli.transfer.ServerLink;
 import io.raftkv.cli.transfer.Visitor;
 import io.raftkv.rdb.RdbRecord;
 import io.raftkv.resp.Fields;
+import io.raftkv.resp.RespValue;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -28,8 +28,8 @@ final class ScriptCopy {
     private final Target target;
     private final Marker marker;
     // What the target has received through the present connections.
-    private Set<ByteBuffer> loadedLibraries = Set.of();
-    private Set<ByteBuffer> loadedScripts = Set.of();
+    private Set<RespValue.Bulk> loadedLibraries = Set.of();
+    private Set<RespValue.Bulk> loadedScripts = Set.of();
 
     ScriptCopy(Keyspace source, Target target, Marker marker) {
         this.source = source;
@@ -57,14 +57,14 @@ final class ScriptCopy {
             marker.set(Marker.LIBRARIES, String.join(" ", names));
         }
         for (ServerLink link : target.linksToAll()) {
-            for (ByteBuffer library : texts.libraries) {
+            for (RespValue.Bulk library : texts.libraries) {
                 if (!loadedLibraries.contains(library)) {
-                    Target.call(link, "FUNCTION", "LOAD", "REPLACE", library.array());
+                    Target.call(link, "FUNCTION", "LOAD", "REPLACE", library.bytes());
                 }
             }
-            for (ByteBuffer script : texts.scripts) {
+            for (RespValue.Bulk script : texts.scripts) {
                 if (!loadedScripts.contains(script)) {
-                    Target.call(link, "SCRIPT", "LOAD", script.array());
+                    Target.call(link, "SCRIPT", "LOAD", script.bytes());
                 }
             }
         }
@@ -77,14 +77,14 @@ final class ScriptCopy {
                 .anyMatch(found -> library.equals(Fields.of(found).text("library_name")));
     }
 
-    private static String nameOf(ByteBuffer library) {
-        Matcher name = NAME.matcher(new String(library.array(), StandardCharsets.ISO_8859_1));
+    private static String nameOf(RespValue.Bulk library) {
+        Matcher name = NAME.matcher(new String(library.bytes(), StandardCharsets.ISO_8859_1));
         return name.find() ? name.group(1) : "";
     }
 
     private static final class Texts implements Visitor {
-        final Set<ByteBuffer> libraries = new LinkedHashSet<>();
-        final Set<ByteBuffer> scripts = new LinkedHashSet<>();
+        final Set<RespValue.Bulk> libraries = new LinkedHashSet<>();
+        final Set<RespValue.Bulk> scripts = new LinkedHashSet<>();
 
         @Override
         public void value(int database, RdbRecord.Value value) {}
@@ -92,9 +92,9 @@ final class ScriptCopy {
         @Override
         public void other(int database, RdbRecord next) {
             if (next instanceof RdbRecord.Library library) {
-                libraries.add(ByteBuffer.wrap(library.text()));
+                libraries.add(new RespValue.Bulk(library.text()));
             } else if (next instanceof RdbRecord.Setting script && script.name().equals("lua")) {
-                scripts.add(ByteBuffer.wrap(script.value()));
+                scripts.add(new RespValue.Bulk(script.value()));
             }
         }
 

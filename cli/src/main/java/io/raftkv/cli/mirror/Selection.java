@@ -52,7 +52,7 @@ record Selection(
         } else if (!feed.prefixes().isEmpty()
                 || !feed.databases().intersection(databases).equals(databases)) {
             throw new IllegalStateException("the mirror needs all keys of the databases " + databases
-                    + " in the change feed; record all keys with: raftkv ctl feed on");
+                    + " in the change feed; record all keys with: raftkv ctl feed on --all --restart");
         }
     }
 }

@@ -9,11 +9,14 @@ import io.raftkv.cli.transfer.Comparison;
 import io.raftkv.cli.transfer.Keyspace;
 import io.raftkv.cli.transfer.Source;
 import io.raftkv.cli.transfer.TransferProgress;
+import io.raftkv.cli.transfer.Visitor;
 import io.raftkv.protocol.ChangePage;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Predicate;
@@ -37,10 +40,12 @@ final class Switch {
     private final Marker marker;
     private final ChangeFeed feed;
     private final Duration patience;
+    private final boolean compares;
     private final String id = UUID.randomUUID().toString();
 
     /** @param patience for each wait for the mirror */
-    Switch(Console console, Pairing pairing, Target target, ChangeFeed feed, Duration patience) {
+    Switch(Console console, Pairing pairing, Target target, ChangeFeed feed, Duration patience, boolean compares) {
+        this.compares = compares;
         this.console = console;
         this.pairing = pairing;
         this.target = target;
@@ -66,7 +71,6 @@ final class Switch {
         } else if (state.is(Marker.SWITCHED)) {
             return confirm(state, isDrill);
         }
-        pairing.omission().ifPresent(console.err()::println);
         long nowMs = feed.check();
         await("is not up to date", found -> found.hasCopy() && found.number(Marker.UNTIL) >= nowMs - NEAR_MS);
         try (WritePause pause = new WritePause(console, pairing.cluster())) {
@@ -79,9 +83,10 @@ final class Switch {
     }
 
     private boolean switchPaused(WritePause pause, boolean isDrill) throws IOException {
+        long beginNanos = System.nanoTime();
         String cursor = stopMirror();
-        console.err().println("the mirror has written everything; comparing both sides");
-        Comparison.Result result = compare();
+        console.err().println("the mirror has written everything" + (compares ? "; comparing both sides" : ""));
+        Comparison.Result result = compares ? compare() : new Comparison.Result(0, 0, 0, 0, List.of());
         if (!isDrill && result.different() == 0) {
             pause.prolong();
         }
@@ -90,13 +95,17 @@ final class Switch {
                     + " the pause, or keys were evicted. Nothing was switched; repeat the command");
         }
         result.print(console.out());
-        console.out().println(result.summary());
+        console.out().println(compares ? result.summary() : "NOT compared");
         if (result.different() != 0) {
             console.err()
                     .println("nothing was switched, and the writes continue. For a new copy, send to " + pairing.name()
                             + ": HDEL " + marker.name() + " " + Marker.CURSOR);
         } else if (isDrill) {
-            console.err().println("nothing was switched; the writes and the mirror continue");
+            console.err()
+                    .println(String.format(
+                            Locale.ROOT,
+                            "nothing was switched; the writes continue after %.1f s",
+                            (System.nanoTime() - beginNanos) / 1e9));
         } else {
             commit(pause);
         }
@@ -145,11 +154,13 @@ final class Switch {
         Keyspace source = pairing.source();
         Source copy = new RedisScan(target.nodes(), pairing.cluster().loops(), pairing::owns);
         try (Comparison comparison = new Comparison("the target")) {
-            try (TransferProgress progress = new TransferProgress(console, "comparing, 1 of 2: the cluster")) {
-                source.read(comparison.source(source), progress);
-            }
-            try (TransferProgress progress = new TransferProgress(console, "comparing, 2 of 2: " + pairing.name())) {
-                copy.read(Source.PART_BYTES, comparison.cluster(source), progress);
+            // Both at once, because the writes wait. The target is slower, so its progress is shown.
+            Visitor ofTarget = comparison.cluster(source);
+            Visitor ofSource = comparison.source(source);
+            try (BackgroundRead cluster = new BackgroundRead(source, ofSource);
+                    TransferProgress progress = new TransferProgress(console, "comparing")) {
+                copy.read(Source.PART_BYTES, ofTarget, progress);
+                cluster.finish();
             }
             target.requireSameSlots();
             return comparison.result(false, copy.deadlineErrorMs());

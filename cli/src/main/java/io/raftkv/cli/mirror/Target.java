@@ -23,6 +23,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The connections to the target of a mirror. Commands are pipelined, and those of one key keep their order. No command is repeated: after any
@@ -32,6 +34,9 @@ import java.util.regex.Pattern;
  */
 final class Target implements AutoCloseable {
     private static final int MAX_COMMANDS = 4_000;
+    /** Commands leave together, because each single one would cost a system call on both sides. */
+    private static final int BATCH_COMMANDS = 500;
+
     private static final long MAX_BYTES = 8 << 20;
     private static final int DEFAULT_BULK_BYTES = 512 << 20;
     /** The codes of errors that come again, unless someone changes the data or the target. */
@@ -40,7 +45,10 @@ final class Target implements AutoCloseable {
     private final Pairing pairing;
     private final RedisSource.Nodes nodes;
     private final Map<Place, ServerLink> links = new HashMap<>();
-    private final Queue<Sent> unanswered = new ArrayDeque<>();
+    private final List<Call> unsent = new ArrayList<>();
+    /** Also contains the unsent calls. */
+    private final Queue<Call> unanswered = new ArrayDeque<>();
+
     private long unansweredBytes;
 
     /** The target cannot store something, or the user lacks a right. */
@@ -79,8 +87,22 @@ final class Target implements AutoCloseable {
 
     private record Place(RedisSource node, int database) {}
 
-    @SuppressWarnings("ArrayRecordComponent") // Never compared.
-    private record Sent(ServerLink link, byte[] key, byte[] name, long bytes, CompletableFuture<RespValue> reply) {}
+    private static final class Call {
+        final ServerLink link;
+        final byte[] key;
+        final byte[][] words;
+        final long bytes;
+        /** Null until the call is sent. */
+        @Nullable
+        CompletableFuture<RespValue> reply;
+
+        Call(ServerLink link, byte[] key, byte[][] words) {
+            this.link = link;
+            this.key = key;
+            this.words = words;
+            this.bytes = Stream.of(words).mapToLong(word -> word.length).sum();
+        }
+    }
 
     Target(Pairing pairing) throws IOException {
         this.pairing = pairing;
@@ -168,19 +190,24 @@ final class Target implements AutoCloseable {
         while (unanswered.size() >= MAX_COMMANDS || unansweredBytes >= MAX_BYTES) {
             receive();
         }
-        byte[][] words = words(command);
-        long bytes = 0;
-        for (byte[] word : words) {
-            bytes += word.length;
+        Call call = new Call(link(nodes.owners().get(KeySlot.of(key)), database), key, words(command));
+        unsent.add(call);
+        unanswered.add(call);
+        unansweredBytes += call.bytes;
+        if (unsent.size() >= BATCH_COMMANDS) {
+            sendBatch();
         }
-        ServerLink link = link(nodes.owners().get(KeySlot.of(key)), database);
-        unanswered.add(new Sent(link, key, words[0], bytes, link.send(words)));
-        unansweredBytes += bytes;
+    }
+
+    private void sendBatch() {
+        unsent.forEach(call -> call.reply = call.link.send(call.words));
+        unsent.clear();
     }
 
     /** As {@link #send}, and returns the reply. Throws if this command or an earlier one has failed. */
     RespValue call(int database, byte[] key, Object... command) throws IOException {
         send(database, key, command);
+        sendBatch();
         while (unanswered.size() > 1) {
             receive();
         }
@@ -198,18 +225,22 @@ final class Target implements AutoCloseable {
 
     /** Waits for all replies. Throws if one is an error. */
     void finish() throws IOException {
+        sendBatch();
         while (!unanswered.isEmpty()) {
             receive();
         }
     }
 
     private RespValue receive() throws IOException {
-        Sent sent = unanswered.remove();
+        Call sent = unanswered.remove();
+        if (sent.reply == null) {
+            sendBatch();
+        }
         unansweredBytes -= sent.bytes;
-        RespValue reply = sent.link.replyTo(sent.reply);
+        RespValue reply = sent.link.replyTo(Objects.requireNonNull(sent.reply));
         for (RespValue part : reply instanceof RespValue.Array ofExec ? ofExec.items() : List.of(reply)) {
             if (part instanceof RespValue.Error error) {
-                String name = new String(sent.name, StandardCharsets.UTF_8);
+                String name = new String(sent.words[0], StandardCharsets.UTF_8);
                 throw failure(sent.link, name + " for the key " + ServerLink.shown(sent.key), error);
             }
         }

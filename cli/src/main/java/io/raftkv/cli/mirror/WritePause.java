@@ -51,9 +51,9 @@ final class WritePause implements AutoCloseable {
 
     /** Returns when each server that runs has paused. Writes that a server has accepted before may still take effect. */
     void begin() throws IOException {
-        sendToAll(pause(LEASE));
         threads.forEach((server, thread) -> renewals.add(thread.scheduleWithFixedDelay(
                 () -> send(server, pause(LEASE)), RENEWAL.toMillis(), RENEWAL.toMillis(), TimeUnit.MILLISECONDS)));
+        sendToAll(pause(LEASE));
     }
 
     /** Lets the pause outlast this process, unless {@link #close} ends it. */

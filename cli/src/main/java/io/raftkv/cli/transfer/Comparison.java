@@ -16,10 +16,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares a source with a cluster: keys, values, deadlines and functions. The two are read one after the other, so what expires meanwhile
+ * Compares a source with a cluster: keys, values, deadlines and functions. The two are not read at one moment, so what expires meanwhile
  * is no difference.
  *
- * <p>Threads: one; {@link #excuse} any.
+ * <p>Threads: one; {@link #excuse} any. Two sides may be read on two threads, if only one of them gets marks.
  */
 public final class Comparison implements AutoCloseable {
     /** In place of a database, for libraries of functions. */

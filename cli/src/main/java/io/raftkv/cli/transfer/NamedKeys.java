@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: one.
  *
  * @param partBytes the length of the parts of large values
+ * @param listener receives the bytes of each request
  */
-public record NamedKeys(ClusterServers cluster, int partBytes) {
+public record NamedKeys(ClusterServers cluster, int partBytes, ShardCopy.Listener listener) {
     /** For the names in one request. Each server accepts a command of this length. */
     private static final int REQUEST_BYTES = 32 << 10;
 
@@ -54,7 +55,7 @@ public record NamedKeys(ClusterServers cluster, int partBytes) {
             throws IOException {
         String names = keys.stream().map(Base64.getEncoder()::encodeToString).collect(Collectors.joining(","));
         return new ShardCopy(cluster, shard, databases, slots, List.of("ONLY", names))
-                .read(partBytes, receiver, (records, part) -> {});
+                .read(partBytes, receiver, listener);
     }
 
     private static List<byte[]> in(BitSet slots, List<byte[]> keys) {
@@ -65,10 +66,10 @@ public record NamedKeys(ClusterServers cluster, int partBytes) {
         List<List<byte[]>> requests = new ArrayList<>();
         long bytes = REQUEST_BYTES;
         for (byte[] key : keys) {
-            bytes += key.length + 3;
+            bytes += key.length + 3L;
             if (bytes > REQUEST_BYTES) {
                 requests.add(new ArrayList<>());
-                bytes = key.length + 3;
+                bytes = key.length + 3L;
             }
             requests.get(requests.size() - 1).add(key);
         }

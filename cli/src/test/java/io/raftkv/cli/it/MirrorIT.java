@@ -248,7 +248,8 @@ class MirrorIT {
 
         start("mirror --database 0" + to + "/2").await(CAUGHT_UP).close();
         assertThat(contents(target.keys, 0, 2)).containsOnlyKeys("0 foreign", "2 own");
-        assertThat(start("mirror" + to + "/2").ended(2)).contains("is a mirror of database 0");
+        assertThat(start("mirror" + to + "/2").ended(2))
+                .contains("leaves out the keys of the databases 0", "is a mirror of database 0");
 
         Background older = start("mirror --plain --replace" + to).await(CAUGHT_UP);
         Background newer = start("mirror --plain" + to).await(CAUGHT_UP);
@@ -392,7 +393,7 @@ class MirrorIT {
         start("mirror" + to).await(CAUGHT_UP);
         across.call("FLUSHDB");
         new RandomData(5, across, Set.of()).write("followed", 3, 600);
-        start("mirror switch" + to).ended(0);
+        assertThat(start("mirror switch --no-compare" + to).ended(0)).contains("NOT compared");
         Map<String, String> found = contents(nodes.get(0).keys, 0);
         found.putAll(contents(nodes.get(1).keys, 0));
         Keys.assertEqual(found, across.contents(0));
@@ -411,7 +412,8 @@ class MirrorIT {
         new RandomData(6, plain, Set.of(RandomData.Feature.values())).write("plain", 3, 600);
         writeLarge(plain, "plain", true);
         new RandomData(7, across, Set.of(RandomData.Feature.values())).write("cluster", 3, 600);
-        start("mirror switch" + databases).ended(0);
+        assertThat(start("mirror switch" + databases).ended(0))
+                .contains("leaves out the keys of the databases cluster");
         start("mirror switch" + keys).ended(0);
         Keys.assertEqual(contents(secondPlain, 0), plain.contents(0));
         Keys.assertEqual(contents(secondCluster, 0), across.contents(0));
