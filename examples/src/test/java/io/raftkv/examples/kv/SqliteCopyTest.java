@@ -3,13 +3,13 @@ package io.raftkv.examples.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.testkit.Project;
-import java.nio.file.Files;
-import java.io.IOException;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.testing.RaftKvExtension;
 import io.raftkv.testing.TestingCluster;
 import io.raftkv.testkit.Patience;
+import io.raftkv.testkit.Project;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;

@@ -189,10 +189,11 @@ public final class CommandLog {
         int savedPlace = place;
         long savedMicros = lastMicros;
         Runnable restoreChecksum = checksum.save();
+        Runnable restoreFeed = feed.save();
         scripts.save();
         return keepsScripts -> {
             counts.clear();
-            feed.beginWrite();
+            restoreFeed.run();
             place = savedPlace;
             lastMicros = savedMicros;
             restoreChecksum.run();
@@ -313,7 +314,7 @@ public final class CommandLog {
         }
         RespValue reply = apply(entry, bytes, Allowance.DEFAULT, engine);
         isUnfinished = false;
-        feed.end();
+        feed.commandEnded();
         reportCounts();
         return reply;
     }
@@ -549,7 +550,16 @@ public final class CommandLog {
 
     /** Returns the part of the state that is not in the engine. */
     public State freeze() {
-        return new LogState(checksum, feed.readers(), sharing, transactions, ownership, lastMicros, addedBytes, scripts)
+        return new LogState(
+                        checksum,
+                        feed.readers(),
+                        feed.freeze(),
+                        sharing,
+                        transactions,
+                        ownership,
+                        lastMicros,
+                        addedBytes,
+                        scripts)
                 .freeze();
     }
 
@@ -581,6 +591,6 @@ public final class CommandLog {
         sharing = state.sharing();
         transactions = state.transactions();
         difference = null;
-        feed.load(state.readers());
+        feed.load(state.readers(), state.records());
     }
 }

@@ -1,7 +1,6 @@
 package io.raftkv.kvserver.apply;
 
 import io.raftkv.kvserver.command.feed.FeedLog;
-import io.raftkv.kvserver.engine.View;
 import io.raftkv.protocol.SlotRange;
 import io.raftkv.resp.RespValue;
 import java.util.List;
@@ -20,8 +19,7 @@ public record FeedEnd(long feed, long last, int shards) {
     /** In place of an id, for a new shard that has no keys yet. It gets the feed with its first slots. */
     public static final long UNUSED = -1;
 
-    /** @param records the system database of the feed */
-    public static FeedEnd of(Readers.Feed settings, Ownership slots, View records) {
+    public static FeedEnd of(Readers.Feed settings, Ownership slots, FeedLog records) {
         int shards = slots.owners().founders();
         for (SlotRange range : slots.owners().moved()) {
             shards = Math.max(shards, range.shard() + 1);
@@ -32,7 +30,7 @@ public record FeedEnd(long feed, long last, int shards) {
                 && slots.owners().slotsOf(slots.shard()).isEmpty();
         return new FeedEnd(
                 isUnused ? UNUSED : settings.id(),
-                FeedLog.last(records),
+                records.last(),
                 leaving == null ? shards : Math.max(shards, leaving.slots().shard() + 1));
     }
 

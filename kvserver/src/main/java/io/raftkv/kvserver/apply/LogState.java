@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.apply;
 
+import io.raftkv.kvserver.command.feed.FeedLog;
 import io.raftkv.kvserver.command.script.Scripts;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -11,7 +12,7 @@ import java.io.InputStream;
  * only when it is in use.
  *
  * <pre>
- * checksum | [i32 -5 | readers] | [i32 -4 | sharing | transactions] | [i32 -3 | ownership] | [i32 -2 | i64 micros | i64 added] | scripts
+ * checksum | [i32 -5 | readers | feed] | [i32 -4 | sharing | transactions] | [i32 -3 | ownership] | [i32 -2 | i64 micros | i64 added] | scripts
  * </pre>
  *
  * <p>The scripts begin with their number, which is not negative.
@@ -19,6 +20,7 @@ import java.io.InputStream;
 record LogState(
         ReplicaChecksum checksum,
         Readers readers,
+        FeedLog records,
         Sharing sharing,
         OpenTransactions transactions,
         Ownership ownership,
@@ -34,7 +36,15 @@ record LogState(
     /** Returns the state of a shard with an empty log. */
     static LogState empty(Ownership first) {
         return new LogState(
-                new ReplicaChecksum(), Readers.NONE, Sharing.NONE, new OpenTransactions(), first, 0, 0, new Scripts());
+                new ReplicaChecksum(),
+                Readers.NONE,
+                new FeedLog(0),
+                Sharing.NONE,
+                new OpenTransactions(),
+                first,
+                0,
+                0,
+                new Scripts());
     }
 
     /** Copies what later commands change. Threads: the loop of the shard. */
@@ -48,6 +58,7 @@ record LogState(
             if (!readers.equals(Readers.NONE)) {
                 out.writeInt(WITH_READERS);
                 readers.writeTo(out);
+                records.writeTo(out);
             }
             if (open != null) {
                 out.writeInt(WITH_TRANSACTIONS);
@@ -76,8 +87,10 @@ record LogState(
         ReplicaChecksum sum = ReplicaChecksum.read(in);
         int part = in.readInt();
         Readers readers = Readers.NONE;
+        FeedLog records = new FeedLog(0);
         if (part == WITH_READERS) {
             readers = Readers.read(in);
+            records = FeedLog.read(in);
             part = in.readInt();
         }
         Sharing shared = Sharing.NONE;
@@ -95,6 +108,6 @@ record LogState(
         long micros = part == SECOND_VERSION ? in.readLong() : 0;
         long added = part == SECOND_VERSION ? in.readLong() : 0;
         Scripts scripts = Scripts.read(part == SECOND_VERSION ? in.readInt() : part, in);
-        return new LogState(sum, readers, shared, open, slots, micros, added, scripts);
+        return new LogState(sum, readers, records, shared, open, slots, micros, added, scripts);
     }
 }

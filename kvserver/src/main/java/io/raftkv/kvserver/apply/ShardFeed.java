@@ -3,6 +3,7 @@ package io.raftkv.kvserver.apply;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.kvserver.command.feed.FeedArrivals;
 import io.raftkv.kvserver.command.feed.FeedLog;
 import io.raftkv.kvserver.command.feed.FeedRecord;
 import io.raftkv.kvserver.engine.Engine;
@@ -28,13 +29,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardFeed implements CommandLog.Observer {
 
-    /** The most records that one entry removes because they are old, or because the feed was made smaller. */
-    private static final int MAX_TRIMMED = 20_000;
+    /** The most chunks that one entry removes because they are old, or because the feed was made smaller. */
+    private static final int MAX_TRIMMED = 2_000;
 
     /** The records of one entry may take this part of the memory that its writes may take. */
     private static final int SHARE_OF_ALLOWANCE = 4;
 
-    /** Old records may stay longer by this part of their age, so that one entry removes many. */
+    /** Old records may stay longer by this part of their age, so that one chunk has several, and one entry removes many chunks. */
     private static final int AGE_SLACK = 16;
 
     /** The halves of commands between two shards have the names of the whole commands. */
@@ -48,6 +49,9 @@ public final class ShardFeed implements CommandLog.Observer {
     /** Those of {@link #readers}. */
     private @Nullable FeedSettings settings;
 
+    /** Empty while the feed is off. */
+    private FeedLog log = new FeedLog(0);
+
     private Runnable onReaders = () -> {};
     private Runnable onRecords = () -> {};
 
@@ -60,6 +64,8 @@ public final class ShardFeed implements CommandLog.Observer {
     private long bytesBefore;
 
     private long sizedIndex;
+
+    private final Supplier<Tx> records = this::tx;
 
     private boolean beginsWrite = true;
     private boolean hasChanged;
@@ -93,20 +99,36 @@ public final class ShardFeed implements CommandLog.Observer {
     }
 
     /** Continues with the state of a snapshot. */
-    void load(Readers next) {
+    void load(Readers next, FeedLog records) {
         applied = null;
         sizedIndex = 0;
+        log = records;
         set(next);
     }
 
-    /** Returns the records as they are now. */
-    public static View view(Engine engine) {
-        return engine.readAll(FeedLog.DATABASE, Long.MIN_VALUE);
+    /** Returns the records as they are now. Reading them also needs a view of the engine from this moment. */
+    public FeedLog freeze() {
+        return log.copy();
     }
 
-    /** Returns the logical bytes of the records. */
-    public long bytes(Engine engine) {
-        return settings == null ? 0 : FeedLog.bytes(view(engine));
+    /** Returns a task that takes back the records of later commands, beside a savepoint of the engine. */
+    Runnable save() {
+        if (settings == null) {
+            return () -> {};
+        }
+        FeedLog saved = log.copy();
+        return () -> {
+            log = saved;
+            beginsWrite = true;
+        };
+    }
+
+    public long bytes() {
+        return log.bytes();
+    }
+
+    public FeedEnd end() {
+        return FeedEnd.of(readers.feed(), ownership.get(), log);
     }
 
     /** Names the command that is applied next. */
@@ -122,7 +144,7 @@ public final class ShardFeed implements CommandLog.Observer {
     }
 
     /** The command has ended. */
-    void end() {
+    void commandEnded() {
         applied = null;
         if (hasChanged) {
             hasChanged = false;
@@ -136,7 +158,6 @@ public final class ShardFeed implements CommandLog.Observer {
 
     private Tx tx() {
         EntryInfo entry = applied().entry;
-        hasChanged = true;
         return applied().engine.beginTimeless(FeedLog.DATABASE, entry.index(), entry.clusterTimeMs());
     }
 
@@ -148,10 +169,10 @@ public final class ShardFeed implements CommandLog.Observer {
     void configure(Readers.Feed next) {
         if (next.version() <= readers.feed().version()) {
             return;
-        } else if (next.settings() == null) {
-            unobserved(() -> tx().clear());
         } else if (next.id() != readers.feed().id()) {
-            unobserved(() -> FeedLog.start(tx(), applied().entry.clusterTimeMs()));
+            unobserved(() -> tx().clear());
+            log = new FeedLog(next.settings() == null ? 0 : applied().entry.clusterTimeMs());
+            hasChanged = true;
         }
         set(new Readers(next, readers.bookmarks()));
     }
@@ -162,8 +183,8 @@ public final class ShardFeed implements CommandLog.Observer {
         if (settings != null && settings.id() == ofSource.id()) {
             beginsWrite = true;
             unobserved(() -> {
-                Tx feed = tx();
-                FeedLog.appendArrival(feed, head(0), source, maxBytes(feed));
+                append(FeedRecord.ofArrival(head(0), source));
+                FeedArrivals.add(tx(), log, source);
             });
         }
     }
@@ -171,16 +192,18 @@ public final class ShardFeed implements CommandLog.Observer {
     /** Keys of a database have left or returned without a record. So all readers must begin again. */
     void breakOff(int database) {
         if (selects(database)) {
-            unobserved(() -> FeedLog.breakOff(tx(), applied().entry.clusterTimeMs()));
+            unobserved(() -> log.breakOff(tx(), applied().entry.clusterTimeMs()));
+            hasChanged = true;
         }
     }
 
     /** Returns whether {@link #trim} should run. */
     public boolean needsTrim(Engine engine, long nowMs) {
-        return settings != null
-                && (bytes(engine) > settings.maxBytes()
-                        || FeedLog.oldestMs(view(engine))
-                                < nowMs - settings.maxAgeMs() - settings.maxAgeMs() / AGE_SLACK);
+        if (settings == null) {
+            return false;
+        }
+        long dueMs = nowMs - settings.maxAgeMs() - settings.maxAgeMs() / AGE_SLACK;
+        return log.bytes() > settings.maxBytes() || log.oldestMs(engine.readAll(FeedLog.DATABASE, nowMs)) < dueMs;
     }
 
     /** Removes records that are too old, or above the size. */
@@ -188,10 +211,7 @@ public final class ShardFeed implements CommandLog.Observer {
         FeedSettings limits = settings;
         if (limits != null) {
             long beforeMs = applied().entry.clusterTimeMs() - limits.maxAgeMs();
-            unobserved(() -> {
-                Tx feed = tx();
-                FeedLog.trim(feed, FeedLog.bytes(feed) - limits.maxBytes(), beforeMs, MAX_TRIMMED);
-            });
+            unobserved(() -> log.trim(tx(), log.bytes() - limits.maxBytes(), beforeMs, MAX_TRIMMED));
         }
     }
 
@@ -241,7 +261,7 @@ public final class ShardFeed implements CommandLog.Observer {
                 if (selection.selects(PlainDatabases.forClients(database), key.bytes())) {
                     beginsWrite |= areApart;
                     // What has expired is in the record until its removal, which gets a record too.
-                    View data = applied().engine.readAll(database, Long.MIN_VALUE);
+                    View data = applied().engine.readWritten(database);
                     append(FeedRecord.ofKey(head(database), event, key, data));
                 }
             }
@@ -272,20 +292,21 @@ public final class ShardFeed implements CommandLog.Observer {
     }
 
     private void append(byte[] record) {
-        Tx feed = tx();
-        FeedLog.append(feed, record, maxBytes(feed));
+        FeedSettings limits = Objects.requireNonNull(settings);
+        log.append(records, record, Math.min(limits.maxBytes(), affordableBytes()), limits.maxAgeMs() / AGE_SLACK);
+        hasChanged = true;
     }
 
     /** Returns the size that the feed may reach in this entry. Without free memory, new records replace old ones. */
-    private long maxBytes(View feed) {
+    private long affordableBytes() {
         Applied now = applied();
         if (sizedIndex != now.entry.index()) {
             sizedIndex = now.entry.index();
-            bytesBefore = FeedLog.bytes(feed);
+            bytesBefore = log.bytes();
         }
         // Rounded, because each removal frees a little more than necessary.
         long present = (Math.max(0, bytesBefore - 1) / FeedSettings.MIN_BYTES + 1) * FeedSettings.MIN_BYTES;
         long growth = now.allowance.memory() == MemoryState.FREE ? now.allowance.bytes() / SHARE_OF_ALLOWANCE : 0;
-        return Math.min(Objects.requireNonNull(settings).maxBytes(), present + growth);
+        return present + growth;
     }
 }

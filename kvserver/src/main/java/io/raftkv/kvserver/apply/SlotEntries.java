@@ -1,6 +1,5 @@
 package io.raftkv.kvserver.apply;
 
-import io.raftkv.kvserver.command.feed.FeedLog;
 import io.raftkv.kvserver.command.feed.FeedRecord;
 import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.engine.Engine;
@@ -102,10 +101,12 @@ public final class SlotEntries {
     public record SourceFeed(Readers.Feed settings, FeedRecord.Source end) {
 
         /** Returns null if the shard has never had a feed. Threads: the loop of the source. */
-        public static @Nullable SourceFeed of(int shard, Readers.Feed settings, Engine source) {
+        public static @Nullable SourceFeed of(int shard, ShardFeed source) {
+            Readers.Feed settings = source.readers().feed();
             return settings.version() == 0
                     ? null
-                    : new SourceFeed(settings, new FeedRecord.Source(shard, FeedLog.last(ShardFeed.view(source))));
+                    : new SourceFeed(
+                            settings, new FeedRecord.Source(shard, source.end().last()));
         }
     }
 

@@ -236,7 +236,8 @@ public final class Rebuild {
     }
 
     private void pass(int shard, ShardDump dump, ShardDump.Databases databases, BitSet ofPiece) throws IOException {
-        Piece piece = new Piece(shard, dump, new ShardDump.Content(databases, DatabaseSet.NONE, ofPiece, null, true, true));
+        Piece piece =
+                new Piece(shard, dump, new ShardDump.Content(databases, DatabaseSet.NONE, ofPiece, null, true, true));
         if (piece.slots().intersects(slots)) {
             throw inconsistent("shard " + shard + " has hash slots of another shard");
         } else if (!piece.isEmpty()) {

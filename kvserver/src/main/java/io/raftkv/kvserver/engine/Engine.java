@@ -68,6 +68,14 @@ public interface Engine {
         work.run();
     }
 
+    /**
+     * Returns a view without limits in which nothing has expired, for {@link #unobserved} work directly after a command. It need not search the
+     * key that the command has used last.
+     */
+    default View readWritten(int database) {
+        return readAll(database, Long.MIN_VALUE);
+    }
+
     /** Sets what notes the uses of keys by later commands and reads, or null. */
     default void track(@Nullable KeyUsage usage) {}
 

@@ -187,6 +187,15 @@ public final class PageEngine implements Engine {
     }
 
     @Override
+    public View readWritten(int database) {
+        if (tx.database() != database) {
+            return readAll(database, Long.MIN_VALUE);
+        }
+        tx.begin(tx.database, Long.MIN_VALUE, Long.MIN_VALUE, KeyspaceView.NO_LIMIT);
+        return tx;
+    }
+
+    @Override
     public void track(@Nullable KeyUsage usage) {
         tx.usage = usage;
         view.usage = usage;

@@ -61,8 +61,7 @@ final class SlotReceiver extends Stepper {
             try {
                 KeyParts.Part part =
                         SlotEntries.readPart(source.engine(), own.nextPartOf(batch.id()), 2 * sizes.batchBytes());
-                SlotEntries.SourceFeed feed = SlotEntries.SourceFeed.of(
-                        source.shard(), source.readers().feed(), source.engine());
+                SlotEntries.SourceFeed feed = SlotEntries.SourceFeed.of(source.shard(), source.feed());
                 Bytes entry = SlotEntries.part(batch, part, own.served().isEmpty() ? scripts.freeze() : null, feed);
                 shard.proposeWhenFree(batch.slots(), entry, end);
             } catch (DamagedPageException e) {

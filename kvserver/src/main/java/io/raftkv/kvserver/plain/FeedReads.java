@@ -25,24 +25,23 @@ public final class FeedReads {
 
     private FeedReads() {}
 
-    /** @param records the system database of the feed */
-    public static RespValue execute(FeedWork work, Readers readers, Ownership slots, View records) {
-        FeedEnd end = FeedEnd.of(readers.feed(), slots, records);
+    /** @param records the system database of the feed, at the moment of {@code log} */
+    public static RespValue execute(FeedWork work, Readers readers, Ownership slots, FeedLog log, View records) {
+        FeedEnd end = FeedEnd.of(readers.feed(), slots, log);
         FeedSettings settings = readers.feed().settings();
         if (work instanceof FeedWork.Describe) {
-            long count = end.last() - FeedLog.trimmed(records);
-            FeedStatus.Shard kept =
-                    new FeedStatus.Shard(slots.shard(), count, FeedLog.bytes(records), FeedLog.sinceMs(records));
+            long count = end.last() - log.trimmed();
+            FeedStatus.Shard kept = new FeedStatus.Shard(slots.shard(), count, log.bytes(), log.sinceMs());
             return new FeedWork.Description(end, readers, kept, records.timeMs()).toReply();
         } else if (end.feed() == FeedEnd.UNUSED) {
             FeedSlice nothing = new FeedSlice(List.of(), 0, FeedPosition.START, records.timeMs(), List.of());
             return new FeedWork.Found(end, nothing).toReply();
         } else if (settings != null && work instanceof FeedWork.Locate locate) {
-            return new FeedWork.Found(end, FeedQuery.locate(records, locate.number())).toReply();
+            return new FeedWork.Found(end, FeedQuery.locate(log, records, locate.number())).toReply();
         } else if (settings != null && work instanceof FeedWork.Changes changes && changes.feed() == settings.id()) {
             try {
                 checkSelection(settings, changes.query().filter().shared());
-                return new FeedWork.Found(end, changes.query().run(records, slots.shard())).toReply();
+                return new FeedWork.Found(end, changes.query().run(log, records, slots.shard())).toReply();
             } catch (CommandException e) {
                 return e.reply();
             }

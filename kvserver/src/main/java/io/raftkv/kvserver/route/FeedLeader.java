@@ -66,6 +66,7 @@ final class FeedLeader {
         private final FeedWork work;
         private Ownership slots;
         private Readers readers = Readers.NONE;
+        private FeedLog log = new FeedLog(0);
 
         FeedRead(ShardGroup group, FeedWork work) {
             this.group = group;
@@ -77,12 +78,13 @@ final class FeedLeader {
         public void servedBy(Ownership shard) {
             slots = shard;
             readers = group.readers();
+            log = group.feed().freeze();
         }
 
         @Override
         public RespValue read(View view) {
             return shards.table.group(group.shard()) == group
-                    ? FeedReads.execute(work, readers, slots, view)
+                    ? FeedReads.execute(work, readers, slots, log, view)
                     : REOPENED;
         }
     }

@@ -2,7 +2,6 @@ package io.raftkv.kvserver.shard;
 
 import io.raftkv.kvserver.apply.FeedEnd;
 import io.raftkv.kvserver.apply.ShardFeed;
-import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.raft.EventLoop;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -21,7 +20,7 @@ final class FeedWaits {
     private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final EventLoop loop;
-    private final ShardStateMachine state;
+    private final ShardFeed feed;
     private final Set<Wait> waits = new LinkedHashSet<>();
     private boolean isPlanned;
 
@@ -36,22 +35,18 @@ final class FeedWaits {
         void finish() {
             if (waits.remove(this)) {
                 timer.cancel();
-                receiver.accept(end());
+                receiver.accept(feed.end());
             }
         }
     }
 
-    FeedWaits(EventLoop loop, ShardStateMachine state) {
+    FeedWaits(EventLoop loop, ShardFeed feed) {
         this.loop = loop;
-        this.state = state;
-    }
-
-    private FeedEnd end() {
-        return FeedEnd.of(state.log().feed().readers().feed(), state.log().ownership(), ShardFeed.view(state.engine()));
+        this.feed = feed;
     }
 
     void add(FeedEnd known, Consumer<FeedEnd> receiver) {
-        FeedEnd end = end();
+        FeedEnd end = feed.end();
         if (end.equals(known)) {
             waits.add(new Wait(receiver));
         } else {

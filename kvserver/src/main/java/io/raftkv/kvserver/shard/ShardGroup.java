@@ -7,6 +7,7 @@ import io.raftkv.kvserver.apply.Observers;
 import io.raftkv.kvserver.apply.OpenTransactions;
 import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.apply.Readers;
+import io.raftkv.kvserver.apply.ShardFeed;
 import io.raftkv.kvserver.apply.Sharing;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.dump.ShardDump;
@@ -121,7 +122,7 @@ public final class ShardGroup {
         this.service = new ShardService(group, state, sessions, directory, memory, eviction);
         state.countAlso(
                 () -> sessions.heapBytes() + eviction.heapBytes() + absentKeys.heapBytes() + stamps.heapBytes());
-        this.feedWaits = new FeedWaits(group.loop(), state);
+        this.feedWaits = new FeedWaits(group.loop(), state.log().feed());
         this.keyExpiry = new KeyExpiry(group, state);
         this.comparison = new ReplicaComparison(group, state);
         this.listener = listener;
@@ -218,7 +219,11 @@ public final class ShardGroup {
 
     /** Returns the settings of the feed, and the bookmarks, as far as this replica has applied the log. Threads: any. */
     public Readers readers() {
-        return state.log().feed().readers();
+        return feed().readers();
+    }
+
+    public ShardFeed feed() {
+        return state.log().feed();
     }
 
     /** Threads: any. */

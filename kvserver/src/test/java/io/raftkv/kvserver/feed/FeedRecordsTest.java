@@ -188,6 +188,8 @@ class FeedRecordsTest {
         shard.run(3, "swapdb 3 4", "flushdb");
         shards.move("s", 0, 1);
         shards.move("s", 1, 0);
+        shards.timeMs += FeedShards.DAY_MS / 2; // Begins another chunk.
+        shard.run("del s");
         shard.apply(ReaderEntries.bookmark(new Bookmark("mirror:a", 5, 6)));
         Path golden = Path.of("src", "test", "resources", "golden", "state-with-feed.hex");
         List<String> lines = Files.readAllLines(golden);
@@ -200,7 +202,7 @@ class FeedRecordsTest {
 
         assertThat(shards.readAll(lines.get(0), ""))
                 .extracting(Change::event)
-                .containsExactly("hset", "del", "swapdb", "flush");
+                .containsExactly("hset", "del", "swapdb", "flush", "del");
         assertThat(shard.log.feed().readers().bookmarks()).containsExactly(new Bookmark("mirror:a", 5, 6));
     }
 }

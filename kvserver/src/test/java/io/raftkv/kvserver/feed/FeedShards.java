@@ -95,7 +95,7 @@ final class FeedShards implements Leaders {
         }
 
         long feedBytes() {
-            return log.feed().bytes(engine);
+            return log.feed().bytes();
         }
 
         byte[] snapshot() throws IOException {
@@ -153,8 +153,7 @@ final class FeedShards implements Leaders {
                         SlotEntries.readPart(
                                 source.engine, shard(to).log.ownership().nextPartOf(batch.id()), Long.MAX_VALUE),
                         null,
-                        SlotEntries.SourceFeed.of(
-                                from, source.log.feed().readers().feed(), source.engine)));
+                        SlotEntries.SourceFeed.of(from, source.log.feed())));
         source.apply(SlotEntries.drop(batch.id()));
     }
 
@@ -176,6 +175,7 @@ final class FeedShards implements Leaders {
                             received,
                             shard.log.feed().readers(),
                             shard.log.ownership(),
+                            shard.log.feed().freeze(),
                             shard.engine.readAll(FeedLog.DATABASE, timeMs));
         } catch (CommandException e) {
             throw new AssertionError(e);

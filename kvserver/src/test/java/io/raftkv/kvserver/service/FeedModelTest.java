@@ -8,13 +8,13 @@ import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.apply.ReaderEntries;
 import io.raftkv.kvserver.apply.Readers;
-import io.raftkv.kvserver.apply.ShardFeed;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.dump.ValueDumper;
 import io.raftkv.kvserver.command.feed.FeedFilter;
+import io.raftkv.kvserver.command.feed.FeedLog;
 import io.raftkv.kvserver.command.feed.FeedPosition;
 import io.raftkv.kvserver.command.feed.FeedQuery;
 import io.raftkv.kvserver.command.feed.FeedSlice;
@@ -74,6 +74,7 @@ class FeedModelTest {
 
         byte[] snapshot() throws IOException {
             ByteArrayOutputStream out = new ByteArrayOutputStream();
+            log.freeze().writeTo(out);
             try (Engine.Frozen frozen = engine.freeze()) {
                 frozen.writeTo(out);
             }
@@ -121,7 +122,9 @@ class FeedModelTest {
             assertThat(rebuilt).as("entry %d of seed %d", index, seed).isEqualTo(stored());
             if (i > ENTRIES / 2 && random.nextInt(50) == 0) {
                 assertThat(second.snapshot()).isEqualTo(first.snapshot());
-                second.engine = PageEngine.read(new ByteArrayInputStream(first.snapshot()), FeatureLevel.NEWEST);
+                InputStream in = new ByteArrayInputStream(first.snapshot());
+                second.log.read(in).run();
+                second.engine = PageEngine.read(in, FeatureLevel.NEWEST);
             }
         }
         assertThat(position.number()).isGreaterThan(ENTRIES / 10);
@@ -158,7 +161,7 @@ class FeedModelTest {
 
     private FeedSlice read(boolean asDump) throws CommandException {
         return new FeedQuery(position, false, Integer.MAX_VALUE, Long.MAX_VALUE, ALL, asDump)
-                .run(ShardFeed.view(first.engine), 0);
+                .run(first.log.feed().freeze(), first.engine.readAll(FeedLog.DATABASE, timeMs), 0);
     }
 
     private void follow() throws CommandException {

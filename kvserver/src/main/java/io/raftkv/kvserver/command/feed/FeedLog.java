@@ -1,187 +1,246 @@
 package io.raftkv.kvserver.command.feed;
 
-import io.raftkv.kvserver.command.feed.FeedRecord.Source;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Rows;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
+import java.io.DataInput;
+import java.io.DataOutput;
+import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.Arrays;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of one shard, in a system database. So snapshots, disks and savepoints treat them as they treat keys.
+ * The records of one shard, numbered from 1. Most are in chunks of about 4 KiB, in a system database. The newest ones form the <i>tail</i>,
+ * which is state beside the engine. So only one of many writes changes a tree for its record.
  *
  * <pre>
- * records    a list of {@link FeedRecord}
- * trimmed    i64 number | i64 time of the last record that was removed
- * arrivals   rows: u16 source shard | i64 number of an ARRIVAL record  ->  i64 number of a record at the source
+ * state = i64 number and i64 time of the last removed record | i64 those of the newest one | i64 bytes of all chunks | u32 length | tail
+ * row   = i64 number and i64 time of the last record of the chunk  ->  chunk
+ * chunk, tail = (u32 length | {@link FeedRecord})*
  * </pre>
  *
- * <p>{@code arrivals} keeps the last row of each source also after its record was removed. A new reader needs it to begin late enough there.
- *
- * <p>Threads: as the view. Each method gets a view of {@link #DATABASE}.
+ * <p>Threads: the loop of the shard; a {@link #copy} belongs to its reader. Each view is one of {@link #DATABASE}, from the same moment.
  */
 public final class FeedLog {
 
     public static final int DATABASE = Engine.FIRST_SYSTEM_DATABASE + 3;
 
-    private static final Key RECORDS = Key.of("records");
-    private static final Key TRIMMED = Key.of("trimmed");
-    private static final Key ARRIVALS = Key.of("arrivals");
+    private static final Key CHUNKS = Key.of("chunks");
+    private static final int CHUNK_BYTES = 4 << 10;
+    private static final byte[] EMPTY = {};
 
-    /** An append that exceeds the limit removes so much more, so that few appends remove anything. */
-    private static final int SLACK_BYTES = 16 << 10;
+    private long trimmed;
+    private long sinceMs;
+    /** {@code trimmed <= last} */
+    private long last;
 
-    /** Approximately what a row adds to {@link #bytes}, besides its record. */
-    private static final int ROW_BYTES = 8;
+    private long lastMs;
+    private long chunkBytes;
 
-    private FeedLog() {}
+    /** Shared with copies. So no byte before {@link #tailBytes} ever changes. */
+    private byte[] tail = EMPTY;
+
+    private int tailBytes;
+
+    /** Creates a feed without records, which has all changes after a time. */
+    public FeedLog(long sinceMs) {
+        this.sinceMs = sinceMs;
+    }
+
+    /** Returns the present state, in a constant number of steps. */
+    public FeedLog copy() {
+        FeedLog copy = new FeedLog(sinceMs);
+        copy.trimmed = trimmed;
+        copy.last = last;
+        copy.lastMs = lastMs;
+        copy.chunkBytes = chunkBytes;
+        copy.tail = tail;
+        copy.tailBytes = tailBytes;
+        return copy;
+    }
+
+    public void writeTo(DataOutput out) throws IOException {
+        for (long field : new long[] {trimmed, sinceMs, last, lastMs, chunkBytes}) {
+            out.writeLong(field);
+        }
+        out.writeInt(tailBytes);
+        out.write(tail, 0, tailBytes);
+    }
+
+    public static FeedLog read(DataInput in) throws IOException {
+        FeedLog log = new FeedLog(0);
+        log.trimmed = in.readLong();
+        log.sinceMs = in.readLong();
+        log.last = in.readLong();
+        log.lastMs = in.readLong();
+        log.chunkBytes = in.readLong();
+        log.tailBytes = in.readInt();
+        if (log.tailBytes < 0 || log.tailBytes > CHUNK_BYTES) {
+            throw new IOException("the tail of the feed is damaged: it has " + log.tailBytes + " bytes");
+        }
+        log.tail = new byte[log.tailBytes];
+        in.readFully(log.tail);
+        return log;
+    }
 
     /** Returns the number of the last record that was removed. */
-    public static long trimmed(View feed) {
-        return ofTrimmed(feed, 0);
+    public long trimmed() {
+        return trimmed;
     }
 
     /** Returns the cluster time after which the feed has all changes. */
-    public static long sinceMs(View feed) {
-        return ofTrimmed(feed, Long.BYTES);
-    }
-
-    private static long ofTrimmed(View feed, int at) {
-        byte[] fields = feed.get(TRIMMED);
-        return fields == null ? 0 : ByteBuffer.wrap(fields).getLong(at);
-    }
-
-    private static void setTrimmed(Tx feed, long number, long timeMs) {
-        feed.set(
-                TRIMMED,
-                ByteBuffer.allocate(2 * Long.BYTES)
-                        .putLong(number)
-                        .putLong(timeMs)
-                        .array());
+    public long sinceMs() {
+        return sinceMs;
     }
 
     /** Returns the number of the newest record. */
-    public static long last(View feed) {
-        Rows records = records(feed);
-        long count = records == null ? 0 : records.size();
-        return count + trimmed(feed);
+    public long last() {
+        return last;
     }
 
-    /** Returns the logical bytes of all records. */
-    public static long bytes(View feed) {
-        return feed.bytes(RECORDS);
-    }
-
-    static @Nullable Rows records(View feed) {
-        return feed.rows(RECORDS, Type.LIST);
-    }
-
-    private static @Nullable FeedRecord recordAt(View feed, long rank) {
-        Rows records = records(feed);
-        Rows.Cursor at = records == null || rank >= records.size() ? null : records.at(rank);
-        return at != null && at.next() ? new FeedRecord(at.value()) : null;
-    }
-
-    /** Returns the time of the oldest record, or {@link Long#MAX_VALUE} without one. */
-    public static long oldestMs(View feed) {
-        FeedRecord oldest = recordAt(feed, 0);
-        return oldest == null ? Long.MAX_VALUE : oldest.timeMs();
-    }
-
-    /** Returns the position behind a record, or null if the feed cannot continue there. */
-    public static @Nullable FeedPosition positionBehind(View feed, long number) {
-        long trimmed = trimmed(feed);
-        if (number == trimmed) {
-            return FeedPosition.of(number, sinceMs(feed));
-        }
-        FeedRecord found = number < trimmed ? null : recordAt(feed, number - trimmed - 1);
-        return found == null ? null : FeedPosition.of(number, found.timeMs());
-    }
-
-    /** Begins an empty feed. */
-    public static void start(Tx feed, long timeMs) {
-        feed.clear();
-        setTrimmed(feed, 0, timeMs);
+    public long bytes() {
+        return chunkBytes + tailBytes;
     }
 
     /** Removes all records and skips a number, so that no reader can continue. For changes that records cannot describe. */
-    public static void breakOff(Tx feed, long timeMs) {
-        long next = last(feed) + 1;
-        feed.remove(RECORDS);
-        setTrimmed(feed, next, timeMs);
+    public void breakOff(Tx feed, long timeMs) {
+        feed.remove(CHUNKS);
+        trimmed = ++last;
+        sinceMs = timeMs;
+        chunkBytes = 0;
+        tail = EMPTY;
+        tailBytes = 0;
     }
 
-    /** Adds a record. Above the limit, it removes a little more than it has added. */
-    public static void append(Tx feed, byte[] record, long maxBytes) {
-        Rows records = feed.create(RECORDS, Type.LIST);
-        records.insert(records.size(), record);
-        long excess = bytes(feed) - maxBytes;
-        if (excess > 0) {
-            trim(feed, Math.min(excess, record.length) + SLACK_BYTES, Long.MIN_VALUE, Integer.MAX_VALUE);
+    /**
+     * Adds a record. Above the limit, it removes a little more than it has added.
+     *
+     * @param spanMs the records of one chunk are at most so far apart, because they expire together
+     */
+    public void append(Supplier<Tx> feed, byte[] record, long maxBytes, long spanMs) {
+        long timeMs = FeedRecord.timeMs(record, 0);
+        if (tailBytes > 0 && timeMs - FeedRecord.timeMs(tail, Integer.BYTES) > spanMs) {
+            seal(feed.get());
+        }
+        int added = Integer.BYTES + record.length;
+        if (tailBytes + added > tail.length) {
+            tail = Arrays.copyOf(tail, Math.max(tailBytes + added, CHUNK_BYTES + CHUNK_BYTES / 8));
+        }
+        ByteBuffer.wrap(tail).putInt(tailBytes, record.length).put(tailBytes + Integer.BYTES, record);
+        tailBytes += added;
+        last++;
+        lastMs = timeMs;
+        if (tailBytes > CHUNK_BYTES) {
+            seal(feed.get());
+        }
+        if (bytes() > maxBytes) {
+            trim(feed.get(), Math.min(bytes() - maxBytes, added), Long.MIN_VALUE, Integer.MAX_VALUE);
         }
     }
 
-    /** Adds the record of slots that have arrived. */
-    public static void appendArrival(Tx feed, FeedRecord.Head head, Source source, long maxBytes) {
-        append(feed, FeedRecord.ofArrival(head, source), maxBytes);
-        byte[] row = arrival(source.shard(), last(feed));
-        byte[] firstKept = arrival(source.shard(), trimmed(feed) + 1);
-        Rows arrivals = feed.create(ARRIVALS, Type.HASH);
-        arrivals.put(
-                row, ByteBuffer.allocate(Long.BYTES).putLong(source.number()).array());
-        long oldest = arrivals.rank(arrival(source.shard(), 0));
-        for (long obsolete = arrivals.rank(firstKept) - oldest - 1; obsolete > 0; obsolete--) {
-            arrivals.removeAt(oldest);
-        }
+    private void seal(Tx feed) {
+        feed.create(CHUNKS, Type.HASH).put(row(last, lastMs), Arrays.copyOf(tail, tailBytes));
+        chunkBytes += tailBytes;
+        tail = EMPTY;
+        tailBytes = 0;
     }
 
-    private static byte[] arrival(int source, long number) {
-        return ByteBuffer.allocate(Short.BYTES + Long.BYTES)
-                .putShort((short) source)
+    private static byte[] row(long number, long timeMs) {
+        return ByteBuffer.allocate(2 * Long.BYTES)
                 .putLong(number)
+                .putLong(timeMs)
                 .array();
     }
 
-    /** Returns the records of other shards that come before the records of this one up to a number. */
-    public static List<Source> sourcesUpTo(View feed, long number) {
-        SortedMap<Integer, Source> latest = new TreeMap<>();
-        Rows arrivals = feed.rows(ARRIVALS, Type.HASH);
-        for (Rows.Cursor at = arrivals == null ? null : arrivals.at(0); at != null && at.next(); ) {
-            ByteBuffer row = ByteBuffer.wrap(at.row());
-            int shard = row.getShort();
-            if (row.getLong() <= number) {
-                latest.put(shard, new Source(shard, ByteBuffer.wrap(at.value()).getLong()));
-            }
+    /** Returns the time of the newest record among those that {@link #trim} removes next, or {@link Long#MAX_VALUE} without records. */
+    public long oldestMs(View feed) {
+        Rows chunks = feed.rows(CHUNKS, Type.HASH);
+        Rows.Cursor first = chunks == null ? null : chunks.at(0);
+        if (first != null && first.next()) {
+            return ByteBuffer.wrap(first.row()).getLong(Long.BYTES);
         }
-        return new ArrayList<>(latest.values());
+        return tailBytes == 0 ? Long.MAX_VALUE : lastMs;
     }
 
-    /** Removes up to {@code most} of the oldest records: until so many bytes are free, and all before a time. */
-    public static void trim(Tx feed, long bytes, long beforeMs, int most) {
-        Rows records = records(feed);
-        int count = 0;
-        long freed = 0;
-        for (Rows.Cursor at = records == null ? null : records.at(0); at != null && count < most && at.next(); ) {
-            if (freed >= bytes && new FeedRecord(at.value()).timeMs() >= beforeMs) {
-                break;
-            }
-            freed += ROW_BYTES + at.length();
-            count++;
+    /** Removes up to {@code most} of the oldest chunks: until so many bytes are free, and all before a time. */
+    public void trim(Tx feed, long bytes, long beforeMs, int most) {
+        if (tailBytes > 0 && lastMs < beforeMs) {
+            seal(feed);
         }
-        FeedRecord newest = count == 0 ? null : recordAt(feed, count - 1);
-        if (newest != null) {
-            setTrimmed(feed, trimmed(feed) + count, newest.timeMs());
-            Rows editable = feed.create(RECORDS, Type.LIST);
-            for (int i = 0; i < count; i++) {
-                editable.removeAt(0);
+        long wanted = chunkBytes - bytes;
+        for (int left = most;
+                left > 0 && chunkBytes > 0 && (chunkBytes > wanted || oldestMs(feed) < beforeMs);
+                left--) {
+            Rows chunks = feed.create(CHUNKS, Type.HASH);
+            Rows.Cursor first = chunks.at(0);
+            first.next();
+            ByteBuffer row = ByteBuffer.wrap(first.row());
+            trimmed = row.getLong();
+            sinceMs = row.getLong();
+            chunkBytes -= first.length();
+            chunks.removeAt(0);
+        }
+    }
+
+    /** Returns a reader that stands behind a record. {@code trimmed() <= number <= last()} */
+    Reader behind(View feed, long number) {
+        Rows chunks = feed.rows(CHUNKS, Type.HASH);
+        long rank = chunks == null ? 0 : chunks.rank(row(number + 1, 0));
+        Reader reader = new Reader(chunks == null ? null : chunks.at(Math.max(0, rank - 1)));
+        if (rank > 0) {
+            reader.skipChunk();
+        }
+        while (reader.number < number) {
+            reader.next();
+        }
+        return reader;
+    }
+
+    /** Reads one record after the other. It is valid until the feed changes. */
+    final class Reader {
+        /** Null when only the tail is left. */
+        private Rows.@Nullable Cursor chunks;
+
+        private ByteBuffer rest = ByteBuffer.wrap(EMPTY);
+        private long number = trimmed;
+        private long timeMs = sinceMs;
+
+        private Reader(Rows.@Nullable Cursor chunks) {
+            this.chunks = chunks;
+        }
+
+        private void skipChunk() {
+            if (chunks != null && chunks.next()) {
+                ByteBuffer row = ByteBuffer.wrap(chunks.row());
+                number = row.getLong();
+                timeMs = row.getLong();
             }
+        }
+
+        /** Returns the position behind the last record that was read. */
+        FeedPosition position() {
+            return FeedPosition.of(number, timeMs);
+        }
+
+        /** Returns null at the end. */
+        @Nullable
+        FeedRecord next() {
+            if (number == last) {
+                return null;
+            } else if (!rest.hasRemaining()) {
+                chunks = chunks != null && chunks.next() ? chunks : null;
+                rest = chunks == null ? ByteBuffer.wrap(tail, 0, tailBytes) : ByteBuffer.wrap(chunks.value());
+            }
+            byte[] bytes = new byte[rest.getInt()];
+            rest.get(bytes);
+            number++;
+            timeMs = FeedRecord.timeMs(bytes, 0);
+            return new FeedRecord(bytes);
         }
     }
 }

@@ -1,7 +1,6 @@
 package io.raftkv.kvserver.command.feed;
 
 import io.raftkv.kvserver.command.CommandException;
-import io.raftkv.kvserver.engine.Rows;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.protocol.ChangePage;
 import io.raftkv.resp.RespValue;
@@ -28,24 +27,18 @@ public record FeedQuery(
     private static final int MAX_STEPS = 10_000;
 
     /** Returns where a new reader begins: behind a record, or as near to it as the feed allows. */
-    public static FeedSlice locate(View feed, long number) {
-        long nearest = Math.max(FeedLog.trimmed(feed), Math.min(number, FeedLog.last(feed)));
-        FeedPosition position = FeedLog.positionBehind(feed, nearest);
-        if (position == null) {
-            throw new IllegalStateException("the feed lacks record " + nearest);
-        }
-        return new FeedSlice(List.of(), 0, position, feed.timeMs(), FeedLog.sourcesUpTo(feed, nearest));
+    public static FeedSlice locate(FeedLog log, View feed, long number) {
+        long nearest = Math.max(log.trimmed(), Math.min(number, log.last()));
+        return new FeedSlice(
+                List.of(), 0, log.behind(feed, nearest).position(), feed.timeMs(), FeedArrivals.upTo(feed, nearest));
     }
 
     /** Ends only between two writes, or before a change for the reader. So it is known whether the last change ends its write. */
-    public FeedSlice run(View feed, int shard) throws CommandException {
-        check(feed, shard);
-        long rank = from.number() - FeedLog.trimmed(feed);
-        Rows records = FeedLog.records(feed);
+    public FeedSlice run(FeedLog log, View feed, int shard) throws CommandException {
+        FeedLog.Reader records = open(log, feed, shard);
         Page page = new Page(shard);
         long steps = 0;
-        for (Rows.Cursor at = records == null ? null : records.at(rank); at != null && at.next(); ) {
-            FeedRecord record = new FeedRecord(at.value());
+        for (FeedRecord record = records.next(); record != null; record = records.next()) {
             if (record.begins()) {
                 page.closeChange(true);
             }
@@ -58,22 +51,26 @@ public record FeedQuery(
                 if (page.isFull()) {
                     return page.end(record.timeMs(), List.of());
                 }
-                page.open(record);
+                page.open = record;
             }
-            page.pass(record);
+            page.next = records.position();
+            feed.step(1);
             steps += 1 + (record.length() >> 10);
         }
         page.closeChange(true);
         return page.end(feed.timeMs(), List.of());
     }
 
-    private void check(View feed, int shard) throws CommandException {
-        if (from.number() < FeedLog.trimmed(feed)) {
-            throw compacted("shard " + shard + " keeps only the changes since "
-                    + Instant.ofEpochMilli(FeedLog.sinceMs(feed)) + ", and the cursor is older");
-        } else if (!from.equals(FeedLog.positionBehind(feed, from.number()))) {
+    private FeedLog.Reader open(FeedLog log, View feed, int shard) throws CommandException {
+        if (from.number() < log.trimmed()) {
+            throw compacted("shard " + shard + " keeps only the changes since " + Instant.ofEpochMilli(log.sinceMs())
+                    + ", and the cursor is older");
+        }
+        FeedLog.Reader records = log.behind(feed, Math.min(from.number(), log.last()));
+        if (!records.position().equals(from)) {
             throw lost(shard);
         }
+        return records;
     }
 
     /** Returns the error for a reader that depends on records which a shard does not have. */
@@ -105,10 +102,6 @@ public record FeedQuery(
             return changes.size() >= count || bytes >= maxBytes;
         }
 
-        void open(FeedRecord record) {
-            open = record;
-        }
-
         void closeChange(boolean isLast) {
             if (open != null) {
                 RespValue value = FeedChanges.valueOf(open, asDump);
@@ -116,10 +109,6 @@ public record FeedQuery(
                 bytes += CHANGE_BYTES + open.length() + value.heapBytes();
                 open = null;
             }
-        }
-
-        void pass(FeedRecord record) {
-            next = FeedPosition.of(next.number() + 1, record.timeMs());
         }
 
         FeedSlice end(long untilMs, List<FeedRecord.Source> sources) {

@@ -77,6 +77,7 @@ public final class FeedRecord {
     }
 
     /** Encodes the present state of a key. */
+    @SuppressWarnings("ByteBufferBackingArray") // The buffer was allocated with the length of the record.
     public static byte[] ofKey(Head head, String event, Key key, View data) {
         Type type = data.type(key);
         long deadlineMs = type == null ? View.NO_DEADLINE : data.deadlineMs(key);
@@ -112,11 +113,16 @@ public final class FeedRecord {
         return head.start(Kind.SWAP, 1).put((byte) other).array();
     }
 
-    static byte[] ofArrival(Head head, Source source) {
+    public static byte[] ofArrival(Head head, Source source) {
         return head.start(Kind.ARRIVAL, Short.BYTES + Long.BYTES)
                 .putShort((short) source.shard())
                 .putLong(source.number())
                 .array();
+    }
+
+    /** Returns the time of the encoded record that begins at a place. */
+    static long timeMs(byte[] records, int at) {
+        return ByteBuffer.wrap(records).getLong(at + TIME_AT);
     }
 
     int length() {

@@ -132,7 +132,7 @@ public final class ShardStateMachine implements StateMachine {
 
     /** Moves the records of the feed from the account of the data to their own. */
     private void countFeed() {
-        long bytes = stored == null ? log.feed().bytes(engine) : 0;
+        long bytes = stored == null ? log.feed().bytes() : 0;
         if (bytes != countedFeed) {
             countedFeed = bytes;
             room.countFeed(bytes);
