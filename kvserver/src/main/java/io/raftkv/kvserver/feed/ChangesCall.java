@@ -111,6 +111,7 @@ final class ChangesCall {
         if (waiting != null) {
             waiting.run();
             waiting = null;
+            reply.continued();
         }
     }
 

@@ -2,7 +2,6 @@ package io.raftkv.kvserver.feed;
 
 import io.raftkv.kvserver.apply.FeedEnd;
 import io.raftkv.kvserver.plain.FeedWork;
-import io.raftkv.kvserver.plain.ShardClient;
 import io.raftkv.resp.RespValue;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -17,6 +16,9 @@ import java.util.function.IntConsumer;
  * <p>Threads: that event loop.
  */
 final class FeedWatch {
+
+    /** A leader replies within a second, unless its replica was closed meanwhile. */
+    private static final int TIMEOUT_MS = 3_000;
 
     private final Leaders leaders;
     private final Map<Integer, Poll> polls = new HashMap<>();
@@ -51,7 +53,7 @@ final class FeedWatch {
             } else if (!end.equals(poll.known) && end.last() <= poll.known.last()) {
                 // The open request would not return for the records that this reader lacks.
                 leaders.send(
-                        shard, new FeedWork.Await(end), ShardClient.TIMEOUT_MS, result -> wake(shard, poll, reader));
+                        shard, new FeedWork.Await(end), TIMEOUT_MS, result -> wake(shard, poll, reader));
             }
         });
         return () -> ends.keySet().forEach(shard -> {
@@ -64,7 +66,7 @@ final class FeedWatch {
 
     private void ask(int shard, Poll poll) {
         leaders.send(
-                shard, new FeedWork.Await(poll.known), ShardClient.TIMEOUT_MS, result -> ended(shard, poll, result));
+                shard, new FeedWork.Await(poll.known), TIMEOUT_MS, result -> ended(shard, poll, result));
     }
 
     /** After an error, the readers ask the shard themselves. */
