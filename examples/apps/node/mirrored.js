@@ -22,14 +22,8 @@ function job(mail) {
 /** @param {(mail: number) => Promise<unknown>} send */
 function work(send) {
   const options = { connection, concurrency: 20, lockDuration: 2000, stalledInterval: 500, maxStalledCount: 100 }
-  return new Worker(
-    "mails",
-    async ({ data }) => {
-      await send(data.mail)
-      appendFileSync("sent", `${data.mail}\n`)
-    },
-    options,
-  )
+  const worker = new Worker("mails", ({ data }) => send(data.mail), options)
+  return worker.on("completed", ({ data }) => appendFileSync("completed", `${data.mail}\n`))
 }
 
 /** Adds all jobs, while a worker does a quarter of them at full speed. The next ones are slow, and some never end. */
@@ -55,9 +49,9 @@ async function after() {
   while ((await queue.getCompletedCount()) < jobs) await sleep(100)
   await worker.close()
   assert.equal(await queue.getJobCountByTypes("active", "delayed", "prioritized", "waiting", "failed"), 0)
-  const sent = readFileSync("sent", "utf8").trim().split("\n")
-  assert.equal(new Set(sent).size, jobs)
-  assert.ok(sent.length - jobs <= found.active, "a job that had been completed was done again")
+  const completed = readFileSync("completed", "utf8").trim().split("\n")
+  assert.equal(new Set(completed).size, jobs, "a job was lost")
+  assert.equal(completed.length, jobs, "a job was completed twice")
   console.log(`all ${jobs} jobs are done; at the switch: ${JSON.stringify(found)}`)
   await queue.close()
   connection.disconnect()
