@@ -81,13 +81,14 @@ public final class BackupCommand implements Callable<Integer> {
     @Option(
             names = "--spool",
             paramLabel = "FOLDER",
-            description = "Where the file of one shard is kept until S3 has it. Default: raftkv-backup.")
+            description = "Where a file is kept until S3 has it. Default: raftkv-backup.")
     private Path spool = Path.of("raftkv-backup");
 
     @Parameters(
             paramLabel = "FOLDER",
             arity = "0..1",
-            description = StoreOptions.FOLDER + " It must be empty, or have an interrupted backup.")
+            description = StoreOptions.FOLDER
+                    + " Without --keep or --follow, it must be empty, or have an interrupted backup.")
     private @Nullable String location;
 
     public BackupCommand(Console console) {

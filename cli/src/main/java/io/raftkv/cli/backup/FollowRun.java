@@ -172,7 +172,9 @@ final class FollowRun {
             coordinator.ended();
             return state;
         } catch (IOException e) {
-            coordinator.report(e);
+            if (!Thread.currentThread().isInterrupted()) {
+                coordinator.report(e);
+            }
             return new byte[0];
         }
     }

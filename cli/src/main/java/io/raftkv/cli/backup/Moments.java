@@ -41,16 +41,17 @@ record Moments(ZonedDateTime present) {
             "(?<month>jan(?:uary)?|feb(?:ruary)?|mar(?:ch)?|apr(?:il)?|may|june?|july?|aug(?:ust)?|sep(?:t|tember)?"
                     + "|oct(?:ober)?|nov(?:ember)?|dec(?:ember)?)";
     private static final String WEEKDAY = "(?:(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*,? )?";
-    private static final String CLOCK = "(?<hour>\\d\\d?)(?:[:-](?<minute>\\d\\d)(?:[:-](?<second>\\d\\d)"
-            + "(?<fraction>[.,]\\d{1,9})?)?|(?= ?[ap]\\.?m))(?: ?(?<half>[ap])\\.?m\\.?)?";
+    private static final String CLOCK =
+            "(?<hour>\\d\\d?)(?:(?<colon>[:-])(?<minute>\\d\\d)(?:\\k<colon>(?<second>\\d\\d)"
+                    + "(?<fraction>[.,]\\d{1,9})?)?|(?= ?[ap]\\.?m\\b))(?: ?(?<half>[ap])\\.?m\\b\\.?)?";
     private static final String ZONE = "(?: ?(?<zone>[+-]\\d\\d?(?::?\\d\\d)?|[a-z][a-z0-9_/:+-]*))?";
     private static final String TIME = CLOCK + ZONE;
     private static final String THEN = "(?:t|_|:|,? (?:at )?)";
 
     private static final List<Pattern> FORMS = Stream.of(
-                    "(?:(?<word>today|yesterday),? (?:at )?)?(?!\\d+-)" + TIME,
                     "(?!\\d+-)" + TIME + " (?<word>today|yesterday)",
-                    "(?<year>\\d{4})[-/.](?<month>\\d\\d?)[-/.](?<day>\\d\\d?)" + THEN + TIME,
+                    "(?:(?<word>today|yesterday),? (?:at )?)?(?!\\d+-)" + TIME,
+                    WEEKDAY + "(?<year>\\d{4})[-/.](?<month>\\d\\d?)[-/.](?<day>\\d\\d?)" + THEN + TIME,
                     "(?<year>\\d{4})(?<month>\\d\\d)(?<day>\\d\\d)t(?<hour>\\d\\d)(?<minute>\\d\\d)(?<second>\\d\\d)?"
                             + ZONE,
                     "(?<day>\\d\\d?)\\.(?<month>\\d\\d?)\\.(?<year>\\d{4})" + THEN + TIME,
@@ -84,7 +85,10 @@ record Moments(ZonedDateTime present) {
     long parse(String typed) {
         String text = Normalizer.normalize(typed, Normalizer.Form.NFKC)
                 .replaceAll("[\\u2010-\\u2015\\u2212]", "-")
-                .replaceAll("\\([^)]*\\)|[\\[\\]\"']", " ")
+                .replaceFirst(
+                        "(\\d[+-]\\d\\d:\\d\\d|\\d [+-]\\d\\d:\\d\\d) ?[(\\[].*[)\\]]\\s*$",
+                        "$1") // An offset needs no comment.
+                .replaceAll("[()\\[\\]\"']", " ")
                 .replaceAll("\\s+", " ")
                 .strip();
         try {
@@ -204,7 +208,8 @@ record Moments(ZonedDateTime present) {
 
     /** Reads such as {@code 1h30m} or {@code 2 days}. Returns null for another text. */
     static @Nullable Duration duration(String typed) {
-        String text = typed.strip().toLowerCase(Locale.ROOT);
+        // 1M might be meant as a month.
+        String text = typed.matches(".*\\d ?M\\b.*") ? "" : typed.strip().toLowerCase(Locale.ROOT);
         Matcher amount = AMOUNT.matcher(text);
         double ms = 0;
         for (int at = 0; at < text.length(); at = amount.end()) {
