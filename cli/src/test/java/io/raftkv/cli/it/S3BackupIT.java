@@ -12,6 +12,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -220,6 +221,40 @@ class S3BackupIT {
         int code = start(secret, arguments).waitFor();
         String output = Files.readString(folder.resolve("output"));
         return new Processes.Result(code, output, output);
+    }
+
+    @Test
+    void anArchiveOutlastsAnOutageOfS3() throws Exception {
+        try (Processes cluster = new Processes(folder, 1, 1, 1).startAll();
+                Keys keys = new Keys(cluster.serverPorts().get(0));
+                S3Client client = client()) {
+            Processes.patiently().until(() -> client.createBucket(create -> create.bucket("backups")) != null);
+            String[] follow = {"backup", "--follow", "--interval=300ms", "--s3-timeout=500ms", LOCATION};
+            Process archiver = start("secret", cluster.withCoordinators((Object[]) follow));
+            try {
+                awaitOutput("restore --at works");
+                uploadLimit = 0;
+                new RandomData(1, keys, Set.of()).write("k", 2, 100);
+                awaitOutput("WARNING: the archive falls behind");
+                Map<String, String> expected = keys.contents(0);
+                String moment = Instant.now().toString();
+                uploadLimit = Long.MAX_VALUE;
+                awaitOutput("resolved");
+                keys.call("FLUSHALL");
+                assertThat(run("reader", cluster.withCoordinators("restore", "--at", moment, LOCATION))
+                                .succeeded())
+                        .contains("compared, no difference");
+                Keys.assertEqual(keys.contents(0), expected);
+            } finally {
+                archiver.destroyForcibly().waitFor();
+            }
+        }
+    }
+
+    private void awaitOutput(String text) {
+        Processes.patiently()
+                .untilAsserted(
+                        () -> assertThat(folder.resolve("output")).content().contains(text));
     }
 
     @Test

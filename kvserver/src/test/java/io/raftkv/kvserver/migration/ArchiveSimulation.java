@@ -56,8 +56,13 @@ final class ArchiveSimulation {
                     : MemoryStore.Fate.values()[1 + world.random.nextInt(2)];
         }
         IntStream.range(0, CLIENTS).forEach(client -> payments.addClient(endNanos));
-        step();
+        do {
+            step();
+        } while (!cluster.hasFaults && !archiver.covers());
         SplitSimulation.operate(cluster, 100, endNanos);
+        if (!cluster.hasFaults) {
+            world.run(BUSY_NANOS / 3); // New shards take snapshots before the archiver finds them.
+        }
         while (world.nowNanos() < endNanos) {
             world.run(world.exponential(SimWorld.millis(60)));
             archiver = cluster.hasFaults && world.chance(0.05) ? null : archiver;

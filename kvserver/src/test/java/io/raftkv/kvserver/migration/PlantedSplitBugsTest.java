@@ -7,6 +7,7 @@ import io.raftkv.raft.sim.SimFailure;
 import io.raftkv.raft.sim.planted.PlantedClassLoader;
 import java.io.IOException;
 import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +18,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -42,6 +44,17 @@ class PlantedSplitBugsTest {
         @Override
         public void accept(long seed) {
             new AcrossSimulation(seed, null).run();
+        }
+    }
+
+    /** Runs one seed with an archive. */
+    public static final class ArchiveRun implements LongConsumer {
+        /** For temporary files. */
+        static final String FOLDER = "planted.folder";
+
+        @Override
+        public void accept(long seed) {
+            new ArchiveSimulation(seed, null).run(Path.of(System.getProperty(FOLDER)));
         }
     }
 
@@ -86,6 +99,34 @@ class PlantedSplitBugsTest {
         search(bug, AcrossRun.class, firstSeed);
     }
 
+    @Tag("full")
+    @ParameterizedTest
+    @CsvSource({
+        "commit-without-locks, 13",
+        "completion-without-commit, 5",
+        "restored-locks-stay-open, 13",
+        "window-begins-too-late, 13",
+        "new-shard-keeps-no-log, 21"
+    })
+    void theSimulationOfArchivesFinds(String bug, long firstSeed, @TempDir Path folder) throws Exception {
+        System.setProperty(ArchiveRun.FOLDER, folder.toString());
+        search(bug, ArchiveRun.class, firstSeed);
+    }
+
+    @Tag("full")
+    @ParameterizedTest
+    @CsvSource({
+        "attach-without-detach, aMovingKeyIsRestoredOnceWhileItsSourceHasALaterClock, hash slots of another shard",
+        "drop-without-attach, aMovingKeyIsRestoredOnceWhileItsTargetHasALaterClock, no shard has the hash slots"
+    })
+    void aTestOfArchivesFinds(String bug, String testMethod, String message, @TempDir Path folder) throws Exception {
+        Object test = create(bug, "io.raftkv.kvserver.archive.ArchiveTest");
+        Field field = test.getClass().getDeclaredField("folder");
+        field.setAccessible(true);
+        field.set(test, folder);
+        assertFails(test, testMethod, message);
+    }
+
     private static void search(String bug, Class<? extends LongConsumer> runs, long firstSeed) throws Exception {
         LongConsumer run = (LongConsumer) create(bug, runs.getName());
         AtomicLong seed = new AtomicLong(firstSeed);
@@ -116,7 +157,10 @@ class PlantedSplitBugsTest {
         "shared-database-stays-open, migration.AcrossScenariosTest, aServerThatKnowsNoSharedDatabaseIsRedirected, at another server"
     })
     void aDirectedTestFinds(String bug, String testClass, String testMethod, String message) throws Exception {
-        Object test = create(bug, "io.raftkv.kvserver." + testClass);
+        assertFails(create(bug, "io.raftkv.kvserver." + testClass), testMethod, message);
+    }
+
+    private static void assertFails(Object test, String testMethod, String message) throws Exception {
         Method method = test.getClass().getDeclaredMethod(testMethod);
         method.setAccessible(true);
         assertThatThrownBy(() -> method.invoke(test)).cause().hasMessageContaining(message);

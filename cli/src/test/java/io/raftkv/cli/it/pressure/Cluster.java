@@ -50,6 +50,8 @@ final class Cluster implements AutoCloseable {
             Stream.generate(FreePorts::nextNode).limit(3).toList();
     private final int guest = FreePorts.next();
     private final Map<Integer, Process> running = new ConcurrentHashMap<>();
+    /** Null until a user starts one. */
+    private Process archiver;
     /** A long run is often ended by hand. */
     private final Thread atExit = new Thread(() -> running.values().forEach(Process::destroyForcibly));
 
@@ -220,6 +222,39 @@ final class Cluster implements AutoCloseable {
         return result;
     }
 
+    /** Starts an archiver that takes snapshots all the time, and waits for its first round. */
+    void startArchiver() throws IOException {
+        Path log = folder.resolve("archiver.log");
+        Files.writeString(log, "");
+        archiver = BUILD.start(
+                log,
+                Processes.QUICK_COMPILER,
+                "backup",
+                "--coordinators",
+                coordinators(),
+                "--follow",
+                "--interval=200ms",
+                "--snapshot-every=1s",
+                folder.resolve("archive").toString());
+        Processes.patiently().until(() -> Files.readString(log).contains("archiving to") || !archiver.isAlive());
+        assertThat(archiver.isAlive()).as(Files.readString(log)).isTrue();
+    }
+
+    /** Waits until the archive has the present, replays it, and deletes it. */
+    void endArchiver() throws IOException {
+        Path archive = folder.resolve("archive");
+        Path saved = folder.resolve("moment");
+        Processes.patiently().untilAsserted(() -> assertThat(
+                        Processes.run("", "restore", "--at", "now", "--save", saved.toString(), archive.toString())
+                                .err())
+                .doesNotContain("no archive covers"));
+        end(archiver);
+        succeeded(Processes.run("", "backup", "verify", saved.toString()));
+        require("ctl", "feed", "forget", "archive:" + archive);
+        delete(saved);
+        delete(archive);
+    }
+
     /** Sends SIGKILL, and waits for the end of the process. */
     void kill(int port) {
         assertAlive();
@@ -358,6 +393,7 @@ final class Cluster implements AutoCloseable {
     @Override
     public void close() throws IOException {
         running.values().forEach(Cluster::end);
+        Stream.ofNullable(archiver).forEach(Cluster::end);
         Runtime.getRuntime().removeShutdownHook(atExit);
         delete(folder);
     }

@@ -19,6 +19,13 @@ final class Operators {
         });
     }
 
+    /** The archive must cover a time after the pressure, and the replay must reach it. */
+    static void archive(Load load) {
+        Cluster cluster = load.cluster();
+        load.prepare(random -> cluster.startArchiver());
+        load.afterwards(random -> cluster.endArchiver());
+    }
+
     /** Freezes shards, and reads them so slowly that the copies never end. */
     static void slowBackup(Load load) {
         load.repeat(2, random -> {

@@ -35,6 +35,7 @@ enum User {
     RDB_DOWNLOADS(Holders::rdbDownloads, "old-pages backups clients plain-clients"),
     BACKUP(Operators::backup, "old-pages dropped-states backups"),
     SLOW_BACKUP(Operators::slowBackup, "old-pages dropped-states backups"),
+    ARCHIVE(Operators::archive, "old-pages backups clients"),
     SPLIT(Operators::split, "data proposals free-slots"),
     MOVE(Operators::move, "data old-pages"),
     LAGGING_FOLLOWER(Operators::laggingFollower, "log-entries old-pages"),

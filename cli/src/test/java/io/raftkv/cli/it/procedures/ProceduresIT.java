@@ -9,6 +9,7 @@ import io.raftkv.testkit.Tools;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.FutureTask;
@@ -226,5 +227,22 @@ class ProceduresIT {
         run(FIRST, steps.get(2));
         assertHasData();
         run(FIRST, "systemctl start raftkv-backup");
+    }
+
+    @Test
+    @Order(7)
+    void restoreAMoment() throws Exception {
+        String archive = "/var/lib/raftkv-backup/backups";
+        List<String> steps = blocks("restore-to-a-moment.md", "Restore")
+                .get(0)
+                .replace("/backups/archive", archive)
+                .lines()
+                .toList();
+        run(FIRST, "systemctl enable --now raftkv-archive");
+        Processes.patiently().until(() -> attempt(FIRST, steps.get(0)).out().contains("\narchive "));
+        String moment = Instant.now().toString();
+        assertThat(run(FIRST, REDIS_CLI + "-p 6379 flushall")).isEqualTo("OK\n");
+        assertThat(run(FIRST, steps.get(1).replace("10 minutes ago", moment))).startsWith("the moment: ");
+        assertHasData();
     }
 }

@@ -1,9 +1,14 @@
 package io.raftkv.raft.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftkv.raft.Bytes;
+import io.raftkv.raft.CommittedEntry;
+import io.raftkv.raft.CompactedException;
 import io.raftkv.raft.EntryInfo;
+import io.raftkv.raft.GroupStatus;
+import io.raftkv.raft.OpenSnapshot;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.SmallStateMachine;
@@ -20,8 +25,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Limits the number of log files, whatever group needs the oldest one. */
 class LogTrimmerTest {
@@ -163,6 +171,85 @@ class LogTrimmerTest {
             nodes.until("group " + id + " is back", () -> node.leads(id));
             assertThat(texts.get(id)).as("group " + id).hasToString(text.toString());
         });
+    }
+
+    private <T> T await(CompletionStage<T> stage) {
+        nodes.until("the call ends", stage.toCompletableFuture()::isDone);
+        return stage.toCompletableFuture().join();
+    }
+
+    /** Applies the entries from an index on to a state, and lets the group keep the later ones. Returns the next index. */
+    private long readInto(Digest copy, RaftGroup group, long from) {
+        long next = from;
+        for (List<CommittedEntry> entries; !(entries = await(group.readLog(next, 2_000))).isEmpty(); ) {
+            entries.forEach(entry -> entry.commands().forEach(command -> copy.apply(entry.info(), command)));
+            next += entries.size();
+        }
+        group.keepLog(next);
+        return next;
+    }
+
+    @Test
+    void aReaderRebuildsTheStateAndTheLogStaysShort() throws IOException {
+        nodes.raft = nodes.raft.with(o -> o.snapshotThresholdBytes = 1_000).with(o -> o.tailBytes = 0);
+        Node node = openAll(new SimDisk(1), 2, new TreeMap<>());
+        append(List.of(node), IDLE, 2_000);
+        fill(List.of(node), 2, 3);
+        RaftGroup group = node.group(1);
+        group.keepLog(0);
+        Digest copy = new Digest();
+        long next;
+        try (OpenSnapshot snapshot = await(group.openSnapshot())) {
+            fill(List.of(node), 2, 3); // Newer snapshots replace its file.
+            copy.load(snapshot.state()).run();
+            next = snapshot.last().index() + 1;
+        }
+        for (int round = 0; round < 20; round++) {
+            next = readInto(copy, group, next);
+            assertThat(copy).hasToString(written.get(1L).toString());
+            fill(List.of(node), 2, 3);
+        }
+        assertThat(most).isLessThan(3 * MAX);
+    }
+
+    @Test
+    void aStoppedReaderKeepsOnlyTheAllowedFiles() throws IOException {
+        int kept = 20;
+        nodes.raft = nodes.raft.with(o -> o.maxKeptBytes = (long) kept * segmentBytes);
+        Node node = openAll(new SimDisk(1), 1, new TreeMap<>());
+        node.group(1).keepLog(1);
+        fill(List.of(node), 1, kept - MAX);
+        assertThat(await(node.group(1).readLog(1, 1))).hasSize(1);
+        assertThat(taken).as("snapshots that could delete nothing").isEmpty();
+        fill(List.of(node), 1, 2 * kept);
+        assertThat(most).isBetween(MAX + kept, MAX + kept + 3);
+        assertThatThrownBy(() -> await(node.group(1).readLog(1, 1))).hasCauseInstanceOf(CompactedException.class);
+
+        most = 0;
+        node.group(1).keepLog(1);
+        fill(List.of(node), 1, kept);
+        assertThat(most).as("files after the reader was given up").isLessThanOrEqualTo(MAX + 3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aMoveWaitsSomeTimeForTheReader(boolean reads) throws IOException {
+        Node old = start(1, new SimDisk(1));
+        RaftGroup group = old.open(1, new Digest(), 1);
+        fill(List.of(old), 1, 3 * MAX);
+        group.keepLog(group.status().lastIndex());
+        fill(List.of(old), 1, 1);
+        await(group.takeSnapshot());
+        RaftGroup next = start(2, new SimDisk(2)).open(1, new Digest());
+        group.changeMembers(ManualNodes.members(2), 1, new ManualNodes.Outcome());
+        nodes.advance(20_000);
+        assertThat(next.status().lastApplied()).isEqualTo(group.status().lastIndex());
+        assertThat(next.status().role()).isEqualTo(GroupStatus.Role.LEARNER);
+        if (reads) {
+            group.keepLog(next.status().firstIndex());
+        }
+        nodes.advance(reads ? 3_000 : 13_000);
+        assertThat(next.isLeader()).isTrue();
     }
 
     @Test

@@ -104,6 +104,7 @@ class LowDiskSpaceTest {
     @ValueSource(ints = {3, 16})
     void theLogLeavesRoomOnASmallDisk(int reserves) {
         disks.forEach(disk -> disk.setCapacityBytes((long) reserves * RESERVE));
+        servers.forEach(server -> server.group(GROUP).keepLog(1)); // A reader that has stopped.
         for (int i = 0; i < 2 * reserves * RESERVE / PADDING.length(); i++) {
             if (i < 10) {
                 nodes.append(servers, IDLE, 1000 + PADDING);
