@@ -52,8 +52,7 @@ final class FeedWatch {
                 ask(shard, poll);
             } else if (!end.equals(poll.known) && end.last() <= poll.known.last()) {
                 // The open request would not return for the records that this reader lacks.
-                leaders.send(
-                        shard, new FeedWork.Await(end), TIMEOUT_MS, result -> wake(shard, poll, reader));
+                leaders.send(shard, new FeedWork.Await(end), TIMEOUT_MS, result -> wake(shard, poll, reader));
             }
         });
         return () -> ends.keySet().forEach(shard -> {
@@ -65,8 +64,7 @@ final class FeedWatch {
     }
 
     private void ask(int shard, Poll poll) {
-        leaders.send(
-                shard, new FeedWork.Await(poll.known), TIMEOUT_MS, result -> ended(shard, poll, result));
+        leaders.send(shard, new FeedWork.Await(poll.known), TIMEOUT_MS, result -> ended(shard, poll, result));
     }
 
     /** After an error, the readers ask the shard themselves. */

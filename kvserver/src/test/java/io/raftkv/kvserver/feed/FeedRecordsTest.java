@@ -133,7 +133,8 @@ class FeedRecordsTest {
             assertThat(shard.feedBytes()).isLessThanOrEqualTo(FeedSettings.MIN_BYTES);
         }
 
-        assertThat(shards.reply(cursor).errorMessage()).startsWith("COMPACTED shard 0 keeps only the changes since");
+        assertThat(shards.reply(cursor).errorMessage())
+                .startsWith("COMPACTED shard 0 has only the changes of the last");
         assertThat(all())
                 .hasSizeGreaterThan(200)
                 .last()

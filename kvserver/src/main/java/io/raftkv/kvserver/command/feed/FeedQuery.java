@@ -4,7 +4,6 @@ import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.protocol.ChangePage;
 import io.raftkv.resp.RespValue;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -63,8 +62,9 @@ public record FeedQuery(
 
     private FeedLog.Reader open(FeedLog log, View feed, int shard) throws CommandException {
         if (from.number() < log.trimmed()) {
-            throw compacted("shard " + shard + " keeps only the changes since " + Instant.ofEpochMilli(log.sinceMs())
-                    + ", and the cursor is older");
+            long seconds = Math.max(0, feed.timeMs() - log.sinceMs()) / 1_000;
+            throw compacted(
+                    "shard " + shard + " has only the changes of the last " + seconds + " s, and the cursor is older");
         }
         FeedLog.Reader records = log.behind(feed, Math.min(from.number(), log.last()));
         if (!records.position().equals(from)) {
