@@ -5,11 +5,14 @@ import io.raftkv.cli.Console;
 import io.raftkv.cli.Failures;
 import io.raftkv.cli.transfer.ClusterServers;
 import io.raftkv.cli.transfer.ServerLink;
+import io.raftkv.cli.transfer.Uploader;
 import io.raftkv.config.HostPort;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,10 +46,23 @@ final class WritePause implements AutoCloseable {
     WritePause(Console console, ClusterServers cluster) throws IOException {
         this.console = console;
         this.cluster = cluster;
-        for (HostPort server : cluster.members()) {
+        for (HostPort server : servers()) {
             threads.put(
                     server, Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("raftkv-pause", true)));
         }
+    }
+
+    /** Also returns servers without a group, such as spare nodes. They forward the writes of their clients, which no other server pauses. */
+    private Set<HostPort> servers() throws IOException {
+        Set<HostPort> servers = new LinkedHashSet<>(cluster.members());
+        try (Uploader coordinator = new Uploader(cluster.coordinator())) {
+            coordinator.call(0, "SERVER.LIST").asMap().keySet().forEach(server -> servers.add(HostPort.parse(server)));
+        } catch (InterruptedIOException e) {
+            throw e;
+        } catch (IOException e) {
+            console.err().println("warning: spare servers are not paused, and may accept writes: " + Failures.text(e));
+        }
+        return servers;
     }
 
     /** Returns when each server that runs has paused. Writes that a server has accepted before may still take effect. */

@@ -401,8 +401,14 @@ class MirrorIT {
 
     @Test
     void feedsBothPortsOfASecondRaftKvAndFollowsItsSharing() throws Exception {
-        Processes second = open(new Processes(folder, 1, 1, 2).startAll());
+        Processes second = open(new Processes(folder, 1, 2, 2));
         int port = second.serverPorts().get(0);
+        int spare = second.serverPorts().get(1);
+        second.startCoordinators();
+        second.startServers();
+        second.awaitCoordinator();
+        second.ctl("join 1 127.0.0.1:" + port);
+        second.awaitShards();
         Keys secondPlain = open(new Keys(Processes.plainPort(port)));
         Keys secondCluster = open(new Keys(port));
         String databases = " --plain --to 127.0.0.1:" + Processes.plainPort(port);
@@ -427,10 +433,22 @@ class MirrorIT {
                 open(new Background(Map.of(), second.withCoordinators("mirror", "--plain", "--to", target.address())));
         mirror.await(CAUGHT_UP);
         second.ctl("database share 0");
-        secondCluster.call("SET", "shared", 1);
+        Processes.patiently().until(() -> open(new Keys(Processes.plainPort(spare)))
+                .call("SET", "shared", 1)
+                .equals("OK"));
         second.raftkv("mirror", "switch", "--plain", "--to", target.address()).succeeded();
         assertThat(contents(target.keys, 0)).containsKeys("0 whole", "0 shared");
         Keys.assertEqual(contents(target.keys, 0), contents(secondPlain, 0));
+
+        Keys atSpare = open(new Keys(Processes.plainPort(spare)));
+        CompletableFuture<Object> late = CompletableFuture.supplyAsync(() -> atSpare.call("SET", "shared", 2));
+        Keys observer = open(new Keys(spare));
+        Processes.patiently()
+                .until(() -> late.isDone()
+                        || observer.call("INFO", "clients").toString().contains("blocked_clients:1"));
+        assertThat(late).as("a write at a server without a group").isNotDone();
+        observer.call("CLIENT", "UNPAUSE");
+        late.get();
     }
 
     @Test
