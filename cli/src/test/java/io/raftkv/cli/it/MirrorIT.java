@@ -139,7 +139,12 @@ class MirrorIT {
     }
 
     private static String library(String name, int result) {
-        return "#!lua name=%s\nredis.register_function('%s', function() return %d end)".formatted(name, name, result);
+        return library(name, name, result);
+    }
+
+    private static String library(String name, String function, int result) {
+        return "#!lua name=%s\nredis.register_function('%s', function() return %d end)"
+                .formatted(name, function, result);
     }
 
     /** Writes a collection of each type that is longer than 1 MiB. */
@@ -193,6 +198,8 @@ class MirrorIT {
         cluster.ctl(lines.get(0).replace("ctl ", ""));
         plain.call("FUNCTION", "LOAD", library("dropped", 1));
         plain.call("FUNCTION", "LOAD", library("changed", 1));
+        plain.call("FUNCTION", "LOAD", library("left", "one", 1));
+        plain.call("FUNCTION", "LOAD", library("right", "two", 2));
         Background mirror = start(lines.get(1)).await(CAUGHT_UP);
         assertThat(cluster.ctl("feed status")).contains(target.address());
 
@@ -200,6 +207,9 @@ class MirrorIT {
         plain.call("SET", "after", "the drill");
         plain.call("FUNCTION", "DELETE", "dropped");
         plain.call("FUNCTION", "LOAD", "REPLACE", library("changed", 2));
+        plain.call("FUNCTION", "DELETE", "left");
+        plain.call("FUNCTION", "LOAD", "REPLACE", library("right", "one", 1));
+        plain.call("FUNCTION", "LOAD", library("left", "two", 2));
         Object script = plain.call("SCRIPT", "LOAD", "return 3");
         assertThat(start(lines.get(3)).ended(0)).contains("1 keys are equal", "switched to");
         mirror.ended(0);
