@@ -57,6 +57,8 @@ final class MirrorOptions {
     Pairing pairing(ClusterServers source, Console console) throws IOException {
         if (to == null) {
             throw new IllegalArgumentException("name the target, as in: --to redis://10.0.0.9:6379");
+        } else if (key != null && certificate == null) {
+            throw new IllegalArgumentException("--to-tls-key needs --to-tls-cert");
         }
         TargetUrl url = TargetUrl.parse(to, console.environment().apply(RedisOptions.PASSWORD));
         ClientTls tls = url.isEncrypted() || isEncrypted || trusted != null || certificate != null

@@ -250,6 +250,7 @@ class MirrorIT {
         assertThat(start("mirror --plain" + to).ended(2)).contains("--replace");
         assertThat(start("mirror switch --plain" + to).ended(2)).contains("is no mirror");
         assertThat(start("mirror --plain" + to + "/2").ended(2)).contains("--database");
+        assertThat(start("mirror --plain --to-tls-key key.pem" + to).ended(2)).contains("needs --to-tls-cert");
         assertThat(start("mirror --replace --to 127.0.0.1:"
                                 + cluster.serverPorts().get(1))
                         .ended(2))
