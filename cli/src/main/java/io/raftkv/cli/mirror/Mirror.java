@@ -39,7 +39,7 @@ final class Mirror {
         boolean wasRefused = false;
         while (true) {
             MirrorSession session = null;
-            try (Target target = new Target(pairing)) {
+            try (Target target = Target.forMirror(pairing)) {
                 Marker marker = new Marker(pairing, target);
                 // Before any request to the source, which may have been stopped after the switch.
                 if (owner == 0 || !marker.read().is(Marker.SWITCHED)) {
@@ -50,6 +50,7 @@ final class Mirror {
                             warn(target, selection);
                         }
                         claim(target, marker);
+                        fence(target);
                         session = new MirrorSession(console, pairing, selection, feed, target, owner);
                         session.run(wasRefused);
                     }
@@ -108,6 +109,15 @@ final class Mirror {
                     state.is(Marker.ASKED) ? state.get(Marker.PHASE) : Marker.FOLLOWING);
         });
         owner = claimed[0];
+    }
+
+    /** Hosted servers may refuse CLIENT, so a refusal is only printed. */
+    private void fence(Target target) throws IOException {
+        try {
+            target.fenceEarlierWriters();
+        } catch (Target.Refusal e) {
+            console.err().println("warning: an earlier mirror may overwrite newer values, because " + e.getMessage());
+        }
     }
 
     private void warn(Target target, Selection selection) throws IOException {

@@ -77,7 +77,7 @@ public final class MirrorCommand implements Callable<Integer> {
                 Pairing pairing = sides.pairing(cluster, console);
                 Selection selection = Selection.of(pairing);
                 pairing.warnOfOmissions(selection, console);
-                try (Target target = new Target(pairing);
+                try (Target target = Target.forSwitch(pairing);
                         ChangeFeed feed = new ChangeFeed(pairing, selection)) {
                     return new Switch(console, pairing, target, feed, patience, !skipsProof).run(isDrill)
                             ? ExitCode.OK

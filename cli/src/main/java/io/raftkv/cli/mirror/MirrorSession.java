@@ -227,7 +227,8 @@ final class MirrorSession {
     private void save(Map<String, Object> fields) throws IOException {
         Marker.State before = marker.change(state -> {
             if (state.number(Marker.OWNER) > owner && state.get(Marker.PHASE).equals(Marker.FOLLOWING)) {
-                // The last writes may have replaced newer ones of the other mirror, which now repeats them.
+                // The fence has failed, so the last writes may have replaced newer ones. The other mirror repeats
+                // those.
                 return Map.of(Marker.CURSOR, cursor);
             }
             requireCurrent(state);

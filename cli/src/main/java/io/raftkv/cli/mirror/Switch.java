@@ -231,7 +231,7 @@ final class Switch {
     /** Uses new connections, because those of the switch may have failed. Also runs after an interrupt. */
     private void releaseMirror() {
         boolean wasInterrupted = Thread.interrupted();
-        try (Target again = new Target(pairing)) {
+        try (Target again = Target.forSwitch(pairing)) {
             new Marker(pairing, again)
                     .change(state ->
                             state.get(Marker.PHASE).endsWith(id) ? Map.of(Marker.PHASE, Marker.FOLLOWING) : Map.of());

@@ -50,6 +50,8 @@ final class Target implements AutoCloseable {
     private final Queue<Call> unanswered = new ArrayDeque<>();
 
     private long unansweredBytes;
+    /** Null unless the connections belong to a {@link Mirror}. */
+    private final @Nullable Fence fence;
 
     /** The target cannot store something, or the user lacks a right. */
     static final class Refusal extends IOException {
@@ -104,9 +106,19 @@ final class Target implements AutoCloseable {
         }
     }
 
-    Target(Pairing pairing) throws IOException {
+    private Target(Pairing pairing, boolean writesKeys) throws IOException {
         this.pairing = pairing;
         this.nodes = findNodes();
+        this.fence = writesKeys ? new Fence(pairing, nodes.isCluster()) : null;
+    }
+
+    /** Returns connections that a later mirror closes, see {@link #fenceEarlierWriters}. */
+    static Target forMirror(Pairing pairing) throws IOException {
+        return new Target(pairing, true);
+    }
+
+    static Target forSwitch(Pairing pairing) throws IOException {
+        return new Target(pairing, false);
     }
 
     private RedisSource.Nodes findNodes() throws IOException {
@@ -174,11 +186,33 @@ final class Target implements AutoCloseable {
         if (link == null) {
             link = node.connect(pairing.cluster().loops());
             links.put(place, link);
+            if (fence != null) {
+                fence.name(link);
+                requireOpenLinks(); // Otherwise a fenced mirror could continue through the new connection.
+            }
             if (database != 0) {
                 call(link, "SELECT", database);
             }
         }
         return link;
+    }
+
+    private void requireOpenLinks() throws IOException {
+        finish();
+        for (ServerLink link : links.values()) {
+            call(link, "PING");
+        }
+    }
+
+    /**
+     * Closes the earlier connections of all mirrors with this marker.
+     *
+     * @throws Refusal if the target does not allow that
+     */
+    void fenceEarlierWriters() throws IOException {
+        for (ServerLink link : linksToAll()) {
+            Objects.requireNonNull(fence).closeOthers(link);
+        }
     }
 
     /**

@@ -353,6 +353,24 @@ class MirrorIT {
     }
 
     @Test
+    void aLateWriteOfAnEarlierMirrorChangesNothing() throws Exception {
+        RedisServer target = redis(Peer.REDIS_6);
+        SlowRoute route = open(new SlowRoute(target.port, "delayed"));
+        plain.call("SELECT", 3);
+        target.keys.call("SELECT", 3);
+        Background older = start("mirror --plain --to " + route.address()).await(CAUGHT_UP);
+        plain.call("SET", "a", "delayed");
+        route.awaitDelay();
+        older.close();
+
+        plain.call("SET", "a", "new");
+        start("mirror --plain --to " + target.address()).await(CAUGHT_UP);
+        route.deliver();
+        assertThat(target.keys.call("GET", "a")).isEqualTo("new");
+        plain.call("SELECT", 0);
+    }
+
+    @Test
     void needsOnlyTheRightsThatTheManualNames() throws Exception {
         Path certs = folder.resolve("certs");
         Processes.run("", "certs", certs.toString(), "--host", "127.0.0.1", "--client", "mirror")
@@ -382,7 +400,7 @@ class MirrorIT {
         Background mirror = start("mirror" + sides).await(CAUGHT_UP);
         assertThat(cluster.ctl("feed status")).doesNotContain("secret");
         start("mirror switch" + sides).ended(0);
-        assertThat(mirror.ended(0)).doesNotContain("secret");
+        assertThat(mirror.ended(0)).doesNotContain("secret", "warning");
         assertThat(target.keys.call("GET", "a")).isEqualTo("1");
     }
 
