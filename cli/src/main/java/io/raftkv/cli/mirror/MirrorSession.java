@@ -171,6 +171,7 @@ final class MirrorSession {
             hasAdvanced = true;
             if (upkeep.hasPassed() || holds) {
                 requireSameSelection();
+                target.requireSameServers();
                 scripts.update();
             }
             report();

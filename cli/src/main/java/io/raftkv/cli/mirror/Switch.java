@@ -162,7 +162,7 @@ final class Switch {
                 copy.read(Source.PART_BYTES, ofTarget, progress);
                 cluster.finish();
             }
-            target.requireSameSlots();
+            target.requireSameServers();
             return comparison.result(false, copy.deadlineErrorMs());
         }
     }

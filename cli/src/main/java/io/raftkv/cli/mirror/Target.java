@@ -188,6 +188,8 @@ final class Target implements AutoCloseable {
             links.put(place, link);
             if (fence != null) {
                 fence.name(link);
+            }
+            if (database != pairing.databaseFor(0)) {
                 requireOpenLinks(); // Otherwise a fenced mirror could continue through the new connection.
             }
             if (database != 0) {
@@ -197,9 +199,10 @@ final class Target implements AutoCloseable {
         return link;
     }
 
+    /** Checks only the database of the marker. The target may have closed idle connections to other databases. */
     private void requireOpenLinks() throws IOException {
         finish();
-        for (ServerLink link : links.values()) {
+        for (ServerLink link : linksToAll()) {
             call(link, "PING");
         }
     }
@@ -321,12 +324,12 @@ final class Target implements AutoCloseable {
                 }
             } while (!cursor.equals("0"));
         }
-        finish();
-        requireSameSlots();
+        requireSameServers();
     }
 
-    /** Throws if hash slots have moved. A scan may then have missed keys. */
-    void requireSameSlots() throws IOException {
+    /** Throws if a server was restarted, or if hash slots have moved. A scan may then have missed keys, and a server may have lost some. */
+    void requireSameServers() throws IOException {
+        requireOpenLinks();
         if (nodes.isCluster() && !findNodes().owners().equals(nodes.owners())) {
             throw new IOException("hash slots of " + pairing.name() + " have moved");
         }

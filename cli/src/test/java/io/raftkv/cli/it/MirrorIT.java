@@ -422,6 +422,10 @@ class MirrorIT {
         start("mirror" + to).await(CAUGHT_UP);
         across.call("FLUSHDB");
         new RandomData(5, across, Set.of()).write("followed", 3, 600);
+        start("mirror switch --dry-run" + to).ended(0);
+        // The node without the marker loses its keys, and no write follows.
+        nodes.get(nodes.get(0).keys.call("KEYS", "raftkv-mirror:*").equals(List.of()) ? 0 : 1)
+                .restart();
         assertThat(start("mirror switch --no-compare" + to).ended(0)).contains("NOT compared");
         Map<String, String> found = contents(nodes.get(0).keys, 0);
         found.putAll(contents(nodes.get(1).keys, 0));
