@@ -298,7 +298,7 @@ public interface RaftGroup {
      * reads the disk, so its actions must be quick.
      *
      * @param maxBytes the limit for all entries, except that a larger first one is returned alone
-     * @return empty if there is no such entry yet. Fails with {@link CompactedException} if the entry was deleted
+     * @return empty if there is no such entry yet. Fails with {@link io.raftkv.raft.log.CompactedException} if the entry was deleted
      */
     default CompletionStage<List<CommittedEntry>> readLog(long from, int maxBytes) {
         throw new UnsupportedOperationException(getClass().getName() + " cannot read its log");

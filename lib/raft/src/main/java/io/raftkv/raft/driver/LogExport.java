@@ -2,12 +2,12 @@ package io.raftkv.raft.driver;
 
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.CommittedEntry;
-import io.raftkv.raft.CompactedException;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.OpenSnapshot;
 import io.raftkv.raft.core.CommandBatch;
 import io.raftkv.raft.core.Entry;
 import io.raftkv.raft.core.SnapshotMeta;
+import io.raftkv.raft.log.CompactedException;
 import io.raftkv.raft.log.SharedLog;
 import io.raftkv.raft.replica.Replica;
 import io.raftkv.raft.snapshot.StoredSnapshot;

@@ -1,6 +1,5 @@
 package io.raftkv.raft.log;
 
-import io.raftkv.raft.CompactedException;
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.core.Entry;
 import io.raftkv.raft.core.GroupWrite.LogPosition;

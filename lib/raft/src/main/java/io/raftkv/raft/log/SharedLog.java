@@ -1,6 +1,5 @@
 package io.raftkv.raft.log;
 
-import io.raftkv.raft.CompactedException;
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.DurationHistogram;
 import io.raftkv.raft.RaftMetrics;

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.CommittedEntry;
-import io.raftkv.raft.CompactedException;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.GroupStatus;
 import io.raftkv.raft.OpenSnapshot;
@@ -15,6 +14,7 @@ import io.raftkv.raft.SmallStateMachine;
 import io.raftkv.raft.core.SnapshotMeta;
 import io.raftkv.raft.driver.ManualNodes.Node;
 import io.raftkv.raft.driver.ManualNodes.Outcome;
+import io.raftkv.raft.log.CompactedException;
 import io.raftkv.raft.log.SmallLog;
 import io.raftkv.raft.replica.RaftObserver;
 import io.raftkv.raft.sim.world.SimDisk;
@@ -229,6 +229,17 @@ class LogTrimmerTest {
         node.group(1).keepLog(1);
         fill(List.of(node), 1, kept);
         assertThat(most).as("files after the reader was given up").isLessThanOrEqualTo(MAX + 3);
+    }
+
+    @Test
+    void aStoppedReaderNeverFillsASmallDisk() throws IOException {
+        nodes.raft = nodes.raft.with(o -> o.reserveBytes = segmentBytes);
+        SimDisk disk = new SimDisk(1);
+        disk.setCapacityBytes(60L * segmentBytes);
+        Node node = openAll(disk, 1, new TreeMap<>());
+        node.group(1).keepLog(1);
+        fill(List.of(node), 1, 100);
+        assertThat(most).isBetween(2 * MAX, 30);
     }
 
     @ParameterizedTest

@@ -5,7 +5,6 @@ import static io.raftkv.raft.log.LogFixture.entries;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftkv.raft.CompactedException;
 import io.raftkv.raft.RaftOptions;
 import io.raftkv.raft.core.Entry;
 import io.raftkv.raft.log.Disk.DiskFile;

@@ -3,7 +3,6 @@ package io.raftkv.raft.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftkv.raft.CompactedException;
 import io.raftkv.raft.core.GroupWrite.LogPosition;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -9,7 +9,6 @@ import static io.raftkv.raft.log.SmallLog.options;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftkv.raft.CompactedException;
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.RaftOptions;
 import io.raftkv.raft.ReplicaId;

@@ -1,4 +1,4 @@
-package io.raftkv.raft;
+package io.raftkv.raft.log;
 
 import java.io.IOException;
 
