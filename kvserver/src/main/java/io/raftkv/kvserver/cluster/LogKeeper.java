@@ -32,19 +32,31 @@ public final class LogKeeper {
         boolean concernsAll = !present.equals(archives);
         archives = present;
         for (ShardGroup group : concernsAll ? all : List.of(shard)) {
-            group.group().keepLog(firstNeeded(group.bookmarks()));
+            long firstIndex = group.group().status().firstIndex();
+            group.group().keepLog(firstNeeded(archives, group.bookmarks(), firstIndex));
         }
     }
 
-    /** An archiver reads its last entry again. */
-    private long firstNeeded(List<Bookmark> bookmarks) {
-        return archives.stream()
-                .mapToLong(name -> bookmarks.stream()
+    /**
+     * Returns the index for {@link io.raftkv.raft.RaftGroup#keepLog}. An archiver reads its last entry again, and has the index 0 at its beginning.
+     *
+     * <p>An archive whose entries are deleted counts only if no other one remains. Otherwise a stopped archiver would exhaust the backlog again
+     * and again, each time with a gap in the other archives.
+     *
+     * @param firstIndex the first entry of the log
+     */
+    static long firstNeeded(Set<String> archives, List<Bookmark> bookmarks, long firstIndex) {
+        List<Long> needed = archives.stream()
+                .map(name -> bookmarks.stream()
                         .filter(bookmark -> bookmark.name().equals(name))
                         .mapToLong(Bookmark::index)
                         .findAny()
-                        .orElse(0))
-                .min()
-                .orElse(Long.MAX_VALUE);
+                        .orElse(1))
+                .sorted()
+                .toList();
+        return needed.stream()
+                .filter(index -> index == 0 || index >= firstIndex)
+                .findFirst()
+                .orElse(needed.isEmpty() ? Long.MAX_VALUE : needed.get(0));
     }
 }
