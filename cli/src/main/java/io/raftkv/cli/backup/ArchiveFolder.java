@@ -91,7 +91,10 @@ record ArchiveFolder(BackupStore folder) implements ArchiveStore {
 
     /** Deletes the unfinished files of a killed archiver. Another one that still runs repeats its work. */
     void deleteDrafts() throws IOException {
-        new LocalStore(Objects.requireNonNull(folder.draft(DRAFT).getParent())).delete(name -> name.startsWith(DRAFT));
+        LocalStore drafts =
+                new LocalStore(Objects.requireNonNull(folder.draft(DRAFT).getParent()));
+        boolean isSpool = !drafts.equals(folder); // It also has objects whose upload was interrupted.
+        drafts.delete(name -> name.matches(DRAFT + "[0-9a-f-]{36}") || isSpool && Catalog.isObject(name));
     }
 
     @Override

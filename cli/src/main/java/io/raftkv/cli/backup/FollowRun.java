@@ -30,8 +30,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class FollowRun {
     private static final Duration LONGEST_RETRY = Duration.ofSeconds(2);
-    /** Each attempt lets servers write a snapshot. */
+    /** Doubles with each failure, because each attempt lets servers write a snapshot. */
     private static final Duration SNAPSHOT_RETRY = Duration.ofSeconds(10);
+
+    private static final Duration LONGEST_SNAPSHOT_RETRY = Duration.ofMinutes(10);
     /** A failure that lasts is reported so often. */
     private static final long REMINDER_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -79,8 +81,15 @@ final class FollowRun {
         ExecutorService thread = Executors.newSingleThreadExecutor(new DefaultThreadFactory("raftkv-archive", true));
         try (ShardLogs logs = new ShardLogs(cluster, id, bookmark, this::readCoordinator)) {
             Archiver archiver = new Archiver(logs, folder, System.currentTimeMillis(), this::reportGap);
-            archiver.round();
-            say("archiving to " + folder.location("") + "; when you stop for good: raftkv ctl feed forget " + bookmark);
+            logs.checkRights();
+            String end = "when you stop for good: raftkv ctl feed forget " + bookmark;
+            try {
+                archiver.round();
+            } catch (IOException e) {
+                say("the servers may keep their logs for this archive; " + end);
+                throw e;
+            }
+            say("archiving to " + folder.location("") + "; " + end);
             follow(archiver, (run, done) -> thread.submit(() -> saveSnapshots(run, done, id, bookmark, second)));
         } finally {
             thread.shutdownNow();
@@ -100,9 +109,9 @@ final class FollowRun {
             }
             hasCovered = archiver.covers();
             startSnapshots(archiver, starter);
-            // New snapshots cover their first moment after two rounds.
-            Duration pause =
-                    rounds.isPresent() ? retryPause() : archiver.awaitsRound() ? Duration.ZERO : schedule.interval();
+            Duration pause = rounds.isPresent()
+                    ? shorter(schedule.interval(), LONGEST_RETRY)
+                    : Duration.ofMillis(archiver.pauseMs(schedule.interval().toMillis()));
             boolean isWoken = wake.tryAcquire(beganNanos + pause.toNanos() - System.nanoTime(), TimeUnit.NANOSECONDS);
             if (isWoken && bases != null && saved.isDone()) {
                 saved.join();
@@ -114,8 +123,8 @@ final class FollowRun {
         }
     }
 
-    private Duration retryPause() {
-        return schedule.interval().compareTo(LONGEST_RETRY) < 0 ? schedule.interval() : LONGEST_RETRY;
+    private static Duration shorter(Duration one, Duration other) {
+        return one.compareTo(other) < 0 ? one : other;
     }
 
     private void startSnapshots(Archiver archiver, Starter starter) {
@@ -136,14 +145,17 @@ final class FollowRun {
     private void saveSnapshots(
             BaseRun run, CompletableFuture<Boolean> done, String id, String bookmark, ArchiveFolder folder) {
         try {
-            while (!run.isDone()) {
+            for (Duration pause = SNAPSHOT_RETRY; !run.isDone(); ) {
                 snapshots.attempt(() -> {
                     try (ShardLogs logs = new ShardLogs(cluster, id, bookmark, () -> new byte[0])) {
                         run.step(logs, folder);
                     }
                 });
                 if (snapshots.isPresent()) {
-                    LockSupport.parkNanos(SNAPSHOT_RETRY.toNanos());
+                    LockSupport.parkNanos(pause.toNanos());
+                    pause = shorter(pause.multipliedBy(2), LONGEST_SNAPSHOT_RETRY);
+                } else {
+                    pause = SNAPSHOT_RETRY;
                 }
             }
             say("saved a snapshot of each shard");

@@ -13,7 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Prints what a folder can restore. It reads only the names in archives, and the manifests of backups. */
+/** Prints what a folder can restore. It reads only names, the lists of snapshots, and the manifests of backups. */
 final class Listing {
     private Listing() {}
 
@@ -33,6 +33,7 @@ final class Listing {
             catalog.spans()
                     .forEach(span -> rows.add(
                             new Row("archive", span.fromMs(), span.toMs(), catalog.bytes(), archive.location(""))));
+            catalog.faultsOfBases(archive).forEach(fault -> console.err().println("WARNING: " + fault));
             catalog.missing()
                     .forEach(name -> console.err().println("WARNING: " + archive.location(name) + "-* is missing"));
         }

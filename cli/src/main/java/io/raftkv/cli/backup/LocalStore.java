@@ -4,6 +4,7 @@ import io.raftkv.cli.transfer.WholeFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SortedMap;
@@ -54,7 +55,11 @@ record LocalStore(Path folder) implements BackupStore {
         SortedMap<String, Long> files = new TreeMap<>();
         for (Path file : entries()) {
             if (!Files.isDirectory(file) && !file.toString().endsWith(".tmp")) {
-                files.put(file.getFileName().toString(), Files.size(file));
+                try {
+                    files.put(file.getFileName().toString(), Files.size(file));
+                } catch (NoSuchFileException deleted) {
+                    // It has expired meanwhile.
+                }
             }
         }
         return files;
@@ -80,7 +85,7 @@ record LocalStore(Path folder) implements BackupStore {
     public void delete(Predicate<String> names) throws IOException {
         for (Path file : entries()) {
             if (names.test(file.getFileName().toString().replaceFirst("\\.tmp$", ""))) {
-                Files.delete(file);
+                Files.deleteIfExists(file);
             }
         }
         WholeFile.deleteIfEmpty(folder);

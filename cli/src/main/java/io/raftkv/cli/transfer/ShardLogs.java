@@ -58,6 +58,11 @@ public final class ShardLogs implements ArchiveSource, AutoCloseable {
         }
     }
 
+    /** Throws if the user may not read logs. Changes nothing, because no stream has the number 0. */
+    public void checkRights() throws IOException {
+        callAny(0, "RKV.BACKUP", "CLOSE", "0");
+    }
+
     /** The map of a KV server may lack a new shard, so the coordinator comes first. No shard is created while it is down. */
     @Override
     public int shards() throws IOException {

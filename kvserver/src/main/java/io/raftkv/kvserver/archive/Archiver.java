@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: one. A {@link BaseRun} may run on another one meanwhile.
  */
 public final class Archiver {
+    /** Ten minutes with the default interval. A check lists the whole folder. */
+    private static final int ROUNDS_PER_CHECK = 60;
+
     private final ArchiveSource cluster;
     private final ArchiveStore store;
     private final Consumer<String> gaps;
@@ -27,6 +30,7 @@ public final class Archiver {
     private List<Position> ends = List.of();
 
     private long nextNumber;
+    private int uncheckedRounds;
     /** The number of the last round that this archiver has written without a previous one. */
     private long chainStart;
     /** The newest bases that {@link #last} continues, or null. */
@@ -68,9 +72,13 @@ public final class Archiver {
         return set != null && coveredMs >= set.fromMs();
     }
 
-    /** Returns whether new bases need only further rounds until they cover a time. */
-    public boolean awaitsRound() {
-        return taken != null || set != null && !covers();
+    /** Returns the time from the beginning of the last round to the next one. It is shorter while new bases cover no time yet. */
+    public long pauseMs(long intervalMs) {
+        if (taken != null) {
+            return 0;
+        }
+        // The slowest clock must reach the time of the fastest one.
+        return set == null || covers() ? intervalMs : Math.min(intervalMs, set.fromMs() - coveredMs);
     }
 
     /** Returns the last time that the archive covers. */
@@ -85,6 +93,7 @@ public final class Archiver {
             if (previous == null) {
                 beginChain();
             } else {
+                checkObjects(previous);
                 continueAfter(previous);
             }
         } catch (NewEntries.Gap e) {
@@ -94,6 +103,17 @@ public final class Archiver {
             set = null;
             taken = null;
             beginChain();
+        }
+    }
+
+    /** Notices objects that another program has deleted. Further rounds would be useless without them. */
+    private void checkObjects(Round previous) throws IOException {
+        long timeMs = previous.earliestMs() - 1;
+        if (++uncheckedRounds >= ROUNDS_PER_CHECK && set != null && set.fromMs() <= timeMs) {
+            uncheckedRounds = 0;
+            if (!new Catalog(store.objects()).hasObjectsFor(timeMs, store)) {
+                throw new NewEntries.Gap("objects in " + store.location("") + " are missing or damaged");
+            }
         }
     }
 

@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.function.Predicate;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: immutable.
  */
 public final class Catalog {
-    private static final Pattern NUMBERED = Pattern.compile("(?:log|base|set)-(\\d{10})-.*");
+    private static final Pattern BASE = Pattern.compile("base-\\d{10}-\\d+-" + Envelope.ID);
 
     private final SortedMap<String, Long> objects;
     /** By id. */
@@ -122,10 +121,11 @@ public final class Catalog {
     }
 
     private @Nullable BaseSet setFor(long timeMs) {
-        return sets.stream()
-                .filter(set -> set.fromMs() <= timeMs && timeMs <= spanOf(set).toMs)
-                .reduce((older, newer) -> newer)
-                .orElse(null);
+        return setsFor(timeMs).reduce((older, newer) -> newer).orElse(null);
+    }
+
+    private Stream<BaseSet> setsFor(long timeMs) {
+        return sets.stream().filter(set -> set.fromMs() <= timeMs && timeMs <= spanOf(set).toMs);
     }
 
     /** @throws IllegalArgumentException if the time is not covered */
@@ -166,6 +166,37 @@ public final class Catalog {
                 .toList();
     }
 
+    /** Reads the lists of snapshots. Returns a sentence for each damaged list, and for each missing snapshot. */
+    public List<String> faultsOfBases(ArchiveStore store) throws IOException {
+        List<String> faults = new ArrayList<>();
+        for (BaseSet set : sets) {
+            faults.addAll(faultsOf(set, store));
+        }
+        return faults;
+    }
+
+    private List<String> faultsOf(BaseSet set, ArchiveStore store) throws IOException {
+        try {
+            return set.read(store).shards().stream()
+                    .filter(base -> !has(base.name()))
+                    .map(base -> store.location(base.name()) + " is missing")
+                    .toList();
+        } catch (Envelope.Damaged e) {
+            return List.of(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Returns whether a time is covered, and has all its snapshots. Does not read the snapshots and the rounds. */
+    boolean hasObjectsFor(long timeMs, ArchiveStore store) throws IOException {
+        BaseSet set = setFor(timeMs);
+        return set != null && faultsOf(set, store).isEmpty();
+    }
+
+    /** Returns whether other bases than these cover a time. */
+    boolean coversWithout(BaseSet lost, long timeMs) {
+        return setsFor(timeMs).anyMatch(set -> !set.equals(lost));
+    }
+
     public long bytes() {
         return objects.values().stream().mapToLong(Long::longValue).sum();
     }
@@ -199,8 +230,14 @@ public final class Catalog {
 
     /** Returns -1 for a file that is no object of an archive. */
     private static long numberOf(String name) {
-        Matcher parts = NUMBERED.matcher(name);
-        return parts.matches() ? Long.parseLong(parts.group(1)) : -1;
+        return isObject(name) ? Long.parseLong(name.split("-", 3)[1]) : -1;
+    }
+
+    /** Returns false for a file that no archiver has named. */
+    public static boolean isObject(String name) {
+        return Round.parse(name) != null
+                || BaseSet.parse(name) != null
+                || BASE.matcher(name).matches();
     }
 
     /**

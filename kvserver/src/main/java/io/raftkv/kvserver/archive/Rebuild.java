@@ -85,7 +85,11 @@ public final class Rebuild {
         this.listener = listener;
         this.catalog = catalog;
         this.plan = catalog.plan(timeMs);
-        this.bases = plan.set().read(store);
+        try {
+            this.bases = plan.set().read(store);
+        } catch (Envelope.Damaged e) {
+            throw withRemedy(e);
+        }
         this.before = new EntryFiles(folder, "before");
         this.window = new EntryFiles(folder, "window");
     }
@@ -126,18 +130,31 @@ public final class Rebuild {
         long total = 0;
         for (String name : names) {
             if (!catalog.has(name)) {
-                throw new IOException(store.location(name) + " is missing");
+                throw withRemedy(new IOException(store.location(name) + " is missing"));
             }
             total += catalog.bytesOf(name);
         }
         for (int shard = 0; shard < bases.shards().size(); shard++) {
             try (OutputStream out = Files.newOutputStream(base(shard))) {
                 bases.shards().get(shard).copyTo(store, out);
+            } catch (Envelope.Damaged e) {
+                throw withRemedy(e);
             }
             advance("checking the archive", catalog.bytesOf(names.get(shard)), total);
         }
         download(plan.before(), before, total);
         download(plan.window(), window, total);
+    }
+
+    /** Adds the way around lost snapshots to their error, if there is one. */
+    private IOException withRemedy(IOException loss) {
+        if (!catalog.coversWithout(plan.set(), timeMs)) {
+            return loss;
+        }
+        return new IOException(
+                loss.getMessage() + ". Older snapshots cover this time too. To use them, move "
+                        + store.location(plan.set().name()) + " to another folder",
+                loss);
     }
 
     private void download(List<Round> rounds, EntryFiles files, long total) throws IOException {

@@ -157,6 +157,49 @@ class ArchiveTest {
         assertThat(store.catalog().missing()).containsExactly("log-0000000003");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"log-0000000003", "base", "set", ""})
+    void aRunningArchiverReplacesDeletedObjects(String deleted) throws IOException {
+        Archiver archiver = start();
+        cluster.write(0, "set b 1");
+        archiver.round();
+        store.delete(name -> name.startsWith(deleted));
+        for (int i = 0; i <= 60; i++) {
+            archiver.round();
+            takeBases(archiver, Long.MAX_VALUE);
+        }
+        assertThat(gaps).singleElement().asString().contains("missing or damaged");
+        assertThat(at(archiver.coveredMs())).isEqualTo(Map.of("b", "1"));
+    }
+
+    @Test
+    void aRefusalNamesTheWayAroundLostSnapshots() throws IOException {
+        Archiver archiver = start();
+        archiver.round();
+        takeBases(archiver, 0);
+        long timeMs = cluster.write(0, "set b 1");
+        archiver.round();
+        String base = names("base").get(3);
+        String set = names("set").get(1);
+        store.files.get(base)[20] ^= 1;
+        assertThatThrownBy(() -> at(timeMs)).hasMessageContainingAll(base + " is damaged", "move memory/" + set);
+        store.files.remove(base);
+        assertThatThrownBy(() -> at(timeMs)).hasMessageContainingAll(base + " is missing", "move memory/" + set);
+        assertThat(store.catalog().faultsOfBases(store)).containsExactly("memory/" + base + " is missing");
+        store.files.remove(set);
+        assertThat(at(timeMs)).isEqualTo(Map.of("b", "1"));
+    }
+
+    @Test
+    void roundsPauseWhileNewSnapshotsWaitForTheSlowestClock() throws IOException {
+        cluster.aheadMs[1] = 3_600_000;
+        Archiver archiver = start();
+        assertThat(archiver.pauseMs(10_000)).isEqualTo(10_000);
+        cluster.nowMs += 3_599_000;
+        archiver.round();
+        assertThat(archiver.pauseMs(10_000)).isBetween(1L, 1_000L);
+    }
+
     @Test
     void aRepeatedWriteOfASessionIsExecutedOnce() throws IOException {
         Bytes increment = ScriptedCluster.encode("incr b");
@@ -309,7 +352,10 @@ class ArchiveTest {
     @Test
     void theNewestBasesNeverExpire() throws IOException {
         Archiver archiver = start();
-        store.files.put("notes.txt", new byte[1]);
+        String[] foreign = {
+            "notes.txt", "log-0000000001-notes.txt", names("base").get(0) + ".bak"
+        };
+        Stream.of(foreign).forEach(name -> store.files.put(name, new byte[1]));
         long old = cluster.write(0, "set b 1");
         archiver.round();
         cluster.nowMs += 1_000_000;
@@ -320,8 +366,8 @@ class ArchiveTest {
         archiver.round();
         assertThat(store.catalog().expire(store, 1)).isTrue();
         assertThat(store.catalog().covers(old)).isFalse();
-        assertThat(names("base")).hasSize(2);
-        assertThat(store.files).containsKey("notes.txt");
+        assertThat(store.files).containsKeys(foreign);
+        assertThat(names("base")).hasSize(3);
         assertThat(at(store.catalog().lastCoveredMs())).isEqualTo(Map.of("b", "1"));
     }
 
