@@ -45,7 +45,8 @@ record ArchivedMoment(ArchiveFolder archive, Catalog catalog, long timeMs) {
         List<ArchivedMoment> covering =
                 all.stream().filter(one -> one.catalog.covers(one.timeMs)).toList();
         if (covering.size() != 1) {
-            throw refusal(named, all, wanted == null ? "any time" : moments.describe(wanted), !covering.isEmpty());
+            throw refusal(
+                    named, all, wanted == null ? "the latest time" : moments.describe(wanted), !covering.isEmpty());
         }
         ArchivedMoment found = covering.get(0);
         console.out()
@@ -59,9 +60,14 @@ record ArchivedMoment(ArchiveFolder archive, Catalog catalog, long timeMs) {
         List<ArchivedMoment> all = new ArrayList<>();
         for (ArchiveFolder archive : ArchiveFolder.in(named)) {
             Catalog catalog = archive.catalog();
-            all.add(new ArchivedMoment(archive, catalog, wanted == null ? catalog.lastCoveredMs() : wanted));
+            all.add(new ArchivedMoment(archive, catalog, wanted == null ? latestMs(catalog) : wanted));
         }
         return all;
+    }
+
+    /** Returns a time that is not covered if the last writes follow a missing round. So they are not left out unnoticed. */
+    private static long latestMs(Catalog catalog) {
+        return catalog.missing().isEmpty() ? catalog.lastCoveredMs() : catalog.newestMs() - 1;
     }
 
     private boolean isComing() {
@@ -101,7 +107,7 @@ record ArchivedMoment(ArchiveFolder archive, Catalog catalog, long timeMs) {
      *
      * @param scratch an empty folder for temporary files
      */
-    Manifest saveTo(BackupStore folder, Path scratch, Console console) throws IOException {
+    Manifest saveTo(BackupStore folder, Path scratch, boolean hasOnlyKeys, Console console) throws IOException {
         Rebuild.Result result;
         PieceFiles files = new PieceFiles(folder, console);
         try (files) {
@@ -109,7 +115,9 @@ record ArchivedMoment(ArchiveFolder archive, Catalog catalog, long timeMs) {
                     .run(Runtime.getRuntime().maxMemory() * 3 / 4);
         }
         String coordinator = null;
-        if (result.coordinator().length > 0) {
+        if (!hasOnlyKeys && result.coordinator().length == 0) {
+            console.err().println("WARNING: the archive has no users, settings and services for this time");
+        } else if (!hasOnlyKeys) {
             folder.write(CoordinatorBackup.NAME, new String(result.coordinator(), StandardCharsets.UTF_8));
             coordinator = CheckedFile.sha256(folder.draft(CoordinatorBackup.NAME));
         }

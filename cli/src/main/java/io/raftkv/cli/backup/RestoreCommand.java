@@ -93,6 +93,8 @@ public final class RestoreCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         if (saved != null && at == null) {
             throw new IllegalArgumentException("--save needs --at");
+        } else if (saved != null && (replaces || skipsComparison)) {
+            throw new IllegalArgumentException("--save changes no cluster; leave out --replace and --no-compare");
         } else if (saved != null && Files.exists(saved) && !isEmpty(new LocalStore(saved))) {
             throw new IllegalArgumentException("--save: " + saved + " is not empty; choose another folder");
         } else if (saved != null && saved.toString().startsWith("s3:")) {
@@ -116,7 +118,7 @@ public final class RestoreCommand implements Callable<Integer> {
     private int save(ArchivedMoment moment, ScratchFolder scratch, BackupStore target) throws IOException {
         Manifest manifest;
         try {
-            manifest = moment.saveTo(target, scratch.child("replay"), console);
+            manifest = moment.saveTo(target, scratch.child("replay"), hasOnlyKeys, console);
         } catch (IOException | UncheckedIOException e) {
             target.delete(Manifest::isData); // So the command can be repeated.
             throw e;
@@ -136,9 +138,7 @@ public final class RestoreCommand implements Callable<Integer> {
             cluster.id(); // A wrong address or password fails before the long replay.
         }
         BackupStore rebuilt = new LocalStore(scratch.child("backup"));
-        if (moment.saveTo(rebuilt, scratch.child("replay"), console).coordinator() == null && !hasOnlyKeys) {
-            console.err().println("WARNING: the archive has no users, settings and services for this time");
-        }
+        moment.saveTo(rebuilt, scratch.child("replay"), hasOnlyKeys, console);
         return restore(StoredBackup.open(rebuilt, console));
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.kvclient.KvClient;
+import io.raftkv.kvclient.KvException;
 import io.raftkv.overview.Json;
 import io.raftkv.resp.RespValue;
 import java.io.IOException;
@@ -89,7 +90,14 @@ class RestoreToAMomentIT {
             long value = client.increment(key, 1);
             acknowledged.add(new Acknowledged(key, value, System.currentTimeMillis()));
             if (i % 10 == 0) {
-                client.command("MSET", "a:" + writer, Integer.toString(i), "b:" + writer, Integer.toString(i));
+                try {
+                    client.command("MSET", "a:" + writer, Integer.toString(i), "b:" + writer, Integer.toString(i));
+                } catch (KvException e) {
+                    // The client does not repeat a transaction whose server was killed.
+                    if (!e.mayHaveHappened()) {
+                        throw e;
+                    }
+                }
             }
         }
     }
@@ -164,6 +172,12 @@ class RestoreToAMomentIT {
             assertThat(client.get("{0}0")).isEqualTo("value of 0");
             assertThat(client.get("{" + (KEYS - 200) + "}" + (KEYS - 101))).isEqualTo("value of " + (KEYS - 101));
             assertThat(Files.readString(folder.resolve("archiver.log"))).doesNotContain("gap");
+            Path saved = folder.resolve("saved");
+            cluster.raftkv("restore", "--at", timeMs, "--keys-only", "--save", saved, archive)
+                    .succeeded();
+            assertThat(saved)
+                    .isDirectoryContaining("glob:**/backup.json")
+                    .isDirectoryNotContaining("glob:**/coordinator.json");
             aDamagedObjectChangesNothing(cluster, client, timeMs);
         } finally {
             writers.shutdownNow();
