@@ -86,8 +86,8 @@ record Moments(ZonedDateTime present) {
         String text = Normalizer.normalize(typed, Normalizer.Form.NFKC)
                 .replaceAll("[\\u2010-\\u2015\\u2212]", "-")
                 .replaceFirst(
-                        "(\\d[+-]\\d\\d:\\d\\d|\\d [+-]\\d\\d:\\d\\d) ?[(\\[].*[)\\]]\\s*$",
-                        "$1") // An offset needs no comment.
+                        "(\\d ?(?:GMT)?[+-]\\d\\d:?\\d\\d) ?(?:[(\\[].*[)\\]]|[A-Z]{3,5})\\s*$",
+                        "$1") // The offset counts, not the name behind it.
                 .replaceAll("[()\\[\\]\"']", " ")
                 .replaceAll("\\s+", " ")
                 .strip();
