@@ -6,6 +6,7 @@ import io.raftkv.protocol.ChangePage;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +37,7 @@ public final class WatchOptions {
 
     /** Continues behind the page with this {@link ChangePage#cursor}. */
     public static WatchOptions from(String cursor) {
+        Objects.requireNonNull(cursor, "the cursor is null; without a stored one, use fromNow or fromOldest");
         return new WatchOptions(cursor, null, DatabaseSet.ALL, DEFAULT_COUNT);
     }
 

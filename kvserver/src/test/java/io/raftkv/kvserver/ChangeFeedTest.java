@@ -131,6 +131,19 @@ class ChangeFeedTest {
     }
 
     @Test
+    void aBusyShardDoesNotKeepAWaitingReaderFromTheOthers() throws Exception {
+        try (RespClient reader = open(cluster.plain(0))) {
+            for (String key : List.of("{a}rare", "{b}rare", "{c}rare", "{d}rare")) {
+                CompletableFuture<RespValue> page = reader.send("RKV.CHANGES", now(), "MATCH", key, "BLOCK", "0");
+                for (int i = 0; !page.isDone(); i++) {
+                    client.put(i == 20 ? key : "b", "1");
+                }
+                assertThat(ChangePage.of(page.join()).changes()).hasSize(1);
+            }
+        }
+    }
+
+    @Test
     void wrongArgumentsGetAnErrorAtOnce() throws Exception {
         try (RespClient reader = open(cluster.plain(0))) {
             for (String arguments : List.of("1-0", "0 COUNT 0", "0 BLOCK -1", "0 DB 16", "0 MATCH", "0 LIMIT 1")) {

@@ -2,79 +2,128 @@ package io.raftkv.cli.changes;
 
 import io.raftkv.cli.transfer.WholeFile;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Where the lines of changes go.
+ * Writes the lines of changes, and then their cursor. Lines for a file are first stored with the cursor, so the next run can complete them after
+ * a crash. No byte of that file is ever removed.
  *
  * <p>Threads: one at a time.
  */
-interface ChangeOutput extends AutoCloseable {
+final class ChangeOutput implements AutoCloseable {
 
-    /** Writes whole lines. Returns false if their reader has ended. */
-    boolean write(String lines) throws IOException;
+    private final PrintStream standard;
+    private final @Nullable Path cursorFile;
 
-    /** Returns what to store with the cursor, see {@link CursorFile#outputBytes}. */
-    default long length() throws IOException {
-        return CursorFile.NO_OUTPUT;
-    }
+    /** Null for standard output. */
+    private final @Nullable FileChannel file;
 
-    @Override
-    default void close() throws IOException {}
-
-    static ChangeOutput of(PrintStream out) {
-        return lines -> {
-            out.print(lines);
-            return !out.checkError();
-        };
+    private ChangeOutput(PrintStream standard, @Nullable Path cursorFile, @Nullable FileChannel file) {
+        this.standard = standard;
+        this.cursorFile = cursorFile;
+        this.file = file;
     }
 
     /**
-     * Opens a file to add lines. What an earlier run has written after its last cursor is removed, because it will be written again.
-     *
-     * @param knownBytes the length at that cursor, or {@link CursorFile#NO_OUTPUT}
+     * @param path of the file to which the lines are added; null for standard output
+     * @param stored the content of the cursor file, or null
      */
-    static ChangeOutput appendingTo(Path path, long knownBytes) throws IOException {
-        FileChannel file = FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    static ChangeOutput open(
+            PrintStream standard, @Nullable Path path, @Nullable Path cursorFile, @Nullable CursorFile stored)
+            throws IOException {
+        if (path != null && Files.exists(path) && !Files.isRegularFile(path)) {
+            throw new IllegalArgumentException(path + " is no regular file; leave out --append, and use a pipe");
+        } else if (path != null && cursorFile != null && absolute(path).equals(absolute(cursorFile))) {
+            throw new IllegalArgumentException("--append and --cursor-file need two different files");
+        }
+        // Before the lock, which ends when this process closes any channel of the file.
+        byte[] missing = stored == null ? new byte[0] : missingIn(path, stored);
+        ChangeOutput out = new ChangeOutput(
+                standard,
+                cursorFile,
+                path == null ? null : FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.APPEND));
         try {
-            if (file.tryLock() == null) {
-                throw new IOException("another process writes to " + path);
-            } else if (file.size() > 0 && file.size() < knownBytes) {
-                throw new IOException(path + " has " + file.size() + " bytes, and had " + knownBytes
-                        + " at the stored cursor; name the right file, or a new one");
-            } else if (knownBytes != CursorFile.NO_OUTPUT) {
-                file.truncate(knownBytes);
-            }
-            file.position(file.size());
-            WholeFile.syncFolderOf(path);
+            out.begin(path, stored, missing);
+            return out;
         } catch (IOException | RuntimeException e) {
-            file.close();
+            out.close();
             throw e;
         }
-        return new ChangeOutput() {
-            @Override
-            public boolean write(String lines) throws IOException {
-                for (ByteBuffer rest = StandardCharsets.UTF_8.encode(lines); rest.hasRemaining(); ) {
-                    file.write(rest);
-                }
-                file.force(false);
-                return true;
-            }
+    }
 
-            @Override
-            public long length() throws IOException {
-                return file.position();
-            }
+    private static Path absolute(Path path) {
+        return path.toAbsolutePath().normalize();
+    }
 
-            @Override
-            public void close() throws IOException {
-                file.close();
+    /** Returns all stored lines if the file does not have their beginning. */
+    private static byte[] missingIn(@Nullable Path path, CursorFile stored) throws IOException {
+        byte[] lines = stored.lines().getBytes(StandardCharsets.UTF_8);
+        if (path == null || !Files.exists(path) || Files.size(path) < stored.offset()) {
+            return lines;
+        }
+        try (InputStream in = Files.newInputStream(path)) {
+            in.skipNBytes(stored.offset());
+            byte[] found = in.readNBytes(lines.length);
+            boolean isBeginning = Arrays.equals(found, 0, found.length, lines, 0, found.length);
+            return isBeginning ? Arrays.copyOfRange(lines, found.length, lines.length) : lines;
+        }
+    }
+
+    private void begin(@Nullable Path path, @Nullable CursorFile stored, byte[] missing) throws IOException {
+        if (file != null && path != null) {
+            if (file.tryLock() == null) {
+                throw new IOException("another process writes to " + path);
             }
-        };
+            WholeFile.syncFolderOf(path);
+        }
+        if (stored != null && !stored.lines().isEmpty() && emit(missing)) {
+            store(new CursorFile(stored.cursor()));
+        }
+    }
+
+    /** Returns false if the reader of the lines has ended. */
+    boolean write(String lines, String cursor) throws IOException {
+        if (file != null && !lines.isEmpty()) {
+            store(new CursorFile(cursor, file.size(), lines));
+        }
+        boolean isWritten = lines.isEmpty() || emit(lines.getBytes(StandardCharsets.UTF_8));
+        if (isWritten) {
+            store(new CursorFile(cursor));
+        }
+        return isWritten;
+    }
+
+    private boolean emit(byte[] lines) throws IOException {
+        if (file == null) {
+            standard.write(lines);
+            return !standard.checkError();
+        }
+        for (ByteBuffer rest = ByteBuffer.wrap(lines); rest.hasRemaining(); ) {
+            file.write(rest);
+        }
+        file.force(false);
+        return true;
+    }
+
+    private void store(CursorFile content) throws IOException {
+        if (cursorFile != null) {
+            content.write(cursorFile);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (file != null) {
+            file.close();
+        }
     }
 }

@@ -40,7 +40,7 @@ import picocli.CommandLine.Option;
         })
 public final class ChangesCommand implements Callable<Integer> {
 
-    /** A script must tell a gap from a failure that a repetition mends. */
+    /** The exit code after a gap. Unlike other failures, it would come again at the next start. */
     private static final int COMPACTED = 4;
 
     private final Console console;
@@ -86,25 +86,23 @@ public final class ChangesCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         CursorFile stored = cursorFile == null ? null : CursorFile.read(cursorFile);
         WatchOptions options = options(stored == null ? start() : stored.cursor());
-        long knownBytes =
-                stored != null && stored.output().equals(outputName()) ? stored.outputBytes() : CursorFile.NO_OUTPUT;
         try (KvClient client = KvClient.connect(cluster.resolve(console));
-                ChangeOutput out = outputFile == null
-                        ? ChangeOutput.of(console.out())
-                        : ChangeOutput.appendingTo(outputFile, knownBytes)) {
+                ChangeOutput out = ChangeOutput.open(console.out(), outputFile, cursorFile, stored)) {
             return Signals.interrupting(() -> run(client, options, out));
         }
-    }
-
-    private String outputName() {
-        return outputFile == null ? "" : outputFile.toAbsolutePath().normalize().toString();
     }
 
     private String start() {
         return switch (from) {
             case "now" -> ChangePage.NOW;
             case "oldest" -> ChangePage.OLDEST;
-            default -> from;
+            default -> {
+                if (!from.matches("[0$]|[\\w-]{16,}")) {
+                    throw new IllegalArgumentException(
+                            "--from takes now, oldest, or the content of a cursor file, not " + from);
+                }
+                yield from;
+            }
         };
     }
 
@@ -120,7 +118,6 @@ public final class ChangesCommand implements Callable<Integer> {
     private int run(KvClient client, WatchOptions options, ChangeOutput out) throws InterruptedException {
         try {
             ChangePage first = client.changes(options);
-            store(options.cursor(), out); // So a crash in the first page finds the length of the output.
             if (endsAtPresent) {
                 printUntilPresent(client, options, first, out);
             } else if (print(first, out)) {
@@ -160,21 +157,11 @@ public final class ChangesCommand implements Callable<Integer> {
         }
     }
 
-    /** Stores the cursor after the lines, so a crash loses none. Returns false if their reader has ended. */
-    private boolean print(ChangePage page, ChangeOutput out) throws IOException {
+    /** Returns false if the reader of the lines has ended. */
+    private static boolean print(ChangePage page, ChangeOutput out) throws IOException {
         String lines = page.changes().stream()
                 .map(change -> ChangeLine.of(change) + "\n")
                 .collect(Collectors.joining());
-        boolean isWritten = lines.isEmpty() || out.write(lines);
-        if (isWritten) {
-            store(page.cursor(), out);
-        }
-        return isWritten;
-    }
-
-    private void store(String cursor, ChangeOutput out) throws IOException {
-        if (cursorFile != null) {
-            new CursorFile(cursor, out.length(), outputName()).write(cursorFile);
-        }
+        return out.write(lines, page.cursor());
     }
 }

@@ -10,20 +10,22 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The content of a cursor file: the cursor, and in a second line the length and the name of the output file at that cursor.
+ * The content of a cursor file: one line with the cursor. While a page is being added to an output file, a line with {@code offset} and the
+ * lines of that page follow.
  *
- * @param outputBytes {@link #NO_OUTPUT} if the lines go to standard output
- * @param output empty then
+ * @param offset where these lines begin in the output
+ * @param lines the changes before the cursor that the output may lack
  */
-record CursorFile(String cursor, long outputBytes, String output) {
+record CursorFile(String cursor, long offset, String lines) {
 
-    static final long NO_OUTPUT = -1;
+    /** Far above a page, whose characters JSON may write as escapes. */
+    private static final int MAX_BYTES = 64 << 20;
 
-    /** Room for a position in each of 16,384 shards. */
-    private static final int MAX_BYTES = 1 << 20;
+    private static final Pattern HEAD = Pattern.compile("\\uFEFF?\\s*([\\w$-]+)(?:\\n(\\d{1,18})\\n(?=\\{)|\\s*\\z)");
 
-    private static final Pattern TEXT =
-            Pattern.compile("\\uFEFF?\\s*([\\w$-]+)\\s*(?:\\n(\\d{1,18}) (.+?)\\s*)?", Pattern.DOTALL);
+    CursorFile(String cursor) {
+        this(cursor, 0, "");
+    }
 
     /** Returns null if the file does not exist. */
     static @Nullable CursorFile read(Path file) throws IOException {
@@ -31,16 +33,16 @@ record CursorFile(String cursor, long outputBytes, String output) {
             return null;
         }
         boolean isShort = Files.isRegularFile(file) && Files.size(file) <= MAX_BYTES;
-        Matcher fields = TEXT.matcher(isShort ? new String(Files.readAllBytes(file), StandardCharsets.UTF_8) : "");
-        if (!fields.matches()) {
+        String text = isShort ? new String(Files.readAllBytes(file), StandardCharsets.UTF_8) : "";
+        Matcher head = HEAD.matcher(text);
+        if (!head.lookingAt()) {
             throw new IOException(file + " has no cursor; delete it to begin again, or name another file");
         }
-        return fields.group(2) == null
-                ? new CursorFile(fields.group(1), NO_OUTPUT, "")
-                : new CursorFile(fields.group(1), Long.parseLong(fields.group(2)), fields.group(3));
+        return new CursorFile(
+                head.group(1), head.group(2) == null ? 0 : Long.parseLong(head.group(2)), text.substring(head.end()));
     }
 
     void write(Path file) throws IOException {
-        WholeFile.write(file, cursor + "\n" + (outputBytes == NO_OUTPUT ? "" : outputBytes + " " + output + "\n"));
+        WholeFile.write(file, cursor + "\n" + (lines.isEmpty() ? "" : offset + "\n" + lines));
     }
 }

@@ -51,7 +51,7 @@ final class FeedCommand implements Callable<Integer> {
                         "Only these databases, such as 0,2. The name cluster stands for the keys of cluster clients.")
         private final List<String> databases = new ArrayList<>();
 
-        @Option(names = "--prefix", paramLabel = "TEXT", description = "Only keys that begin so. May be repeated.")
+        @Option(names = "--prefix", paramLabel = "TEXT", description = "Only keys with this prefix. May be repeated.")
         private final List<String> prefixes = new ArrayList<>();
 
         @Option(names = "--all", description = "All databases and keys, as in a new feed.")

@@ -9,7 +9,6 @@ import io.raftkv.cli.transfer.ServerLink;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -73,24 +72,31 @@ class ChangesCommandTest {
     }
 
     @Test
-    void aFileHasEachChangeOnceAfterACrash() throws IOException {
-        Path lines = folder.resolve("changes.jsonl");
-        String command = "changes --no-follow --cursor-file " + folder.resolve("cursor") + " --append ";
-        cluster.ok(command + lines);
-        cluster.plain().call(0, "SET", "k", "1");
-        cluster.ok(command + lines);
-        cluster.plain().call(0, "SET", "k", "2");
-        Files.writeString(lines, "{\"half a line before the crash", StandardOpenOption.APPEND);
-        cluster.ok(command + lines);
+    void aFileHasEachChangeOnceWhereverACrashHappens() throws IOException {
+        Path output = folder.resolve("changes.jsonl");
+        Path cursor = folder.resolve("cursor");
+        String command = "changes --no-follow --cursor-file " + cursor + " --append " + output;
+        cluster.ok(command);
+        cluster.plain().call(0, "MSET", "a", "1", "b", "2");
+        cluster.ok(command);
+        String page = Files.readString(output);
+        CursorFile beforeCrash = new CursorFile(Files.readString(cursor).strip(), 4, page);
+        assertThat(page).hasLineCount(2);
 
-        assertThat(withoutPlaces(Files.readString(lines)))
-                .containsExactly(
-                        "{'event':'set','database':0,'key':'k','type':'string','value':'1','last':true}",
-                        "{'event':'set','database':0,'key':'k','type':'string','value':'2','last':true}");
+        for (int written : new int[] {0, 10, page.length()}) {
+            beforeCrash.write(cursor);
+            Files.writeString(output, "old\n" + page.substring(0, written));
+            cluster.ok(command);
+            assertThat(output).hasContent("old\n" + page);
+        }
 
-        Path other = Files.writeString(folder.resolve("other"), "foreign\n".repeat(1_000));
-        cluster.ok(command + other);
-        assertThat(other).hasSize(8_000);
+        beforeCrash.write(cursor);
+        Files.writeString(output, "foreign\n".repeat(1_000));
+        cluster.ok(command);
+        assertThat(output).hasContent("foreign\n".repeat(1_000) + page);
+        assertThat(cluster.run("changes --cursor-file " + cursor + " --append " + cursor)
+                        .code())
+                .isEqualTo(ExitCode.USAGE);
     }
 
     @Test

@@ -230,7 +230,7 @@ sealed class Execution permits EarlyExecution, PartExecution {
                 : log.writes.executeQuickly(write, allowed, engine);
         if (reply != null) {
             Meter meter = log.writes.meter();
-            log.steps += meter.steps();
+            log.steps += meter.steps() + log.writes.besideSteps();
             log.grew(meter.grown());
             log.reportCounts();
         }
@@ -260,6 +260,7 @@ sealed class Execution permits EarlyExecution, PartExecution {
         log.checksum().add(reply, engine.size(), engine.bytes());
         if (observer != null) {
             log.changes.report(observer, call.database(), call.command(), call.args());
+            log.writes.countBeside(log.feed.takeSteps());
         }
         return reply;
     }

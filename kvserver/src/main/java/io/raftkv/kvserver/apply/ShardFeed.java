@@ -32,6 +32,9 @@ public final class ShardFeed implements CommandLog.Observer {
     /** The most chunks that one entry removes because they are old, or because the feed was made smaller. */
     private static final int MAX_TRIMMED = 2_000;
 
+    /** A collection is encoded element by element. */
+    private static final int BYTES_PER_STEP = 32;
+
     /** The records of one entry may take this part of the memory that its writes may take. */
     private static final int SHARE_OF_ALLOWANCE = 4;
 
@@ -46,7 +49,7 @@ public final class ShardFeed implements CommandLog.Observer {
 
     private volatile Readers readers = Readers.NONE;
 
-    /** Those of {@link #readers}. */
+    /** The settings in {@link #readers}, without a volatile read. */
     private @Nullable FeedSettings settings;
 
     /** Empty while the feed is off. */
@@ -67,6 +70,7 @@ public final class ShardFeed implements CommandLog.Observer {
 
     private final Supplier<Tx> records = this::tx;
 
+    private long steps;
     private boolean beginsWrite = true;
     private boolean hasChanged;
 
@@ -136,6 +140,7 @@ public final class ShardFeed implements CommandLog.Observer {
         applied = new Applied(entry, allowance, engine);
         beginsWrite = true;
         swapped = null;
+        steps = 0;
     }
 
     /** The next record is the first one of a command, transaction or script. */
@@ -170,8 +175,14 @@ public final class ShardFeed implements CommandLog.Observer {
         if (next.version() <= readers.feed().version()) {
             return;
         } else if (next.id() != readers.feed().id()) {
+            boolean hasServed = end().feed() != FeedEnd.UNUSED;
+            long timeMs = applied().entry.clusterTimeMs();
             unobserved(() -> tx().clear());
-            log = new FeedLog(next.settings() == null ? 0 : applied().entry.clusterTimeMs());
+            log = new FeedLog(next.settings() == null ? 0 : timeMs);
+            if (hasServed && next.settings() != null) {
+                // A cursor from the time when this shard was unused stands at 0, and lacks the writes since then.
+                unobserved(() -> log.breakOff(tx(), timeMs));
+            }
             hasChanged = true;
         }
         set(new Readers(next, readers.bookmarks()));
@@ -260,7 +271,7 @@ public final class ShardFeed implements CommandLog.Observer {
             for (Key key : keys) {
                 if (selection.selects(PlainDatabases.forClients(database), key.bytes())) {
                     beginsWrite |= areApart;
-                    // What has expired is in the record until its removal, which gets a record too.
+                    // The view shows expired keys and fields too. Their removal gets a record later.
                     View data = applied().engine.readWritten(database);
                     append(FeedRecord.ofKey(head(database), event, key, data));
                 }
@@ -294,7 +305,15 @@ public final class ShardFeed implements CommandLog.Observer {
     private void append(byte[] record) {
         FeedSettings limits = Objects.requireNonNull(settings);
         log.append(records, record, Math.min(limits.maxBytes(), affordableBytes()), limits.maxAgeMs() / AGE_SLACK);
+        steps += record.length / BYTES_PER_STEP;
         hasChanged = true;
+    }
+
+    /** Returns the work for the records since the last call, in the steps of commands. */
+    long takeSteps() {
+        long taken = steps;
+        steps = 0;
+        return taken;
     }
 
     /** Returns the size that the feed may reach in this entry. Without free memory, new records replace old ones. */

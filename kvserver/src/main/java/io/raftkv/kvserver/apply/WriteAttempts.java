@@ -42,6 +42,11 @@ final class WriteAttempts {
     /** Whether the write was too long for the loop, and is applied again. */
     private boolean isRepeated;
 
+    /** See {@link #countBeside}. */
+    private long besideSteps;
+
+    private boolean isQuickUnit;
+
     private final List<Runnable> effects = new ArrayList<>();
     private long effectBytes;
     private boolean effectsWait;
@@ -110,11 +115,27 @@ final class WriteAttempts {
         if (write.isLong()) {
             return null;
         }
+        isQuickUnit = write.undo() != Undo.NEVER;
         try {
             return attempt(write, allowance, Math.min(QUICK_STEPS, allowance.steps()), quickBytes(allowance), engine);
         } catch (LimitException e) {
             return e == LimitException.STEPS || e == LimitException.BYTES ? null : refusal(e, allowance, 0);
+        } finally {
+            isQuickUnit = false;
         }
+    }
+
+    /** Counts work that a write causes besides its own steps. It can make a unit too long for the loop, but never lets a write fail. */
+    void countBeside(long steps) {
+        besideSteps += steps;
+        if (isQuickUnit && besideSteps > QUICK_STEPS) {
+            throw LimitException.STEPS;
+        }
+    }
+
+    /** Returns that work for the last attempt. */
+    long besideSteps() {
+        return besideSteps;
     }
 
     private static long quickBytes(Allowance allowance) {
@@ -134,6 +155,7 @@ final class WriteAttempts {
 
     private RespValue attempt(Write write, Allowance allowance, long steps, long bytes, Engine engine) {
         engine.measure(meter);
+        besideSteps = 0;
         try {
             meter.begin(steps, bytes);
             if (write.undo() == Undo.NEVER) {
@@ -142,6 +164,7 @@ final class WriteAttempts {
             RespValue reply = runUnit(write, allowance, true, engine);
             if (reply == null) {
                 meter.begin(steps, bytes);
+                besideSteps = 0;
                 reply = runUnit(write, allowance, false, engine);
             }
             return Objects.requireNonNull(reply);

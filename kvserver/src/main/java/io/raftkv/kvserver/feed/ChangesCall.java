@@ -1,12 +1,15 @@
 package io.raftkv.kvserver.feed;
 
 import io.netty.util.concurrent.Future;
+import io.raftkv.kvserver.apply.FeedEnd;
 import io.raftkv.kvserver.command.feed.FeedFilter;
 import io.raftkv.kvserver.plain.FeedWork;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -30,10 +33,11 @@ final class ChangesCall {
     private @Nullable PageAssembly page;
     private @Nullable Future<?> timer;
 
-    /** Removes this call from the watch; null unless it waits there. */
+    /** Ends the pause, or removes this call from the watch; null unless it waits. */
     private @Nullable Runnable waiting;
 
     private boolean mayWait;
+    private boolean hasWaited;
     private boolean hasEnded;
 
     ChangesCall(ChangesRequest request, Leaders leaders, FeedWatch watch, Supplier<FeedFilter> filter, Reply reply) {
@@ -81,16 +85,38 @@ final class ChangesCall {
 
     private void filled(PageAssembly open) {
         if (open.isEmpty() && mayWait && !hasEnded) {
-            waiting = watch.add(open.ends(), shard -> {
-                leaveWatch();
-                open.reopen(List.of(shard));
-                fill(open);
-            });
+            pauseAndWait(open);
         } else if (!hasEnded && open.mayGrow() && reply.reserveNow(largeBytes())) {
             open.fill(largeBytes(), () -> finish(open.toReply()), this::finish);
         } else {
             finish(open.toReply());
         }
+    }
+
+    private void pauseAndWait(PageAssembly open) {
+        if (hasWaited) {
+            Future<?> pause = reply.connection()
+                    .eventLoop()
+                    .schedule(() -> await(open), watch.pauseNanos(), TimeUnit.NANOSECONDS);
+            waiting = () -> pause.cancel(false);
+        } else {
+            hasWaited = true;
+            watch.countCall(1);
+            await(open);
+        }
+    }
+
+    /** Asks all shards with new records, so that a busy shard does not keep the reader from the others. */
+    private void await(PageAssembly open) {
+        Map<Integer, FeedEnd> ends = open.ends();
+        IntConsumer wake = shard -> {
+            leaveWatch();
+            open.reopen(List.of(shard));
+            open.reopen(watch.ahead(ends));
+            fill(open);
+        };
+        waiting = watch.add(ends, wake);
+        watch.ahead(ends).stream().findFirst().ifPresent(wake::accept);
     }
 
     private long largeBytes() {
@@ -118,6 +144,7 @@ final class ChangesCall {
     private void finish(RespValue value) {
         if (!hasEnded) {
             hasEnded = true;
+            watch.countCall(hasWaited ? -1 : 0);
             leaveWatch();
             if (timer != null) {
                 timer.cancel(false);

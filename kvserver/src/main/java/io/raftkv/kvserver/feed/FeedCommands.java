@@ -15,7 +15,6 @@ import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.Handlers;
 import io.raftkv.kvserver.route.LocalLeader;
 import io.raftkv.kvserver.route.LocalShards;
-import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.Bookmark;
 import io.raftkv.protocol.Feature;
 import io.raftkv.resp.CommandSpec;
@@ -117,7 +116,7 @@ public final class FeedCommands {
                 request.databases(),
                 request.pattern(),
                 hasAllRights ? null : user == null ? User.named("nobody") : user,
-                PlainDatabases.forClients(table.sharedDatabase()));
+                sharedDatabase());
     }
 
     private void feed(RespConnection connection, byte[][] args, Reply reply) throws CommandException {
@@ -131,20 +130,15 @@ public final class FeedCommands {
         } else if (subcommand.equals("on") || subcommand.equals("off") && args.length == 2) {
             FeedOptions options = subcommand.equals("on") ? FeedOptions.parse(args) : null;
             inOrder(reply, end -> new FeedSetup(leaders, table.serverId() + connection.id(), end)
-                    .change(options, server()));
+                    .change(options, sharedDatabase()));
         } else {
             throw new CommandException("ERR use RKV.FEED ON [DB list] [PREFIX prefix]... [MAXBYTES bytes] [MAXAGE ms]"
                     + " [RESTART], RKV.FEED OFF, or RKV.FEED STATUS");
         }
     }
 
-    /** A spare server has no replicas, and assumes that it might get all. */
-    private FeedOptions.Server server() {
-        int inHeap = table.groups().isEmpty()
-                ? table.shards()
-                : (int) table.groups().stream().filter(ShardGroup::isInHeap).count();
-        return new FeedOptions.Server(
-                shards.memory.heapBytes(), inHeap, PlainDatabases.forClients(table.sharedDatabase()));
+    private int sharedDatabase() {
+        return PlainDatabases.forClients(table.sharedDatabase());
     }
 
     private void bookmark(RespConnection connection, byte[][] args, Reply reply) throws CommandException {

@@ -25,7 +25,8 @@ record FeedOptions(
         @Nullable Long maxAgeMs,
         boolean restarts) {
 
-    private static final long DEFAULT_BYTES = 64 << 20;
+    private static final long MIB = 1 << 20;
+    private static final long DEFAULT_BYTES = 64 * MIB;
     private static final long DEFAULT_AGE_MS = TimeUnit.DAYS.toMillis(7);
 
     /** The part of the heap that the feeds of a server take by default, and at most. */
@@ -33,19 +34,11 @@ record FeedOptions(
 
     private static final int LARGEST_PART = 2;
 
-    /**
-     * The server that executes the command.
-     *
-     * @param replicasInHeap 0 if its shards are on disk
-     * @param shared the number of the shared database, or -1
-     */
-    record Server(long heapBytes, int replicasInHeap, int shared) {
-
-        /** Returns the size of each feed if all together take a part of the heap. */
-        long bytesAt(int part) {
-            long share = replicasInHeap == 0 ? FeedSettings.MAX_BYTES : heapBytes / part / replicasInHeap;
-            return Math.max(1, share / FeedSettings.MIN_BYTES) * FeedSettings.MIN_BYTES;
-        }
+    /** Returns the size of each feed if all feeds of a server together take a part of its heap. */
+    private static long bytesAt(int part, long heapShare) {
+        long bytes = Math.min(FeedSettings.MAX_BYTES, heapShare / part);
+        long unit = bytes >= MIB ? MIB : FeedSettings.MIN_BYTES;
+        return Math.max(1, bytes / unit) * unit;
     }
 
     static FeedOptions parse(byte[][] args) throws CommandException {
@@ -78,24 +71,24 @@ record FeedOptions(
      * Returns the next settings. They keep the id of a running feed, and so its cursors, unless the options restart it.
      *
      * @param newId above all earlier ones
+     * @param heapShare see {@link FeedSurvey#heapShare}
+     * @param shared the number of the shared database, or -1
      */
-    FeedSettings applyTo(@Nullable FeedSettings running, long newId, Server server) throws CommandException {
-        if (maxBytes != null && maxBytes > server.bytesAt(LARGEST_PART) && server.replicasInHeap() > 0) {
-            throw new CommandException("ERR the feeds of " + server.replicasInHeap()
-                    + " shards would take more than half of the heap; allowed are "
-                    + Sizes.text(server.bytesAt(LARGEST_PART)) + " for each, or raise -Xmx");
+    FeedSettings applyTo(@Nullable FeedSettings running, long newId, long heapShare, int shared)
+            throws CommandException {
+        if (maxBytes != null && maxBytes <= FeedSettings.MAX_BYTES && maxBytes > bytesAt(LARGEST_PART, heapShare)) {
+            throw new CommandException("ERR the feeds of a server would take more than half of its heap; allowed are "
+                    + Sizes.text(bytesAt(LARGEST_PART, heapShare)) + " for each shard, or raise -Xmx");
         }
         try {
-            long defaultBytes = Math.min(DEFAULT_BYTES, server.bytesAt(DEFAULT_PART));
+            long defaultBytes = Math.min(DEFAULT_BYTES, bytesAt(DEFAULT_PART, heapShare));
             FeedSettings before = running != null
                     ? running
                     : new FeedSettings(newId, DatabaseSet.ALL, List.of(), defaultBytes, DEFAULT_AGE_MS);
             DatabaseSet selected = Objects.requireNonNullElse(databases, before.databases());
             FeedSettings next = new FeedSettings(
                     restarts ? newId : before.id(),
-                    server.shared() >= 0 && selected.contains(server.shared())
-                            ? selected.with(Change.CLUSTER)
-                            : selected,
+                    shared >= 0 && selected.contains(shared) ? selected.with(Change.CLUSTER) : selected,
                     prefixes.isEmpty() ? before.prefixes() : prefixes,
                     Objects.requireNonNullElse(maxBytes, before.maxBytes()),
                     Objects.requireNonNullElse(maxAgeMs, before.maxAgeMs()));

@@ -31,19 +31,25 @@ final class FeedSetup {
         this.result = result;
     }
 
-    /** @param options null to stop the feed */
-    void change(@Nullable FeedOptions options, FeedOptions.Server server) {
-        FeedSurvey.take(leaders, survey -> change(survey, options, server), result);
+    /**
+     * @param options null to stop the feed
+     * @param shared the number of the shared database, or -1
+     */
+    void change(@Nullable FeedOptions options, int shared) {
+        FeedSurvey.take(leaders, survey -> change(survey, options, shared), result);
     }
 
-    private void change(FeedSurvey survey, @Nullable FeedOptions options, FeedOptions.Server server) {
+    private void change(FeedSurvey survey, @Nullable FeedOptions options, int shared) {
         Readers.Feed present = survey.newest();
         // With the time, two clusters have different ids. The digits behind it separate two changes at the same moment.
         long unique = TimeUnit.MILLISECONDS.toNanos(survey.timeMs()) + Math.floorMod(caller, 1_000_000);
         long version = Math.max(present.version() + 1, unique);
         try {
             if (options != null) {
-                spread(survey, new Readers.Feed(version, options.applyTo(present.settings(), version, server)));
+                spread(
+                        survey,
+                        new Readers.Feed(
+                                version, options.applyTo(present.settings(), version, survey.heapShare(), shared)));
             } else {
                 spread(survey, present.settings() == null ? present : new Readers.Feed(version, null));
             }

@@ -59,13 +59,17 @@ record FeedSurvey(List<Description> shards) {
                 .orElseThrow();
     }
 
-    /** Returns the shards in use whose settings are older. */
+    /** Returns the shards whose settings are older. An unused one needs them too: its first slots may be on their way without any. */
     List<Integer> behind(Readers.Feed feed) {
         return shards.stream()
-                .filter(shard -> shard.end().feed() != FeedEnd.UNUSED)
                 .filter(shard -> shard.readers().feed().version() < feed.version())
                 .map(shard -> shard.records().shard())
                 .toList();
+    }
+
+    /** Returns the least {@link Description#heapShare}. */
+    long heapShare() {
+        return shards.stream().mapToLong(Description::heapShare).min().orElseThrow();
     }
 
     long timeMs() {
@@ -81,7 +85,8 @@ record FeedSurvey(List<Description> shards) {
         }
         return new FeedStatus(
                 newest().settings(),
-                behind(newest()).isEmpty(),
+                behind(newest()).stream()
+                        .allMatch(shard -> shards.get(shard).end().feed() == FeedEnd.UNUSED),
                 shards.stream().map(Description::records).toList(),
                 List.copyOf(oldest.values()),
                 timeMs());

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PageAssembly {
 
-    /** The first patience with a shard. It doubles while the page is empty. */
+    /** How long a round waits for a shard. The time doubles while the page is empty. */
     private static final int FIRST_TIMEOUT_MS = 2_000;
 
     /** Each shard may return one change above its share of the bytes. */

@@ -26,13 +26,14 @@ public final class FeedReads {
     private FeedReads() {}
 
     /** @param records the system database of the feed, at the moment of {@code log} */
-    public static RespValue execute(FeedWork work, Readers readers, Ownership slots, FeedLog log, View records) {
+    public static RespValue execute(
+            FeedWork work, Readers readers, Ownership slots, FeedLog log, View records, long heapShare) {
         FeedEnd end = FeedEnd.of(readers.feed(), slots, log);
         FeedSettings settings = readers.feed().settings();
         if (work instanceof FeedWork.Describe) {
             long count = end.last() - log.trimmed();
             FeedStatus.Shard kept = new FeedStatus.Shard(slots.shard(), count, log.bytes(), log.sinceMs());
-            return new FeedWork.Description(end, readers, kept, records.timeMs()).toReply();
+            return new FeedWork.Description(end, readers, kept, records.timeMs(), heapShare).toReply();
         } else if (end.feed() == FeedEnd.UNUSED) {
             FeedSlice nothing = new FeedSlice(List.of(), 0, FeedPosition.START, records.timeMs(), List.of());
             return new FeedWork.Found(end, nothing).toReply();

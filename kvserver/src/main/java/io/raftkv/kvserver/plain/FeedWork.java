@@ -130,8 +130,11 @@ public sealed interface FeedWork extends ShardWork {
         }
     }
 
-    /** @param timeMs the present cluster time */
-    record Description(FeedEnd end, Readers readers, FeedStatus.Shard records, long timeMs) {
+    /**
+     * @param timeMs the present cluster time
+     * @param heapShare the heap of the leader, divided by its replicas in memory; {@link Long#MAX_VALUE} without any
+     */
+    record Description(FeedEnd end, Readers readers, FeedStatus.Shard records, long timeMs, long heapShare) {
 
         public RespValue toReply() {
             FeedSettings settings = readers.feed().settings();
@@ -142,18 +145,20 @@ public sealed interface FeedWork extends ShardWork {
                     RespValue.array(
                             readers.bookmarks().stream().map(Bookmark::toReply).toList()),
                     records.toReply(),
-                    RespValue.integer(timeMs));
+                    RespValue.integer(timeMs),
+                    RespValue.integer(heapShare));
         }
 
         public static Description of(RespValue reply) {
-            List<RespValue> row = reply.asRow(6);
+            List<RespValue> row = reply.asRow(7);
             Readers.Feed feed =
                     new Readers.Feed(row.get(1).asLong(), row.get(2).isNull() ? null : FeedSettings.of(row.get(2)));
             return new Description(
                     FeedEnd.of(row.get(0)),
                     new Readers(feed, row.get(3).asList(Bookmark::of)),
                     FeedStatus.Shard.of(row.get(4)),
-                    row.get(5).asLong());
+                    row.get(5).asLong(),
+                    row.get(6).asLong());
         }
     }
 

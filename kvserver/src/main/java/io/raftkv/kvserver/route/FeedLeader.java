@@ -56,6 +56,12 @@ final class FeedLeader {
         }
     }
 
+    /** See {@link FeedWork.Description}. */
+    private long heapShare() {
+        long inHeap = shards.table.sum(group -> group.isInHeap() ? 1 : 0);
+        return inHeap == 0 ? Long.MAX_VALUE : shards.memory.heapBytes() / inHeap;
+    }
+
     private void propose(int shard, Bytes entry, Reply reply) {
         shards.submit(ShardTask.writeShard(ShardTask.NO_SLOT, entry, false).inShard(shard), reply);
     }
@@ -84,7 +90,8 @@ final class FeedLeader {
         @Override
         public RespValue read(View view) {
             return shards.table.group(group.shard()) == group
-                    ? FeedReads.execute(work, readers, slots, log, view)
+                    ? FeedReads.execute(
+                            work, readers, slots, log, view, work instanceof FeedWork.Describe ? heapShare() : 0)
                     : REOPENED;
         }
     }

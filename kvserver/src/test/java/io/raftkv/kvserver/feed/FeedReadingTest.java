@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 /** How a reader passes through the feeds of several shards. */
 class FeedReadingTest {
 
-    private final FeedShards shards = new FeedShards(3).on();
+    private FeedShards shards = new FeedShards(3).on();
 
     private void set(int shard, String value) {
         try {
@@ -80,8 +80,8 @@ class FeedReadingTest {
 
     @Test
     void aSourceThatHasRepliedBeforeAMoveIsAskedAgain() throws CommandException {
+        String cursor = shards.now();
         shards.move("other", 0, 1);
-        String cursor = new FeedCursor(7, List.of(FeedPosition.START)).text();
         shards.afterReply = shard -> {
             if (shard == 0) {
                 shards.afterReply = later -> {};
@@ -167,9 +167,7 @@ class FeedReadingTest {
     private RespValue feed(String options) throws CommandException {
         List<RespValue> reply = new ArrayList<>();
         new FeedSetup(shards, 0, reply::add)
-                .change(
-                        options.equals("off") ? null : FeedOptions.parse(FeedShards.words("rkv.feed " + options)),
-                        new FeedOptions.Server(256 << 20, 4, -1));
+                .change(options.equals("off") ? null : FeedOptions.parse(FeedShards.words("rkv.feed " + options)), -1);
         return reply.get(0);
     }
 
@@ -204,6 +202,30 @@ class FeedReadingTest {
         String cursor = shards.now();
         set(1, "1");
         assertThat(shards.values(cursor)).containsExactly("1");
+    }
+
+    @Test
+    void aFeedThatStartsWhileTheFirstSlotsOfAShardAreOnTheirWayHasItsWrites() throws CommandException {
+        shards = new FeedShards(2);
+        Runnable arrival = shards.beginMove("k", 0, 1);
+        feed("on");
+        String cursor = shards.now();
+        arrival.run();
+        set(1, "1");
+
+        assertThat(shards.values(cursor)).containsExactly("1");
+    }
+
+    @Test
+    void aShardThatGetsTheFeedAfterItsFirstWriteEndsTheEarlierCursors() throws CommandException {
+        shards = new FeedShards(2);
+        Runnable arrival = shards.beginMove("k", 0, 1);
+        String cursor = shards.on().now();
+        arrival.run();
+        set(1, "unrecorded");
+        feed("on");
+
+        assertThat(shards.reply(cursor).errorMessage()).startsWith("COMPACTED shard 1");
     }
 
     @Test

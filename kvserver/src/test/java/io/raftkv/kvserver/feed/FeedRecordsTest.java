@@ -95,6 +95,16 @@ class FeedRecordsTest {
     }
 
     @Test
+    void theWorkForRecordsCountsAsTimeButAgainstNoLimit() throws CommandException {
+        shard.run(0, "set k " + KIB.repeat(4));
+        shards.steps = 2_000;
+
+        assertThat(shard.run(0, "eval for\ti=1,300\tdo(redis.call)('pexpire','k',9999)end 0"))
+                .isEqualTo(RespValue.array(RespValue.nil()));
+        assertThat(shard.log.lastSteps()).isGreaterThan(30_000);
+    }
+
+    @Test
     void eventsOfDatabasesNameWhatTheyConcern() throws CommandException {
         shard.run(3, "set k 1", "move k 4", "swapdb 4 5", "flushdb");
         shards.move("k", 0, 1);

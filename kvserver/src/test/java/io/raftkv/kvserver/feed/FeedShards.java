@@ -59,6 +59,7 @@ final class FeedShards implements Leaders {
 
     long timeMs = 1_800_000_000_000L;
     MemoryState memory = MemoryState.FREE;
+    int steps = 1_000_000;
     User user;
     int shared = -1;
     private long migration;
@@ -87,7 +88,7 @@ final class FeedShards implements Leaders {
                             new Queued(database + 1, DataCommands.findOnDatabase(line.split(" ", 2)[0]), words(line)))
                     .toList();
             Bytes write = CommandEncoder.transaction(FeatureLevel.NEWEST, List.of(), commands, LIMITS);
-            return apply(new Allowance(memory, 1_000_000, 64 << 10, -1).before(write));
+            return apply(new Allowance(memory, steps, 64 << 10, -1).before(write));
         }
 
         RespValue run(String... lines) throws CommandException {
@@ -143,18 +144,24 @@ final class FeedShards implements Leaders {
 
     /** Moves the slot of a key. */
     void move(String key, int from, int to) {
+        beginMove(key, from, to).run();
+    }
+
+    /** Detaches the slot of a key, and builds the entry for the target. The returned task applies it. */
+    Runnable beginMove(String key, int from, int to) {
         int slot = KeySlot.of(key.getBytes(ISO_8859_1));
         Shard source = shard(from);
         source.apply(SlotEntries.detach(1, new SlotRange(slot, slot, to, ++migration)));
         Ownership.Batch batch = source.log.ownership().outgoing();
-        shard(to)
-                .apply(SlotEntries.part(
-                        batch,
-                        SlotEntries.readPart(
-                                source.engine, shard(to).log.ownership().nextPartOf(batch.id()), Long.MAX_VALUE),
-                        null,
-                        SlotEntries.SourceFeed.of(from, source.log.feed())));
-        source.apply(SlotEntries.drop(batch.id()));
+        Bytes attach = SlotEntries.part(
+                batch,
+                SlotEntries.readPart(source.engine, shard(to).log.ownership().nextPartOf(batch.id()), Long.MAX_VALUE),
+                null,
+                SlotEntries.SourceFeed.of(from, source.log.feed()));
+        return () -> {
+            shard(to).apply(attach);
+            source.apply(SlotEntries.drop(batch.id()));
+        };
     }
 
     /** The server of the reader knows only the founding shard. */
@@ -176,7 +183,8 @@ final class FeedShards implements Leaders {
                             shard.log.feed().readers(),
                             shard.log.ownership(),
                             shard.log.feed().freeze(),
-                            shard.engine.readAll(FeedLog.DATABASE, timeMs));
+                            shard.engine.readAll(FeedLog.DATABASE, timeMs),
+                            64 << 20);
         } catch (CommandException e) {
             throw new AssertionError(e);
         }

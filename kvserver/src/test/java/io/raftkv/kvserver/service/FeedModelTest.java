@@ -88,7 +88,7 @@ class FeedModelTest {
     private final Replica without = new Replica(new PageEngine());
 
     private final Map<Key, State> rebuilt = new TreeMap<>();
-    private FeedPosition position = FeedPosition.START;
+    private FeedPosition position;
     private long index;
     private long timeMs = 1_700_000_000_000L;
 
@@ -106,6 +106,8 @@ class FeedModelTest {
         FeedSettings settings = new FeedSettings(1, DatabaseSet.ALL, List.of(), FeedSettings.MIN_BYTES, 1_000_000);
         index++;
         List.of(first, second).forEach(replica -> apply(replica, ReaderEntries.feed(new Readers.Feed(1, settings))));
+        position = FeedQuery.locate(first.log.feed().freeze(), first.engine.readAll(FeedLog.DATABASE, timeMs), 0)
+                .next();
 
         for (int i = 0; i < ENTRIES; i++) {
             List<Queued> commands = new ArrayList<>();

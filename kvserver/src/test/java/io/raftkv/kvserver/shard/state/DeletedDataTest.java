@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.rocksdb.ShardStores;
-import io.raftkv.kvserver.shard.StoppedClockLoop;
 import io.raftkv.testkit.Patience;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,7 +26,7 @@ class DeletedDataTest {
     Path folder;
 
     private static StoredState open(ShardStores stores) throws IOException {
-        return new StoredState(new StoppedClockLoop(null), new CommandLog(), rest -> stores.open(7, rest));
+        return new StoredState(Runnable::run, () -> 0, new CommandLog(), rest -> stores.open(7, rest));
     }
 
     private static byte[] value(int key) {

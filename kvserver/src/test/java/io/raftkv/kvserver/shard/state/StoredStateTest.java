@@ -15,7 +15,10 @@ class StoredStateTest {
     void aDiskThatFailsWhileSpaceIsFreedStopsTheReplicaLater() throws Exception {
         CrashingStore store = new CrashingStore();
         StoredState state = new StoredState(
-                null, new CommandLog(), rest -> new StoredEngine(store, new CacheMemory(20_000), Runnable::run, rest));
+                null,
+                () -> 0,
+                new CommandLog(),
+                rest -> new StoredEngine(store, new CacheMemory(20_000), Runnable::run, rest));
         for (int i = 0; i < 100; i++) {
             state.engine().begin(0, i + 1, 1).set(Key.of("key" + i), new byte[1_000]);
         }
