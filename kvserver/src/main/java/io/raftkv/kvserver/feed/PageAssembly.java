@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PageAssembly {
 
-    /** How long a round waits for a shard. The time doubles while the page is empty. */
+    /** How long a round waits for a shard. The time doubles while a shard is silent and the page is empty. */
     private static final int FIRST_TIMEOUT_MS = 2_000;
 
     /** Each shard may return one change above its share of the bytes. */
@@ -186,6 +186,8 @@ final class PageAssembly {
             if (timeoutMs > ShardClient.TIMEOUT_MS / 2) {
                 return !Leaders.fails(silent, failure);
             }
+        } else if (shards.stream().noneMatch(shard -> shard.isSilent)) {
+            timeoutMs = FIRST_TIMEOUT_MS;
         }
         return checkSources(failure);
     }

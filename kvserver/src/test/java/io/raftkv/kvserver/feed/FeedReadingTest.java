@@ -3,12 +3,14 @@ package io.raftkv.kvserver.feed;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.fail;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.raftkv.access.User;
 import io.raftkv.config.DatabaseSet;
 import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.feed.FeedFilter;
 import io.raftkv.kvserver.command.feed.FeedPosition;
 import io.raftkv.protocol.Change;
 import io.raftkv.protocol.ChangePage;
@@ -20,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -138,6 +141,31 @@ class FeedReadingTest {
         assertThat(shards.reply(page.cursor()).errorMessage()).matches("TRYAGAIN .*\\(shard 1\\)");
         shards.silent.clear();
         assertThat(shards.values(page.cursor())).containsExactly("1");
+    }
+
+    @Test
+    void theOutagesOfAShardDoNotAddUpForAReaderThatWaits() throws CommandException {
+        shards.move("k", 0, 1);
+        FeedCursor cursor = ChangesRequest.parse(FeedShards.words("RKV.CHANGES " + shards.now()), FeedShards.LIMITS)
+                .cursor();
+        FeedFilter all = new FeedFilter(DatabaseSet.ALL, null, null, -1);
+        PageAssembly page = new PageAssembly(shards, cursor, 10, false, () -> all);
+        List<Integer> endsAfterOutages = new ArrayList<>();
+
+        for (int outage = 0; outage < 10; outage++) {
+            AtomicInteger calls = new AtomicInteger();
+            shards.afterReply = shard -> {
+                if (shard == 1 && calls.incrementAndGet() == 1) {
+                    shards.silent.add(1);
+                } else {
+                    shards.silent.clear();
+                }
+            };
+            page.reopen(page.ends().keySet());
+            page.fill(1 << 20, () -> endsAfterOutages.add(page.ends().size()), error -> fail(error.errorMessage()));
+        }
+
+        assertThat(endsAfterOutages).hasSize(10).containsOnly(2);
     }
 
     @Test
