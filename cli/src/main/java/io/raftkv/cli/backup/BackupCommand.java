@@ -5,6 +5,7 @@ import io.raftkv.cli.Console;
 import io.raftkv.cli.ExitCode;
 import io.raftkv.cli.Signals;
 import io.raftkv.cli.Units;
+import io.raftkv.cli.ctl.FormatOption;
 import io.raftkv.cli.transfer.ClusterServers;
 import io.raftkv.cli.transfer.Inspection;
 import io.raftkv.config.DatabaseSet;
@@ -131,8 +132,7 @@ public final class BackupCommand implements Callable<Integer> {
             footer = {"", "Example: raftkv backup list s3://bucket/raftkv"})
     int list(
             @Mixin StoreOptions access,
-            @Option(names = "--output", paramLabel = "text|json", defaultValue = "TEXT", description = "Default: text.")
-                    Listing.Format format,
+            @Mixin FormatOption format,
             @Parameters(paramLabel = "FOLDER", description = StoreOptions.FOLDER) String named)
             throws IOException {
         try (BackupStore folder = access.open(named, console)) {

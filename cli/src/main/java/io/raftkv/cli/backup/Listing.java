@@ -3,6 +3,7 @@ package io.raftkv.cli.backup;
 import io.raftkv.cli.Console;
 import io.raftkv.cli.Table;
 import io.raftkv.cli.Units;
+import io.raftkv.cli.ctl.FormatOption;
 import io.raftkv.kvserver.archive.Catalog;
 import io.raftkv.overview.Json;
 import java.io.IOException;
@@ -17,16 +18,11 @@ import java.util.Map;
 final class Listing {
     private Listing() {}
 
-    enum Format {
-        TEXT,
-        JSON
-    }
-
     /** Times in ms since 1970; both are equal for a backup. */
     private record Row(String kind, long fromMs, long toMs, long bytes, String location) {}
 
     /** Returns false if the folder can restore nothing. */
-    static boolean print(BackupStore named, Format format, Console console) throws IOException {
+    static boolean print(BackupStore named, FormatOption format, Console console) throws IOException {
         List<Row> rows = new ArrayList<>();
         for (ArchiveFolder archive : ArchiveFolder.in(named)) {
             Catalog catalog = archive.catalog();
@@ -42,7 +38,7 @@ final class Listing {
             rows.add(new Row("backup", timeMs, timeMs, manifest.bytes(), location));
         });
         rows.sort(Comparator.comparingLong(Row::fromMs));
-        if (format == Format.JSON) {
+        if (format.json()) {
             console.out().println(Json.of(rows.stream().map(Listing::fields).toList()));
         } else if (!rows.isEmpty()) {
             Moments moments = Moments.now();

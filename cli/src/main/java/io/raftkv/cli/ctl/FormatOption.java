@@ -3,7 +3,7 @@ package io.raftkv.cli.ctl;
 import picocli.CommandLine.Option;
 
 /** The option of commands that print text or JSON. */
-class FormatOption {
+public class FormatOption {
 
     enum Format {
         TEXT,
@@ -13,7 +13,7 @@ class FormatOption {
     @Option(names = "--output", paramLabel = "text|json", description = "Default: text.")
     private Format format = Format.TEXT;
 
-    final boolean json() {
+    public final boolean json() {
         return format == Format.JSON;
     }
 }
