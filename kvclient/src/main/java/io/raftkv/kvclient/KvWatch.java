@@ -90,7 +90,7 @@ public final class KvWatch implements AutoCloseable {
                 }
             }
             ended.complete(null);
-        } catch (Throwable e) { // Also an Error of the listener. Otherwise the program would wait for ever.
+        } catch (Throwable e) { // An Error of the listener must end the watch too.
             if (isOpen()) {
                 LOG.warn("a watch of the change feed has ended at cursor {}: {}", place.cursor(), e.toString());
             }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * The arguments of {@code RKV.CHANGES cursor [DB list] [MATCH pattern] [COUNT n] [BLOCK ms] [DUMP]}.
  *
  * @param cursor null for the oldest record, or for the present
- * @param blockMs {@link #NO_WAIT}, or 0 for ever
+ * @param blockMs {@link #NO_WAIT}, or 0 to wait without a limit
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 record ChangesRequest(
