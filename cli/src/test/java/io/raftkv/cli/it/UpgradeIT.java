@@ -1,13 +1,9 @@
 package io.raftkv.cli.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftkv.callback.ClientConfig;
-import io.raftkv.callback.CoordinatorException;
-import io.raftkv.callback.Registration;
-import io.raftkv.callback.ServiceClient;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.resp.RespValue;
@@ -15,7 +11,6 @@ import io.raftkv.testkit.Releases;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -113,7 +108,6 @@ class UpgradeIT {
             restartWith(Build.PRESENT, scripts, coordinators.get(0), servers.get(0));
             restartWith(Build.PRESENT, scripts, servers.get(1));
             restartWith(Build.PRESENT, scripts, coordinators.get(2), servers.get(2));
-            assertRecipesAreRefused();
             await().atMost(PATIENCE).until(() -> finish().code() == 0);
             assertThat(cluster.ctl("upgrade")).startsWith("the cluster has feature level " + FeatureLevel.NEWEST + ";");
             useScriptsAtEachPlainPort();
@@ -127,21 +121,6 @@ class UpgradeIT {
         assertThat(release.run("ctl", "--coordinators", cluster.coordinators(), "query"))
                 .isEqualTo(cluster.ctl("query"));
         assertThat(servers).allSatisfy(port -> assertThat(cluster.output(port)).doesNotContain(" ERROR "));
-    }
-
-    private void assertRecipesAreRefused() {
-        try (ServiceClient client =
-                ServiceClient.connect(ClientConfig.of(cluster.coordinators()).withService("jobs"))) {
-            Registration member = client.register("a:1");
-            List<ThrowingCallable> recipes = List.of(
-                    () -> client.every("job", Duration.ofSeconds(1), token -> {}),
-                    () -> client.acquire("permits", 2),
-                    () -> member.update("data"));
-            assertThat(recipes).allSatisfy(recipe -> assertThatThrownBy(recipe)
-                    .isInstanceOf(CoordinatorException.class)
-                    .hasMessageContaining("level 5"));
-            assertThat(client.watchMembers().get()).containsExactly("a:1");
-        }
     }
 
     private void restartWith(Build build, ScriptLoad scripts, Integer... ports) throws Exception {

@@ -50,6 +50,7 @@ class LogRecorderTest {
                 add(command);
             }
         }
+        addRecipesAndNodes();
         assertThat(kinds(Command.class).filter(kind -> !succeeded.contains(kind)))
                 .as("commands that have never succeeded")
                 .containsExactly(Command.Refuse.class);
@@ -95,6 +96,26 @@ class LogRecorderTest {
         must(new Command.NoteBackup(5_000));
         must(new Command.RaiseCounters(1L << 40, 1_000, new TreeMap<>(Map.of("restored", 7))));
         must(new Command.RemoveService("restored"));
+    }
+
+    /** Comes last, so that the snapshot has a full semaphore, data of members, periods, and nodes with each goal. */
+    private void addRecipesAndNodes() {
+        for (int member = 0; member < 3; member++) {
+            long session =
+                    must(new Command.OpenSession("jobs", 2_000)).asList().get(0).asLong();
+            must(new Command.JoinWithData(
+                    new Command.JoinMember(session, member, Bytes.utf8("host:" + member)), Bytes.utf8("data")));
+            must(new Command.ShareLock(new Command.JoinQueue(session, 1, new Role(false, "permits"), Bytes.EMPTY), 2));
+            must(new Command.BeginPeriod("jobs", "job" + member % 2, 60_000, member == 1));
+        }
+        for (int node = 31; node <= 35; node++) {
+            must(new Command.BindNode(new Command.BindServer(":" + node, node, LEVEL)));
+        }
+        must(new Command.PlaceNodes(mapVersion(), 9, List.of(":31", ":32"), "place", "wanted"));
+        must(new Command.BindNode(new Command.BindServer(":41", 31, LEVEL))); // Another address.
+        for (NodeGoal goal : NodeGoal.values()) {
+            must(new Command.SetNodeGoal(":" + (33 + goal.ordinal()), goal));
+        }
     }
 
     private long mapVersion() {

@@ -59,6 +59,9 @@ class CommandNumbersTest {
         names.put(LoggedCommand.ALLOWANCE, "internal allowance");
         names.put(LoggedCommand.EVICT, "internal evict");
         names.put(LoggedCommand.SLOTS, "internal slots");
+        names.put(LoggedCommand.ACROSS, "internal across");
+        names.put(LoggedCommand.SHARING, "internal sharing");
+        names.put(LoggedCommand.READERS, "internal readers");
         for (int number = 0; number < CommandEncoder.KINDS; number++) {
             Command command = DataCommands.find(number);
             if (command != null) {

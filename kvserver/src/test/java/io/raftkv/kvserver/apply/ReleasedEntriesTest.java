@@ -2,13 +2,17 @@ package io.raftkv.kvserver.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftkv.config.DatabaseSet;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.Watched;
+import io.raftkv.kvserver.command.feed.FeedRecord;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.PageEngine;
+import io.raftkv.protocol.Bookmark;
 import io.raftkv.protocol.FeatureLevel;
+import io.raftkv.protocol.FeedSettings;
 import io.raftkv.protocol.SlotOwners;
 import io.raftkv.protocol.SlotRange;
 import io.raftkv.raft.Bytes;
@@ -74,6 +78,9 @@ class ReleasedEntriesTest {
         if (level >= 4) {
             addFormsOfLevelFour(forms, once);
         }
+        if (level >= 5) {
+            addFormsOfLevelFive(forms, level);
+        }
         List<String> lines = new ArrayList<>(List.of("level " + level));
         forms.forEach((name, bytes) -> lines.add(name + " " + HexFormat.of().formatHex(bytes.toArray())));
         return lines;
@@ -98,6 +105,41 @@ class ReleasedEntriesTest {
         forms.put("close", SlotEntries.close(17));
         forms.put("learn", SlotEntries.learn(SlotOwners.founding(2).with(slots)));
         forms.put("report", SlotEntries.reporting(CommandEncoder.flush(), BitSet.valueOf(new long[] {5})));
+    }
+
+    private static void addFormsOfLevelFive(Map<String, Bytes> forms, int level) throws CommandException {
+        TransactionId id = new TransactionId(3, 7, 9);
+        TransactionPart part = new TransactionPart(
+                new TransactionPart.Terms(id, List.of(1, 300), 2_000, 5, true),
+                List.of(new Watched(0, Key.of("key"), 77)),
+                List.of(new Queued(0, DataCommands.get("incr"), args("INCR", "key"))));
+        forms.put("across-part", AcrossEntries.part(level, part, LIMITS, 7, 9));
+        forms.put("across-fence", AcrossEntries.fence(7, 9));
+        forms.put("across-commit", AcrossEntries.finish(id, true));
+        forms.put("across-abort", AcrossEntries.finish(id, false));
+        forms.put("across-forget", AcrossEntries.forget(List.of(id, new TransactionId(4, 8, 10))));
+        for (Sharing.Step step : Sharing.Step.values()) {
+            forms.put("sharing-" + step, Sharing.encode(5, step, 11, 7, 9));
+        }
+        for (Evictions.Scale scale : Evictions.Scale.values()) {
+            forms.put(
+                    "eviction-" + scale,
+                    Evictions.encode(
+                            5, List.of(new Evictions.Victim(Key.of("key"), 77)), new Evictions.Score(scale, 12, 13)));
+        }
+        Readers.Feed feed = new Readers.Feed(
+                2, new FeedSettings(14, DatabaseSet.NONE.with(4), List.of(args("a:", "b:")), 1 << 20, 60_000));
+        forms.put("feed-on", ReaderEntries.feed(feed));
+        forms.put("feed-off", ReaderEntries.feed(new Readers.Feed(3, null)));
+        forms.put("bookmark", ReaderEntries.bookmark(new Bookmark("mirror:a", 15, 16)));
+        forms.put("no-bookmark", ReaderEntries.forget("mirror:a"));
+        forms.put(
+                "attach-with-feed",
+                SlotEntries.part(
+                        new Ownership.Batch(new Ownership.BatchId(2, 300), new SlotRange(100, 200, 3, 17), 9_000),
+                        SlotEntries.readPart(new PageEngine(), KeyParts.Cursor.START, 1),
+                        null,
+                        new SlotEntries.SourceFeed(feed, new FeedRecord.Source(1, 18))));
     }
 
     private static byte[][] args(String... words) {

@@ -3,14 +3,21 @@ package io.raftkv.kvserver.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.access.User;
+import io.raftkv.config.DatabaseSet;
+import io.raftkv.kvserver.apply.AcrossEntries;
 import io.raftkv.kvserver.apply.Allowance;
 import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.apply.Evictions;
 import io.raftkv.kvserver.apply.KeyParts;
 import io.raftkv.kvserver.apply.Ownership;
+import io.raftkv.kvserver.apply.ReaderEntries;
+import io.raftkv.kvserver.apply.Readers;
 import io.raftkv.kvserver.apply.RightsEncoder;
+import io.raftkv.kvserver.apply.Sharing;
 import io.raftkv.kvserver.apply.SlotEntries;
+import io.raftkv.kvserver.apply.TransactionId;
+import io.raftkv.kvserver.apply.TransactionPart;
 import io.raftkv.kvserver.apply.WriteParts;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.CommandException;
@@ -18,13 +25,16 @@ import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.Watched;
+import io.raftkv.kvserver.command.dump.TransferredKeys;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Position;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.service.CommandGrammar.Form;
 import io.raftkv.kvserver.service.CommandGrammar.Generated;
 import io.raftkv.kvserver.shard.LoneReplica;
+import io.raftkv.protocol.Bookmark;
 import io.raftkv.protocol.FeatureLevel;
+import io.raftkv.protocol.FeedSettings;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.SlotRange;
 import io.raftkv.raft.Bytes;
@@ -38,7 +48,9 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -58,6 +70,11 @@ class ShardLogRecorderTest {
     private static final int SEQUENCES = 1_000;
     private static final int COMMANDS = 30;
     private static final long SESSION = 1;
+
+    // The shards of a transaction. The recorded shard is 0, and the last one is the home.
+    private static final List<Integer> ALONE = List.of(0);
+    private static final List<Integer> AS_HOME = List.of(1, 0);
+    private static final List<Integer> AS_OTHER = List.of(0, 1);
 
     /** What the comparison with Redis leaves out. */
     private static final String MORE = """
@@ -97,6 +114,13 @@ class ShardLogRecorderTest {
             EVAL "redis.call('restore', 'ri', 0, redis.call('dump', 'rh')) return redis.call('hpexpiretime', 'ri', 'fields', 1, 'f')" 0
             FUNCTION LOAD "#!lua name=rare\\x0aserver.register_function('version', function() return redis.REDIS_VERSION end)"
             FCALL version 0
+            FCALL VERSION 0
+            FUNCTION LOAD "#!lua name='quoted'\\x0aredis.register_function('Version', function() return 1 end)"
+            FUNCTION LOAD "#!lua name='quoted'\\x0aredis.register_function('quoted', function() return 1 end)"
+            LPOS rl a RANK -9223372036854775808
+            BITPOS r1 1 0 x y
+            EVAL "return {redis.pcall('wait', 1, 0), redis.pcall('waitaof', 0, 1, 0)}" 0
+            EVAL "return redis.call('sort', 'rs', 'by', 'nosort')" 0
             """;
 
     private final Random random = new Random(1);
@@ -120,10 +144,16 @@ class ShardLogRecorderTest {
         addLargeReplies();
         addWriteInParts();
         for (int i = 0; i < SEQUENCES; i++) {
+            if (i % 200 == 50) {
+                addReaders(i / 200);
+            } else if (i == SEQUENCES - 160) {
+                addSharing(); // It ends the records of the feed, so it comes before the last feed.
+            }
             int database = random.nextInt(PlainDatabases.COUNT + 1);
             addSequence(database, i < SEQUENCES / 2); // The snapshot must not be empty.
             if (i % 10 == 0) {
                 addEviction(database);
+                addTransactionAcrossShards();
                 add("a mark", replica.log().mark());
             }
             if (i % 200 == 100) {
@@ -131,7 +161,17 @@ class ShardLogRecorderTest {
             }
         }
         addSequence(0, false);
-        detach(); // The snapshot has a batch on its way.
+        addTransferredKeys();
+        // The snapshot has a batch on its way, a commit, a lock, and records of the feed.
+        assertThat(detach()).isNotNull();
+        addPart(AS_HOME, List.of(), List.of(parse(0, "INCR {b}committed")));
+        addPart(
+                AS_OTHER,
+                List.of(),
+                List.of(parse(0, "INCR {b}locked"), parse(0, "EVAL redis.call('incr',KEYS[1]) 1 f")));
+        assertThat(replica.log().transactions().commitIds()).isNotEmpty();
+        assertThat(replica.log().transactions().lockIds()).hasSize(1);
+        assertThat(replica.log().feed().bytes()).isGreaterThan(10_000);
         assertThat(Stream.concat(DataCommands.all().stream(), DataCommands.onDatabases().stream())
                         .filter(command -> command.isWrite() && !recorded.contains(command))
                         .map(command -> command.spec().name()))
@@ -140,18 +180,24 @@ class ShardLogRecorderTest {
         new RecordedLog(steps, replica.snapshot()).write(Releases.file(System.getProperty("record"), LoneReplica.FILE));
     }
 
-    /** Adds commands that act on each other, alone and in units. */
-    private void addSequence(int database, boolean mayFlush) throws CommandException {
+    /** Returns forms of commands that act on each other. */
+    private List<Form> someForms(boolean mayFlush) {
         List<Form> common = grammar.forms().values().stream()
                 .flatMap(List::stream)
                 .filter(form -> form.is("common"))
                 .toList();
         List<Form> forms = CommandGrammar.mix(grammar.forms(), common, random);
         forms.removeIf(form -> form.name().equals("FLUSHALL") && !mayFlush);
+        return forms;
+    }
+
+    /** Adds commands alone and in units. */
+    private void addSequence(int database, boolean mayFlush) throws CommandException {
+        List<Form> forms = someForms(mayFlush);
         List<Queued> unit = new ArrayList<>();
         List<Generated> texts = new ArrayList<>();
         for (int left = COMMANDS; left > 0; left--) {
-            Generated generated = grammar.command(forms.get(random.nextInt(forms.size())), random);
+            Generated generated = grammar.command(oneOf(forms), random);
             Queued queued = queue(database, generated, random.nextInt(4) == 0 ? READER : null);
             if (queued != null) {
                 unit.add(queued);
@@ -257,7 +303,7 @@ class ShardLogRecorderTest {
                 + "redis.call('sadd','s',i)redis.call('xadd','x',i,'f',i)end 0");
         for (String read :
                 List.of("LRANGE l 0 -1", "HGETALL h", "ZRANGE z 0 -1 WITHSCORES", "SMEMBERS s", "XREAD STREAMS x 0")) {
-            List<Queued> many = Collections.nCopies(400, parse(read));
+            List<Queued> many = Collections.nCopies(400, parse(1, read));
             add("a pipeline of " + read, CommandEncoder.pipelineOnce(LEVEL, false, many, LIMITS, SESSION, ++sequence));
             Bytes transaction = CommandEncoder.transaction(LEVEL, List.of(), many.subList(0, 8), LIMITS);
             for (int kib = 16; kib <= 160; kib += 2) {
@@ -270,7 +316,7 @@ class ShardLogRecorderTest {
 
     private void addWriteInParts() throws CommandException {
         Bytes write = CommandEncoder.encodeOnce(
-                parse("APPEND parts " + "x".repeat(600_000)), LEVEL, LIMITS, SESSION, ++sequence);
+                parse(1, "APPEND parts " + "x".repeat(600_000)), LEVEL, LIMITS, SESSION, ++sequence);
         add("no parts", WriteParts.clear());
         long id = steps.size();
         for (int part = 0; part < WriteParts.count(write); part++) {
@@ -287,7 +333,99 @@ class ShardLogRecorderTest {
         List<Evictions.Victim> victims = keys.stream()
                 .map(key -> new Evictions.Victim(key, someVersion(database, key)))
                 .toList();
-        add("an eviction", Evictions.encode(database, victims));
+        Evictions.Score score = new Evictions.Score(oneOf(List.of(Evictions.Scale.values())), timeMs, 1_000);
+        add("an eviction", Evictions.encode(database, victims, random.nextBoolean() ? score : null));
+    }
+
+    /** The feed selects some keys, is off, is small, keeps its records briefly, and at last keeps all. */
+    private void addReaders(int phase) {
+        FeedSettings settings =
+                switch (phase) {
+                    case 0 ->
+                        new FeedSettings(
+                                1,
+                                DatabaseSet.NONE.with(0).with(3),
+                                List.of(CommandGrammar.bytes("{1}a")),
+                                1 << 20,
+                                60_000);
+                    case 1 -> null;
+                    case 2 ->
+                        new FeedSettings(
+                                2, DatabaseSet.ALL, List.of(), FeedSettings.MIN_BYTES, FeedSettings.MAX_AGE_MS);
+                    case 3 -> new FeedSettings(2, DatabaseSet.ALL, List.of(), 1 << 20, FeedSettings.MIN_AGE_MS);
+                    default -> new FeedSettings(2, DatabaseSet.ALL, List.of(), 8 << 20, FeedSettings.MAX_AGE_MS);
+                };
+        add("settings of the feed", ReaderEntries.feed(new Readers.Feed(phase + 1, settings)));
+        add("late settings of the feed", ReaderEntries.feed(new Readers.Feed(phase, null)));
+        add("a bookmark", ReaderEntries.bookmark(new Bookmark("mirror:" + phase, steps.size(), timeMs)));
+        add("the end of a bookmark", ReaderEntries.forget("mirror:" + (phase - 2)));
+    }
+
+    /** A database with keys receives commands in each phase, and stays shared. */
+    private void addSharing() throws CommandException {
+        int database = 2;
+        add("a key", CommandEncoder.encodeOnce(parse(database, "SET shared 1"), LEVEL, LIMITS, SESSION, ++sequence));
+        for (String step : "SHARE FREEZE OPEN FREEZE SWITCH COPY STATE SWITCH OPEN".split(" ")) {
+            add(
+                    "sharing: " + step,
+                    Sharing.encode(database, Sharing.Step.valueOf(step), steps.size(), SESSION, ++sequence));
+            addSequence(database, false);
+            add("a move to it", encode(List.of(parse(1, "MOVE {1}a " + PlainDatabases.forClients(database)))));
+        }
+        assertThat(replica.log().sharing().isShared(database)).isTrue();
+    }
+
+    /** Adds random commands as a part, other entries that may meet its lock, and its end. */
+    private void addTransactionAcrossShards() throws CommandException {
+        List<Form> forms = someForms(false);
+        List<Queued> commands = Stream.generate(() -> queue(0, grammar.command(oneOf(forms), random), null))
+                .filter(Objects::nonNull)
+                .limit(1 + random.nextInt(6))
+                .toList();
+        List<Integer> shards = oneOf(List.of(ALONE, AS_HOME, AS_OTHER, AS_OTHER));
+        if (shards.equals(AS_HOME) && random.nextInt(4) == 0) {
+            add("a fence", AcrossEntries.fence(SESSION, sequence + 1));
+        }
+        TransactionId id = addPart(shards, watch(0), commands);
+        if (shards.equals(AS_OTHER)) {
+            addSequence(0, false);
+            addEviction(0);
+            add("the end of a lock", AcrossEntries.finish(id, random.nextInt(4) > 0));
+        } else {
+            add("the end of a commit", AcrossEntries.forget(List.of(id)));
+        }
+    }
+
+    private void addTransferredKeys() throws CommandException {
+        byte[] ten = HexFormat.of().parseHex("00c00a0a006e9f57450eae63bb"); // As DUMP returns it.
+        byte[] name = {};
+        byte[] copy = CommandGrammar.bytes("{b}copy");
+        byte[][] copied = {name, copy, CommandGrammar.bytes("-1"), ten};
+        byte[][] renamed = {name, CommandGrammar.bytes("{b}renamed"), CommandGrammar.bytes("4000000000000"), ten};
+        TransactionId id = addPart(
+                AS_OTHER,
+                List.of(),
+                List.of(
+                        new Queued(0, TransferredKeys.COPY_TO, copied),
+                        new Queued(0, TransferredKeys.RENAME_TO, renamed),
+                        new Queued(0, TransferredKeys.RENAMED, new byte[][] {name, copy})));
+        add("a commit", AcrossEntries.finish(id, true));
+        assertThat(replica.engine().read(0, timeMs).contains(Key.of("{b}renamed")))
+                .isTrue();
+    }
+
+    private TransactionId addPart(List<Integer> shards, List<Watched> watched, List<Queued> commands)
+            throws CommandException {
+        TransactionId id = new TransactionId(7, SESSION, ++sequence);
+        var terms = new TransactionPart.Terms(id, shards, 2_000, 0, random.nextInt(4) == 0);
+        Bytes part =
+                AcrossEntries.part(LEVEL, new TransactionPart(terms, watched, commands), LIMITS, SESSION, sequence);
+        add("a part for the shards " + shards, withAllowance(part));
+        return id;
+    }
+
+    private <T> T oneOf(List<T> items) {
+        return items.get(random.nextInt(items.size()));
     }
 
     /** The shard gives away the slots of most keys, refuses their commands, and receives the keys again. */
@@ -306,7 +444,8 @@ class ShardLogRecorderTest {
         add("a report", SlotEntries.reporting(CommandEncoder.time(), new BitSet()));
         add("the owners", SlotEntries.learn(replica.log().ownership().owners()));
         Ownership.Batch back = new Ownership.Batch(batch.id(), upperSlots(0), timeMs);
-        parts.forEach(part -> add("a part of a batch", SlotEntries.part(back, part, null)));
+        SlotEntries.SourceFeed feed = SlotEntries.SourceFeed.of(1, replica.log().feed());
+        parts.forEach(part -> add("a part of a batch", SlotEntries.part(back, part, null, feed)));
         assertThat(replica.log().ownership().served().cardinality()).isEqualTo(KeySlot.SLOTS);
     }
 
@@ -319,13 +458,13 @@ class ShardLogRecorderTest {
         return new SlotRange(KeySlot.SLOTS / 2, KeySlot.SLOTS - 1, target, ++migration);
     }
 
-    private static Queued parse(String line) {
+    private static Queued parse(int database, String line) {
         byte[][] args = Stream.of(line.split(" ")).map(CommandGrammar::bytes).toArray(byte[][]::new);
-        return new Queued(1, DataCommands.get(CommandSpec.lowerCase(args[0])), args);
+        return new Queued(database, DataCommands.findOnDatabase(CommandSpec.lowerCase(args[0])), args);
     }
 
     private void add(String line) throws CommandException {
-        add(line, CommandEncoder.encodeOnce(parse(line), LEVEL, LIMITS, SESSION, ++sequence));
+        add(line, CommandEncoder.encodeOnce(parse(1, line), LEVEL, LIMITS, SESSION, ++sequence));
         assertThat((char) steps.get(steps.size() - 1).result()[0]).as(line).isNotEqualTo('-');
     }
 

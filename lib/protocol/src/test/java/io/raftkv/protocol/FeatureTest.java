@@ -39,7 +39,7 @@ class FeatureTest {
     void aReleasedLevelGetsNoFurtherRow() {
         assertThat(Stream.of(Feature.values()).filter(feature -> feature.isIn(Releases.level(Releases.newest()))))
                 .as("rows of released levels; a new row needs the next level")
-                .hasSize(19);
+                .hasSize(31);
     }
 
     @Test

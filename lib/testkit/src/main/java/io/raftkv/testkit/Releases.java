@@ -16,7 +16,8 @@ public final class Releases {
     public static final String FIRST = "2e5ee30";
 
     /** The oldest first. */
-    private static final List<Release> RECORDED = List.of(new Release("303bbb09", 3), new Release("f8173ef0", 4));
+    private static final List<Release> RECORDED =
+            List.of(new Release("303bbb09", 3), new Release("f8173ef0", 4), new Release("15e494da", 5));
 
     private record Release(String commit, int level) {}
 

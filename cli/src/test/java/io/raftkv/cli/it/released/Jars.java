@@ -27,6 +27,11 @@ final class Jars {
     private static final Pattern DEPENDENCY =
             Pattern.compile("<groupId>io.raftkv</groupId>\\s*<artifactId>([\\w-]+)</artifactId>\\s*</dependency>");
 
+    /** The libraries that the programs do not need. */
+    private static final List<String> NOT_IN_LIB = List.of(
+            "lib/raft/target/raft-%s-tests.jar",
+            "testing/target/testing-%s.jar", "spring-boot/target/raftkv-spring-boot-%s.jar");
+
     private Jars() {}
 
     /** Returns the libraries that a release has published. */
@@ -36,13 +41,11 @@ final class Jars {
 
     /** Returns the jars of all modules of a build, and that of the simulator. */
     static List<Path> own(Build build) throws IOException {
-        return Stream.concat(
-                        in(build.lib()).stream().filter(Jars::isOwn),
-                        in(build.home().resolve("lib/raft/target")).stream()
-                                .filter(jar -> jar.toString().endsWith("-tests.jar"))
-                                // The folder keeps the jars of earlier versions.
-                                .filter(jar -> Files.exists(build.lib()
-                                        .resolve(jar.getFileName().toString().replace("-tests", "")))))
+        List<Path> jars = in(build.lib()).stream().filter(Jars::isOwn).toList();
+        // The folders of the modules keep the jars of earlier versions.
+        String version = jars.get(0).getFileName().toString().replaceAll("^\\D+|\\.jar$", "");
+        return Stream.concat(jars.stream(), NOT_IN_LIB.stream().map(jar -> build.home()
+                        .resolve(jar.formatted(version))))
                 .toList();
     }
 

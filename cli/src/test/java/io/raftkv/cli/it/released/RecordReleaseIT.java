@@ -20,7 +20,12 @@ import org.junit.jupiter.api.io.TempDir;
 /** Builds the commit of a release, and lets it write the files that later builds are compared with. See docs/releases.md. */
 @EnabledIfSystemProperty(named = "record", matches = ".+")
 class RecordReleaseIT {
-    private static final String LIBRARIES = "(kvclient|callback-api|protocol|raft|resp|net)-\\d.*";
+    private static final String LIBRARIES =
+            "(kvclient|callback-api|protocol|raft|raft-service|resp|net|ledger|testing|raftkv-spring-boot)-\\d.*";
+
+    /** {@link Build#of} builds only the programs. */
+    private static final String BUILD_LIBRARIES =
+            "./mvnw -B -q -DskipTests -Dspotless.check.skip -pl lib/service,testing,spring-boot -am package";
 
     private final String commit = System.getProperty("record");
 
@@ -31,6 +36,7 @@ class RecordReleaseIT {
     void record() throws Exception {
         assertThat(file("lib")).as("the record of a release is never replaced").doesNotExist();
         Build release = Build.of(commit);
+        Build.output(release.home(), List.of(BUILD_LIBRARIES.split(" ")));
         Files.createDirectories(file("lib"));
         for (Path jar : Jars.own(release)) {
             if (jar.getFileName().toString().matches(LIBRARIES)) {

@@ -47,7 +47,10 @@ class ReleasedApiIT {
             "io.raftkv.raft.server",
             "io.raftkv.raft.session",
             "io.raftkv.raft.memory",
-            "io.raftkv.resp");
+            "io.raftkv.resp",
+            "io.raftkv.service",
+            "io.raftkv.spring",
+            "io.raftkv.testing");
 
     /** Promised classes in other packages. Those packages have further classes, which are public only for their own parts. */
     private static final Set<String> SINGLE_CLASSES =

@@ -1,8 +1,13 @@
 package io.raftkv.cli.it.released;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftkv.callback.ClientConfig;
+import io.raftkv.callback.CoordinatorException;
+import io.raftkv.callback.Registration;
+import io.raftkv.callback.ServiceClient;
 import io.raftkv.cli.it.Build;
 import io.raftkv.cli.it.Processes;
 import io.raftkv.cli.it.released.SmallCluster.Kind;
@@ -16,11 +21,13 @@ import io.raftkv.testkit.Releases;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -72,10 +79,28 @@ class ReleasedDataIT {
                 }
                 coordinator.call("SETSLOT early 3 next FENCE 2 6");
                 cluster.assertHealthy();
+                if (Releases.level(commit) == 4) {
+                    assertRecipesAreRefused(cluster);
+                }
                 if (Releases.level(commit) >= 4) {
                     assertSpareHasItsZone(coordinator, Files.readString(released.resolve("address")));
                 }
             }
+        }
+    }
+
+    private static void assertRecipesAreRefused(SmallCluster cluster) {
+        try (ServiceClient client =
+                ServiceClient.connect(ClientConfig.of(cluster.coordinator()).withService("jobs"))) {
+            Registration member = client.register("a:1");
+            List<ThrowingCallable> recipes = List.of(
+                    () -> client.every("job", Duration.ofSeconds(1), token -> {}),
+                    () -> client.acquire("permits", 2),
+                    () -> member.update("data"));
+            assertThat(recipes).allSatisfy(recipe -> assertThatThrownBy(recipe)
+                    .isInstanceOf(CoordinatorException.class)
+                    .hasMessageContaining("level 5"));
+            assertThat(client.watchMembers().get()).containsExactly("a:1");
         }
     }
 
