@@ -4,6 +4,7 @@ import io.raftkv.client.ClientRequest;
 import io.raftkv.config.HostPort;
 import io.raftkv.kvclient.AcrossStep.Kind;
 import io.raftkv.kvclient.OwnConnections.Loan;
+import io.raftkv.protocol.ErrorCode;
 import io.raftkv.resp.RespValue;
 import java.util.BitSet;
 import java.util.Objects;
@@ -134,7 +135,7 @@ final class AcrossRequest extends ClientRequest implements SlotOrder.Entrant {
                 notExecuted(loan.server(), loan.server() + ": " + failure.getMessage());
             } else if (!(reply instanceof RespValue.Error error)) {
                 then.run();
-            } else if (error.code().equals("ERR")) {
+            } else if (ErrorCode.of(error) == ErrorCode.ERR) {
                 // The server has too many clients, or has not received the new feature level yet.
                 notExecuted(loan.server(), loan.server() + ": " + error.message());
             } else {
@@ -174,14 +175,14 @@ final class AcrossRequest extends ClientRequest implements SlotOrder.Entrant {
     protected void refused(RespValue.Error last, HostPort from) {
         boolean isConsequence = step.kind() == Kind.WATCH || last.code().equals("EXECABORT");
         RespValue.Error error = firstError != null && isConsequence ? firstError : last;
-        String code = error.code();
+        ErrorCode code = ErrorCode.of(error);
         String reason = from + ": " + error.message();
-        if (KvRequest.TRY_LATER.contains(code)) {
+        if (code.isSafeToRepeat() && code != ErrorCode.MOVED) {
             notExecuted(from, reason);
-        } else if (code.equals(KvRequest.OUTCOME_UNKNOWN) || code.equals(KvException.REPLY_DROPPED) && !isWrite) {
-            outcomeUnknown(code, reason);
-        } else if (code.equals(KvException.REPLY_DROPPED)) {
-            fail(new KvException(code, reason, true));
+        } else if (code == ErrorCode.UNKNOWN || code == ErrorCode.REPLYDROPPED && !isWrite) {
+            outcomeUnknown(error.code(), reason);
+        } else if (code == ErrorCode.REPLYDROPPED) {
+            fail(new KvException(error.code(), reason, true));
         } else {
             complete(error);
         }

@@ -3,10 +3,11 @@ package io.raftkv.kvclient;
 import io.raftkv.client.ClientRequest;
 import io.raftkv.config.HostPort;
 import io.raftkv.kvclient.OwnConnections.Loan;
+import io.raftkv.protocol.ErrorCode;
+import io.raftkv.protocol.Moved;
 import io.raftkv.protocol.SlotRange;
 import io.raftkv.protocol.WrongShard;
 import io.raftkv.resp.RespValue;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -29,11 +30,6 @@ final class KvRequest extends ClientRequest implements SlotOrder.Entrant {
      * attempts go to other servers.
      */
     private static final int ATTEMPTS_PER_FAILED_LEADER = 4;
-    /** Errors of a server that did not execute the command. */
-    static final Set<String> TRY_LATER = Set.of("CLUSTERDOWN", "LOADING", KvException.BUSY, "TRYAGAIN");
-
-    /** The error of a server that may have executed the command, or may still do so. */
-    static final String OUTCOME_UNKNOWN = "UNKNOWN";
 
     private final KvDispatcher dispatcher;
     private final CommandInfo info;
@@ -214,22 +210,22 @@ final class KvRequest extends ClientRequest implements SlotOrder.Entrant {
 
     @Override
     protected void refused(RespValue.Error error, HostPort from) {
-        String code = error.code();
+        ErrorCode code = ErrorCode.of(error);
         String reason = from + ": " + error.message();
         SlotRange owner = WrongShard.parse(error);
-        if (code.equals("MOVED")) {
+        if (code == ErrorCode.MOVED) {
             moved(error, from);
         } else if (session != null && owner != null && dispatcher.routing().canSplit()) {
             wrongShard(session, owner, reason);
-        } else if (TRY_LATER.contains(code)) {
-            failed = code.equals(KvException.BUSY) ? null : from;
+        } else if (code.isSafeToRepeat()) {
+            failed = code == ErrorCode.BUSY ? null : from;
             retryLater(reason);
-        } else if (code.equals(OUTCOME_UNKNOWN)) {
-            outcomeUnknown(code, reason);
-        } else if (session != null && code.equals(KvException.SESSION_EXPIRED)) {
+        } else if (code == ErrorCode.UNKNOWN) {
+            outcomeUnknown(error.code(), reason);
+        } else if (session != null && code == ErrorCode.SESSIONEXPIRED) {
             sessionExpired(session, reason);
-        } else if (session != null && (code.equals(KvException.REPLY_DROPPED) || code.equals("ALREADYACKED"))) {
-            fail(new KvException(code, reason, true));
+        } else if (session != null && (code == ErrorCode.REPLYDROPPED || code == ErrorCode.ALREADYACKED)) {
+            fail(new KvException(error.code(), reason, true));
         } else {
             received(error);
         }
@@ -268,7 +264,7 @@ final class KvRequest extends ClientRequest implements SlotOrder.Entrant {
             return;
         }
         String reason = from + ": " + error.message();
-        HostPort leader = leaderIn(error.message(), from);
+        HostPort leader = Moved.target(error, from);
         if (leader == null) {
             retryLater(reason);
             return;
@@ -290,13 +286,6 @@ final class KvRequest extends ClientRequest implements SlotOrder.Entrant {
         } else {
             retryLater(reason);
         }
-    }
-
-    /** Reads the address in {@code MOVED slot host:port}. Without a host it is the host of {@code from}. Null without an address. */
-    static @Nullable HostPort leaderIn(String message, HostPort from) {
-        String[] words = message.split(" ", -1);
-        HostPort leader = words.length == 3 ? HostPort.parseOrNull(words[2]) : null;
-        return leader != null && words[2].lastIndexOf(':') == 0 ? from.withPort(leader.port()) : leader;
     }
 
     /** The last attempt was not executed. An earlier one may have been, and another session would not recognize the repetition. */

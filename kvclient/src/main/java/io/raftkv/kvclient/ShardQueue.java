@@ -1,6 +1,7 @@
 package io.raftkv.kvclient;
 
 import io.raftkv.config.HostPort;
+import io.raftkv.protocol.ErrorCode;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayDeque;
@@ -72,7 +73,7 @@ final class ShardQueue {
         for (KvRequest request : takeWaiting()) {
             if (!request.needsSession()) {
                 request.run();
-            } else if (reply instanceof RespValue.Error error && !error.code().equals(KvRequest.OUTCOME_UNKNOWN)) {
+            } else if (reply instanceof RespValue.Error error && ErrorCode.of(error) != ErrorCode.UNKNOWN) {
                 request.refused(error, server);
             } else {
                 request.notSent(server, server + " did not open a session: " + (reply == null ? failure : reply));

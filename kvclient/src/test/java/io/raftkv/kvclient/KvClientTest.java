@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.config.HostPort;
 import io.raftkv.kvclient.KvClientConfig.Writes;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.resp.Reply;
@@ -198,18 +197,6 @@ class KvClientTest {
         try (KvClient other = KvClient.connect(cluster.configOfServers())) {
             other.put("k", "v");
             assertThat(other.get("k")).isEqualTo("v");
-        }
-    }
-
-    @Test
-    void readsTheAddressInMoved() {
-        HostPort from = new HostPort("10.0.0.1", 7001);
-        assertThat(KvRequest.leaderIn("MOVED 5474 ::1:14502", from)).isEqualTo(new HostPort("::1", 14502));
-        assertThat(KvRequest.leaderIn("MOVED 5474 [::1]:14502", from)).isEqualTo(new HostPort("::1", 14502));
-        assertThat(KvRequest.leaderIn("MOVED 5474 kv-2:14502", from)).isEqualTo(new HostPort("kv-2", 14502));
-        assertThat(KvRequest.leaderIn("MOVED 5474 :14502", from)).isEqualTo(new HostPort("10.0.0.1", 14502));
-        for (String wrong : List.of("MOVED", "MOVED 1", "MOVED 1 kv-2", "MOVED 1 kv-2:x", "MOVED 1 kv-2:99999")) {
-            assertThat(KvRequest.leaderIn(wrong, from)).as(wrong).isNull();
         }
     }
 

@@ -10,6 +10,7 @@ import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.plain.AcrossWork;
 import io.raftkv.kvserver.plain.ShardClient;
 import io.raftkv.kvserver.shard.SessionToken;
+import io.raftkv.protocol.ErrorCode;
 import io.raftkv.protocol.WrongShard;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
@@ -92,10 +93,6 @@ final class AcrossWrite {
         }
     }
 
-    private static String codeOf(RespValue value) {
-        return value instanceof RespValue.Error error ? error.code() : "";
-    }
-
     private final class Attempt {
         private final Plan plan;
         private final List<Share> shares;
@@ -174,7 +171,8 @@ final class AcrossWrite {
         }
 
         private static boolean isUncertain(RespValue value) {
-            return codeOf(value).equals("UNKNOWN") || codeOf(value).equals("REPLYDROPPED");
+            ErrorCode code = ErrorCode.of(value);
+            return code == ErrorCode.UNKNOWN || code == ErrorCode.REPLYDROPPED;
         }
 
         private void commit() {

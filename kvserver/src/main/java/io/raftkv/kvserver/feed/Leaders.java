@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.feed;
 
 import io.raftkv.kvserver.plain.FeedWork;
+import io.raftkv.protocol.ErrorCode;
 import io.raftkv.resp.RespValue;
 import java.util.Collection;
 import java.util.Map;
@@ -56,7 +57,6 @@ interface Leaders {
     }
 
     static boolean isSilence(RespValue result) {
-        return result instanceof RespValue.Error error
-                && (error.code().equals("TRYAGAIN") || error.code().equals("UNKNOWN"));
+        return ErrorCode.of(result).isTemporary();
     }
 }

@@ -2,13 +2,13 @@ package io.raftkv.kvserver.plain;
 
 import io.raftkv.kvserver.apply.Sharing;
 import io.raftkv.kvserver.metrics.MeasuredClient;
+import io.raftkv.protocol.ErrorCode;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.session.RetriedCall;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -22,9 +22,6 @@ import org.jspecify.annotations.Nullable;
 abstract class LeaderCall extends RetriedCall {
     /** Longer than any election or restart. A client that does not want to wait for so long has a time-out of its own. */
     static final int TIMEOUT_MS = 60_000;
-
-    /** The first words of errors after which nothing was executed, and another attempt may succeed. */
-    private static final Set<String> TEMPORARY = Set.of("MOVED", "CLUSTERDOWN", "TRYAGAIN", "BUSY", "NOTREADY");
 
     private final LeaderLink link;
     private final Supplier<ShardWork> work;
@@ -67,7 +64,7 @@ abstract class LeaderCall extends RetriedCall {
     @Override
     protected final @Nullable RaftException refusal(@Nullable Object result) {
         isPaused = Sharing.PAUSED.equals(result);
-        return result instanceof RespValue.Error error && TEMPORARY.contains(error.code())
+        return result instanceof RespValue.Error error && ErrorCode.of(error).isSafeToRepeat()
                 ? new RaftException.Busy(error.message(), 0)
                 : null;
     }

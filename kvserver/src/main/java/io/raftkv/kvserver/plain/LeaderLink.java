@@ -5,6 +5,8 @@ import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.pubsub.PlainCache;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.protocol.ErrorCode;
+import io.raftkv.protocol.Moved;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.ReplicaId;
@@ -156,7 +158,7 @@ public final class LeaderLink implements LeaderConnection.Sender {
         if (leads && work instanceof ShardWork.Wait wait) {
             waitHere(wait, reply, completion);
         } else if (leads) {
-            local.execute(shard, work, cache, new ResultReply(reply, value -> complete(value, completion)));
+            local.execute(shard, work, cache, new ResultReply(reply, value -> complete(value, null, completion)));
         } else if (leader == null) {
             completion.failed(new RaftException.Busy("the leader of shard " + shard + " is not known", 0));
         } else {
@@ -165,7 +167,7 @@ public final class LeaderLink implements LeaderConnection.Sender {
             way.send(this, work, new Completion() {
                 @Override
                 public void succeeded(@Nullable Object result) {
-                    complete((RespValue) Objects.requireNonNull(result), completion);
+                    complete((RespValue) Objects.requireNonNull(result), leader, completion);
                 }
 
                 @Override
@@ -232,7 +234,7 @@ public final class LeaderLink implements LeaderConnection.Sender {
         Runnable end = local.await(shard, work, new ResultReply(reply, value -> {
             hasEnded[0] = true;
             waitingHere.remove(work.id());
-            complete(value, completion);
+            complete(value, null, completion);
         }));
         if (!hasEnded[0]) {
             waitingHere.put(work.id(), end);
@@ -271,13 +273,13 @@ public final class LeaderLink implements LeaderConnection.Sender {
         registeredThen = registered();
     }
 
-    private void complete(RespValue value, Completion completion) {
-        String code = value instanceof RespValue.Error error ? error.code() : "";
-        if (code.equals("MOVED")) {
-            String text = value.errorMessage();
-            name(HostPort.parseOrNull(text.substring(text.lastIndexOf(' ') + 1)));
+    /** @param from the server that has replied; null for this server */
+    private void complete(RespValue value, @Nullable HostPort from, Completion completion) {
+        ErrorCode code = ErrorCode.of(value);
+        if (code == ErrorCode.MOVED) {
+            name(Moved.target(value, from));
         }
-        if (code.equals("UNKNOWN")) {
+        if (code == ErrorCode.UNKNOWN) {
             completion.failed(new RaftException.OutcomeUnknown(value.errorMessage()));
         } else {
             completion.succeeded(value);

@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.plain;
 
 import io.raftkv.kvserver.plain.Sessions.Session;
+import io.raftkv.protocol.ErrorCode;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
@@ -45,9 +46,9 @@ final class SessionCall extends LeaderCall {
 
     @Override
     void done(RespValue value) {
-        String code = value instanceof RespValue.Error error ? error.code() : "";
-        if (!code.equals("SESSIONEXPIRED")) {
-            if (!code.equals("UNKNOWN")) {
+        ErrorCode code = ErrorCode.of(value);
+        if (code != ErrorCode.SESSIONEXPIRED) {
+            if (code != ErrorCode.UNKNOWN) {
                 sessions.release(session, !value.isNull());
             }
             result.accept(value);

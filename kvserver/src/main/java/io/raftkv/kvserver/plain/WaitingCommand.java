@@ -4,6 +4,7 @@ import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.plain.Sessions.Session;
 import io.raftkv.kvserver.shard.request.BlockingCall;
+import io.raftkv.protocol.ErrorCode;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
 import io.raftkv.resp.Reply;
@@ -143,8 +144,7 @@ public final class WaitingCommand {
 
     private void ended(RespValue value, long attemptNanos) {
         call = null;
-        boolean isInVain = value.isNull()
-                || value instanceof RespValue.Error error && error.code().equals("TRYAGAIN");
+        boolean isInVain = value.isNull() || ErrorCode.of(value) == ErrorCode.TRYAGAIN;
         if (isInVain && end != null) {
             finish(end);
         } else if (value.isNull() && remainingMs() > 0) {

@@ -26,13 +26,13 @@ import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.request.KeyUse;
 import io.raftkv.kvserver.shard.request.ShardRead;
 import io.raftkv.kvserver.shard.request.ShardTask;
+import io.raftkv.protocol.ErrorCode;
 import io.raftkv.protocol.Feature;
 import io.raftkv.raft.Bytes;
 import io.raftkv.resp.ForwardedReply;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,8 +41,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loops of the connections.
  */
 final class AcrossLeader {
-    /** The first words of errors after which a command may not be in the log. */
-    private static final Set<String> UNSETTLED = Set.of("MOVED", "CLUSTERDOWN", "TRYAGAIN", "BUSY", "UNKNOWN");
 
     private static final RespValue REOPENED = RespValue.error("TRYAGAIN the replica was closed or opened meanwhile");
 
@@ -108,8 +106,8 @@ final class AcrossLeader {
         end(group.shard(), AcrossEntries.fence(session, id.sequence()), new ForwardedReply(reply) {
             @Override
             public void send(RespValue fenced) {
-                if (fenced instanceof RespValue.Error error && UNSETTLED.contains(error.code())) {
-                    reply.send(fenced);
+                if (ErrorCode.of(fenced).isTemporary()) {
+                    reply.send(fenced); // The fence may not be in the log.
                 } else {
                     shards.submit(
                             ShardTask.readShard(ShardTask.NO_SLOT, 0, verdict).inShard(group.shard()), reply);

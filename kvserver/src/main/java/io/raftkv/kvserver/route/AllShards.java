@@ -6,6 +6,7 @@ import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.plain.ShardClient;
 import io.raftkv.kvserver.plain.ShardWork;
+import io.raftkv.protocol.ErrorCode;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.SlotOwners;
@@ -15,7 +16,6 @@ import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.util.BitSet;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -40,9 +40,6 @@ public final class AllShards {
     private static final int UNUSED_TIMEOUT_MS = 1_000;
     /** The pause before a repetition for slots that were on their way. */
     private static final int PAUSE_MS = 5;
-
-    /** The first words of errors after which the shard may have executed the command, or not. */
-    private static final Set<String> FAILURES = Set.of("TRYAGAIN", "UNKNOWN");
 
     private final ShardTable table;
     private final UpgradeGate gate;
@@ -155,8 +152,8 @@ public final class AllShards {
             if (value.isError() && mayFail(shard)) {
                 // The client never uses this shard.
                 LOG.debug("shard {} has not executed a command for all shards: {}", shard, value.errorMessage());
-            } else if (value instanceof RespValue.Error error && FAILURES.contains(error.code())) {
-                failures.put(shard, error.message());
+            } else if (ErrorCode.of(value).isTemporary()) {
+                failures.put(shard, value.errorMessage());
             } else if (value.isError() && !wasRepeated) {
                 finish(value); // All shards have the same scripts, so they reply with the same error.
             } else if (!value.isNull() && (!value.isError() || result == null)) {

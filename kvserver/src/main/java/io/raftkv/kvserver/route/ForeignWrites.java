@@ -7,6 +7,7 @@ import io.raftkv.kvserver.plain.ShardWork;
 import io.raftkv.kvserver.shard.SessionToken;
 import io.raftkv.kvserver.shard.delivery.Delivery;
 import io.raftkv.kvserver.shard.state.ShardIds;
+import io.raftkv.protocol.ErrorCode;
 import io.raftkv.protocol.Genesis;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.SlotOwners;
@@ -143,9 +144,7 @@ public final class ForeignWrites {
             // The admission has taken the first number.
             ShardWork once = new ShardWork.Once(guest, write.sequence() + 1, write.ackedBelow() + 1, write.command());
             ask(shard, once, value -> {
-                if (mayAdmit
-                        && value instanceof RespValue.Error error
-                        && error.code().equals("SESSIONEXPIRED")) {
+                if (mayAdmit && ErrorCode.of(value) == ErrorCode.SESSIONEXPIRED) {
                     ask(shard, new ShardWork.Admit(guest), admitted -> askAsGuest(shard, false));
                 } else {
                     replied(value);

@@ -11,12 +11,12 @@ import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.plain.ShardClient;
 import io.raftkv.kvserver.pubsub.PlainCache;
+import io.raftkv.protocol.ErrorCode;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -192,8 +192,10 @@ final class PlainBatch {
 
     /** Returns whether an error guarantees that nothing has changed, and may concern only some commands. */
     private static boolean isRefusal(RespValue result) {
-        return result instanceof RespValue.Error error
-                && Set.of("ERR", "OOM", "CROSSSLOT", AcrossEntries.TOO_MUCH).contains(error.code());
+        return switch (ErrorCode.of(result)) {
+            case ERR, OOM, CROSSSLOT -> true;
+            default -> result instanceof RespValue.Error error && error.code().equals(AcrossEntries.TOO_MUCH);
+        };
     }
 
     private void narrow(int count, int size) {

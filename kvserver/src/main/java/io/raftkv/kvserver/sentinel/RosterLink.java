@@ -3,6 +3,8 @@ package io.raftkv.kvserver.sentinel;
 import io.netty.channel.EventLoop;
 import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.protocol.ErrorCode;
+import io.raftkv.protocol.Moved;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import java.util.List;
@@ -96,9 +98,8 @@ final class RosterLink {
 
     /** Returns whom to ask after a server has failed, or has redirected. Without the coordinator, only members know a new leader. */
     private @Nullable HostPort next(HostPort failed, @Nullable RespValue reply) {
-        if (reply instanceof RespValue.Error error && error.code().equals("MOVED")) {
-            return HostPort.parseOrNull(
-                    error.message().substring(error.message().lastIndexOf(' ') + 1));
+        if (ErrorCode.of(reply) == ErrorCode.MOVED) {
+            return Moved.target(reply, failed);
         }
         List<HostPort> members = table.state().map().serversOf(shard).stream()
                 .map(HostPort::parse)

@@ -8,8 +8,8 @@ import io.raftkv.kvserver.shard.ShardService;
 import io.raftkv.kvserver.shard.request.BlockingCall;
 import io.raftkv.kvserver.shard.request.Request;
 import io.raftkv.kvserver.shard.request.ShardTask;
+import io.raftkv.protocol.ErrorCode;
 import io.raftkv.protocol.SlotOwners;
-import io.raftkv.protocol.WrongShard;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.util.function.Consumer;
@@ -235,7 +235,7 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
     }
 
     static boolean isRedirection(RespValue reply) {
-        return reply instanceof RespValue.Error error
-                && (error.code().equals("MOVED") || error.code().equals(WrongShard.CODE));
+        ErrorCode code = ErrorCode.of(reply);
+        return code == ErrorCode.MOVED || code == ErrorCode.WRONGSHARD;
     }
 }

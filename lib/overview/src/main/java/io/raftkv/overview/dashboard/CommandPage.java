@@ -3,12 +3,14 @@ package io.raftkv.overview.dashboard;
 import io.raftkv.admin.Page;
 import io.raftkv.admin.PageReply;
 import io.raftkv.admin.PageRequest;
+import io.raftkv.config.HostPort;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.Json;
 import io.raftkv.overview.PlainKeys;
 import io.raftkv.overview.ReplicaReader;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.KvCommands;
+import io.raftkv.protocol.Moved;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
@@ -28,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CommandPage implements Page {
     private static final int MAX_REDIRECTS = 3;
-    private static final String MOVED = "MOVED ";
+
     /** Commands without keys that concern the whole cluster. */
     private static final Set<String> KEYLESS = Set.of("rkv.scan", "ping", "time");
     /** Those that concern a database of the plain port. */
@@ -93,9 +95,9 @@ final class CommandPage implements Page {
 
     private CompletableFuture<RespValue> ask(String server, List<String> words, int redirects) {
         return servers.ask(server, words.toArray(String[]::new)).thenCompose(result -> {
-            String error = result.isError() ? result.errorMessage() : "";
-            return error.startsWith(MOVED) && redirects < MAX_REDIRECTS
-                    ? ask(error.substring(error.lastIndexOf(' ') + 1), words, redirects + 1)
+            HostPort leader = Moved.target(result, HostPort.parseOrNull(server));
+            return leader != null && redirects < MAX_REDIRECTS
+                    ? ask(leader.toString(), words, redirects + 1)
                     : CompletableFuture.completedFuture(result);
         });
     }
