@@ -123,6 +123,58 @@
 
   <profiles>
     <profile>
+      <!-- ./mvnw -Plint test-compile: the format, the compiler's warnings, Error Prone and NullAway. The classes have a folder of their
+           own, so that those of another build do not count as checked. -->
+      <id>lint</id>
+      <build>
+        <directory>${project.basedir}/target/lint</directory>
+        <plugins>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions><execution><id>format-check</id><phase>process-sources</phase><goals><goal>check</goal></goals></execution></executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <annotationProcessorPaths>
+                <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
+                <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
+              </annotationProcessorPaths>
+            </configuration>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <compilerArgs>
+                    <arg>-Xlint:all,-processing,-serial,-options,-classfile</arg>
+                    <arg>-Werror</arg>
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                    <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:MissingSummary:OFF -Xep:LongDoubleConversion:OFF -Xep:EffectivelyPrivate:OFF -Xep:EnumOrdinal:OFF -Xep:OperatorPrecedence:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:AddressSelection:OFF -Xep:StringSplitter:OFF -Xep:StringConcatToTextBlock:OFF -Xep:NotJavadoc:OFF -Xep:UnusedVariable:ERROR</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <compilerArgs>
+                    <arg>-Xlint:all,-processing,-serial,-options,-classfile</arg>
+                    <arg>-Werror</arg>
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                    <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -Xep:NullAway:OFF</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- ./mvnw -Pfull verify: all tests. With -Dgroups=full, only those that ./mvnw verify leaves out. -->
       <id>full</id>
       <modules><module>examples/kotlin</module></modules>
@@ -137,25 +189,9 @@
         <excludedGroups/>
         <surefire.compiler/>
         <surefire.forks>2</surefire.forks>
-        <spotless.check.skip>true</spotless.check.skip>
       </properties>
       <build>
         <directory>${project.basedir}/target/simulations</directory>
-        <plugins>
-          <plugin>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>default-compile</id>
-                <configuration><compilerArgs combine.self="override"><arg>-proc:none</arg></compilerArgs></configuration>
-              </execution>
-              <execution>
-                <id>default-testCompile</id>
-                <configuration><compilerArgs combine.self="override"><arg>-proc:none</arg></compilerArgs></configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
       </build>
     </profile>
     <profile>
@@ -181,24 +217,12 @@
             <executions><execution><id>versions</id><phase>none</phase></execution></executions>
           </plugin>
           <plugin>
-            <groupId>com.diffplug.spotless</groupId>
-            <artifactId>spotless-maven-plugin</artifactId>
-            <executions><execution><id>format-check</id><phase>none</phase></execution></executions>
-          </plugin>
-          <plugin>
             <artifactId>maven-resources-plugin</artifactId>
             <executions><execution><id>default-testResources</id><phase>none</phase></execution></executions>
           </plugin>
           <plugin>
             <artifactId>maven-compiler-plugin</artifactId>
             <executions>
-              <execution>
-                <id>default-compile</id>
-                <configuration>
-                  <annotationProcessorPaths combine.self="override"/>
-                  <compilerArgs combine.self="override"><arg>-proc:none</arg></compilerArgs>
-                </configuration>
-              </execution>
               <execution><id>default-testCompile</id><phase>none</phase></execution>
             </executions>
           </plugin>
@@ -297,42 +321,8 @@
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.14.1</version>
           <configuration>
-            <fork>false</fork>
-            <showWarnings>true</showWarnings>
             <parameters>true</parameters>
-            <annotationProcessorPaths>
-              <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
-              <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
-            </annotationProcessorPaths>
           </configuration>
-          <executions>
-            <execution>
-              <id>default-compile</id>
-              <configuration>
-                <compilerArgs>
-                  <arg>-Xlint:all,-processing,-serial,-options,-classfile</arg>
-                  <arg>-Werror</arg>
-                  <arg>-XDcompilePolicy=simple</arg>
-                  <arg>--should-stop=ifError=FLOW</arg>
-                  <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                  <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:MissingSummary:OFF -Xep:LongDoubleConversion:OFF -Xep:EffectivelyPrivate:OFF -Xep:EnumOrdinal:OFF -Xep:OperatorPrecedence:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:AddressSelection:OFF -Xep:StringSplitter:OFF -Xep:StringConcatToTextBlock:OFF -Xep:NotJavadoc:OFF -Xep:UnusedVariable:ERROR</arg>
-                </compilerArgs>
-              </configuration>
-            </execution>
-            <execution>
-              <id>default-testCompile</id>
-              <configuration>
-                <compilerArgs>
-                  <arg>-Xlint:all,-processing,-serial,-options,-classfile</arg>
-                  <arg>-Werror</arg>
-                  <arg>-XDcompilePolicy=simple</arg>
-                  <arg>--should-stop=ifError=FLOW</arg>
-                  <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                  <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -Xep:NullAway:OFF</arg>
-                </compilerArgs>
-              </configuration>
-            </execution>
-          </executions>
         </plugin>
         <plugin>
           <!-- ./mvnw -pl lib/service,testing,spring-boot -am -DskipTests package javadoc:javadoc -->
@@ -390,9 +380,6 @@
             <palantirJavaFormat><version>2.80.0</version></palantirJavaFormat>
           </java>
         </configuration>
-        <executions>
-          <execution><id>format-check</id><phase>process-sources</phase><goals><goal>check</goal></goals></execution>
-        </executions>
       </plugin>
       <plugin>
         <!-- Maven does not relocate a parent, so the old version of this POM is a copy. The copy lacks the profile relocation: a
