@@ -29,6 +29,7 @@
     <module>coordinator</module>
     <module>kvclient</module>
     <module>kvserver</module>
+    <module>transfer</module>
     <module>cli</module>
     <module>testing</module>
     <module>spring-boot</module>
@@ -94,6 +95,8 @@
       <dependency><groupId>io.raftkv</groupId><artifactId>ledger</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftkv</groupId><artifactId>kvclient</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftkv</groupId><artifactId>kvserver</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.raftkv</groupId><artifactId>kvserver</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
+      <dependency><groupId>io.raftkv</groupId><artifactId>transfer</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftkv</groupId><artifactId>testing</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>

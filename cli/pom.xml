@@ -16,35 +16,19 @@
     <!-- Where bin/raftkv finds the jars, also after a build with the profile start. -->
     <raftkv.lib>${project.basedir}/target/lib</raftkv.lib>
     <chaos.rounds>1</chaos.rounds>
-    <aws.version>2.59.7</aws.version>
   </properties>
 
   <dependencies>
     <dependency><groupId>io.raftkv</groupId><artifactId>kvserver</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>coordinator</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>kvclient</artifactId></dependency>
+    <dependency><groupId>io.raftkv</groupId><artifactId>transfer</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>overview</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>raft-service</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.jline</groupId><artifactId>jline</artifactId></dependency>
     <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId></dependency>
-    <!-- For s3://, with the HTTP client of the JDK. The module sts gets the credentials of pods in Kubernetes. -->
-    <dependency>
-      <groupId>software.amazon.awssdk</groupId><artifactId>s3</artifactId><version>${aws.version}</version>
-      <exclusions>
-        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>netty-nio-client</artifactId></exclusion>
-        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>apache5-client</artifactId></exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>software.amazon.awssdk</groupId><artifactId>sts</artifactId><version>${aws.version}</version><scope>runtime</scope>
-      <exclusions>
-        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>netty-nio-client</artifactId></exclusion>
-        <exclusion><groupId>software.amazon.awssdk</groupId><artifactId>apache5-client</artifactId></exclusion>
-      </exclusions>
-    </dependency>
-    <dependency><groupId>software.amazon.awssdk</groupId><artifactId>url-connection-client</artifactId><version>${aws.version}</version></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId><type>test-jar</type></dependency>
     <dependency><groupId>redis.clients</groupId><artifactId>jedis</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.lettuce</groupId><artifactId>lettuce-core</artifactId><scope>test</scope></dependency>

@@ -8,11 +8,18 @@ import io.raftkv.cli.bench.BenchCommand;
 import io.raftkv.cli.certs.CertsCommand;
 import io.raftkv.cli.changes.ChangesCommand;
 import io.raftkv.cli.combined.CombinedCommand;
+import io.raftkv.cli.console.Arguments;
+import io.raftkv.cli.console.CommandSet;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.console.Failures;
 import io.raftkv.cli.ctl.CtlCommand;
 import io.raftkv.cli.log.LogCommand;
 import io.raftkv.cli.mirror.MirrorCommand;
 import io.raftkv.cli.node.CoordinatorCommand;
 import io.raftkv.cli.node.DevCommand;
+import io.raftkv.cli.node.JsonLog;
+import io.raftkv.cli.node.Logging;
 import io.raftkv.cli.node.ServerCommand;
 import io.raftkv.cli.redis.CompareCommand;
 import io.raftkv.cli.redis.ImportCommand;
@@ -27,7 +34,6 @@ import java.io.FileOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
-import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -165,19 +171,10 @@ public final class Main {
 
     private static int unknown(String word, CommandSet commands, Console console) {
         console.err()
-                .println("raftkv: unknown command '" + word + "'" + suggestion(word, commands.names(), console)
-                        + "\nCommands: " + String.join(", ", commands.names()));
+                .println("raftkv: unknown command '" + word + "'"
+                        + new CtlCommand(console).suggestion(word, commands.names()) + "\nCommands: "
+                        + String.join(", ", commands.names()));
         return ExitCode.USAGE;
-    }
-
-    /** Returns a hint for an unknown word: a command of ctl with this name, or a similar one of {@code names}. */
-    public static String suggestion(String word, Collection<String> names, Console console) {
-        return isCtlCommand(word, console) ? "; did you mean 'raftkv ctl " + word + "'?" : Suggestion.of(word, names);
-    }
-
-    /** Returns whether {@code raftkv ctl} has a command of this name. */
-    public static boolean isCtlCommand(String word, Console console) {
-        return new CtlCommand(console).has(word);
     }
 
     private static void prepare(CommandLine line, Console console) {

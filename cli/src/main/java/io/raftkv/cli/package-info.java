@@ -1,5 +1,5 @@
 /**
- * The command line {@code raftkv}. {@link io.raftkv.cli.Main} selects the sub-command, and {@link io.raftkv.cli.Failures} converts
+ * The command line {@code raftkv}. {@link io.raftkv.cli.Main} selects the sub-command, and {@link io.raftkv.cli.console.Failures} converts
  * exceptions to messages and exit codes.
  *
  * <p>The sub-commands have packages of their own: {@code node} runs the coordinator and KV servers, {@code shell} and {@code ctl}

@@ -60,8 +60,7 @@ class ArchitectureTest {
                 .resideInAnyPackage("io.raftkv.raft..", "io.raftkv.coordinator.*..")
                 .orShould()
                 .dependOnClassesThat()
-                // That package exists for this module.
-                .haveNameMatching("io\\.raftkv\\.kvserver\\.(?!archive\\.)[a-z]+\\..*")
+                .haveNameMatching("io\\.raftkv\\.kvserver\\.[a-z]+\\..*")
                 .check(ALL);
     }
 

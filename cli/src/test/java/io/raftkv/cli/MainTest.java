@@ -3,6 +3,8 @@ package io.raftkv.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.callback.CoordinatorException;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.transfer.text.FailureText;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -88,7 +90,7 @@ class MainTest {
     @Test
     void namesTheRemedyIfTheCoordinatorHasNoLeader() {
         String code = CoordinatorException.NO_LEADER;
-        assertThat(Failures.text(new CoordinatorException(code, "no reply to QUERY", false)))
+        assertThat(FailureText.of(new CoordinatorException(code, "no reply to QUERY", false)))
                 .isEqualTo("NOLEADER no reply to QUERY. Start a majority of the coordinator nodes."
                         + " ctl status shows the cluster meanwhile");
     }

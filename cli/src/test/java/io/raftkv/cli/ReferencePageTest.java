@@ -1,6 +1,9 @@
 package io.raftkv.cli;
 
+import io.raftkv.cli.console.CommandSet;
+import io.raftkv.cli.console.Console;
 import io.raftkv.cli.ctl.CtlModel;
+import io.raftkv.cli.options.ClusterOptions;
 import io.raftkv.testkit.GeneratedPage;
 import java.io.IOException;
 import java.io.InputStream;

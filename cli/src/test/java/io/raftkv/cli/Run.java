@@ -1,5 +1,6 @@
 package io.raftkv.cli;
 
+import io.raftkv.cli.console.Console;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;

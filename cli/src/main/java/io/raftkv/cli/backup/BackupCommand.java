@@ -1,14 +1,20 @@
 package io.raftkv.cli.backup;
 
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.Console;
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.Signals;
-import io.raftkv.cli.Units;
-import io.raftkv.cli.ctl.FormatOption;
-import io.raftkv.cli.transfer.ClusterServers;
-import io.raftkv.cli.transfer.Inspection;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.console.Signals;
+import io.raftkv.cli.options.ClusterOptions;
+import io.raftkv.cli.options.FormatOption;
 import io.raftkv.config.DatabaseSet;
+import io.raftkv.transfer.ClusterServers;
+import io.raftkv.transfer.Inspection;
+import io.raftkv.transfer.backup.BackupRun;
+import io.raftkv.transfer.backup.BackupSeries;
+import io.raftkv.transfer.backup.BackupStore;
+import io.raftkv.transfer.backup.FollowRun;
+import io.raftkv.transfer.backup.Manifest;
+import io.raftkv.transfer.backup.StoredBackup;
+import io.raftkv.transfer.text.Units;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -194,7 +200,7 @@ public final class BackupCommand implements Callable<Integer> {
         } else if (included != null || excluded != null) {
             throw new IllegalArgumentException("--follow cannot leave out databases, because one log has all of them");
         }
-        FollowOptions.Schedule schedule = follow.schedule();
+        FollowRun.Schedule schedule = follow.schedule();
         // The bookmark has this name, whatever the working folder is.
         String absolute = named.contains("://")
                 ? named

@@ -1,12 +1,14 @@
 package io.raftkv.cli.backup;
 
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.Console;
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.Units;
-import io.raftkv.cli.transfer.ClusterServers;
-import io.raftkv.cli.transfer.DatabaseOptions;
-import io.raftkv.cli.transfer.TransferProgress;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.options.ClusterOptions;
+import io.raftkv.cli.options.DatabaseOptions;
+import io.raftkv.transfer.ClusterServers;
+import io.raftkv.transfer.TransferProgress;
+import io.raftkv.transfer.backup.FileCopy;
+import io.raftkv.transfer.backup.RdbFile;
+import io.raftkv.transfer.text.Units;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,8 @@
 package io.raftkv.cli.backup;
 
-import io.raftkv.cli.ClusterOptions;
+import io.raftkv.cli.options.ClusterOptions;
+import io.raftkv.transfer.backup.FollowRun;
+import io.raftkv.transfer.backup.Moments;
 import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -35,11 +37,8 @@ final class FollowOptions {
             description = "With --follow: delete what only older times need. Default: 7d.")
     private @Nullable String retain;
 
-    /** The values of the options. */
-    record Schedule(Duration interval, Duration snapshotEvery, Duration retain) {}
-
-    Schedule schedule() {
-        return new Schedule(
+    FollowRun.Schedule schedule() {
+        return new FollowRun.Schedule(
                 ClusterOptions.duration(
                         "--interval", Objects.requireNonNullElse(interval, "10s"), Duration.ofMillis(100)),
                 longTime("--snapshot-every", Objects.requireNonNullElse(snapshotEvery, "1d")),

@@ -1,23 +1,22 @@
 package io.raftkv.cli.backup;
 
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.Console;
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.Units;
-import io.raftkv.cli.transfer.ClusterServers;
-import io.raftkv.cli.transfer.Keyspace;
-import io.raftkv.cli.transfer.RealDeadlines;
-import io.raftkv.cli.transfer.Transfer;
-import io.raftkv.cli.transfer.WriteOrder;
-import io.raftkv.config.DatabasePolicies;
-import io.raftkv.config.DatabaseSet;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.options.ClusterOptions;
+import io.raftkv.transfer.ClusterServers;
+import io.raftkv.transfer.backup.ArchivedMoment;
+import io.raftkv.transfer.backup.BackupStore;
+import io.raftkv.transfer.backup.LocalStore;
+import io.raftkv.transfer.backup.Manifest;
+import io.raftkv.transfer.backup.RestoreRun;
+import io.raftkv.transfer.backup.ScratchFolder;
+import io.raftkv.transfer.backup.StoredBackup;
+import io.raftkv.transfer.text.Units;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -143,54 +142,8 @@ public final class RestoreCommand implements Callable<Integer> {
     }
 
     private int restore(StoredBackup backup) throws IOException {
-        CoordinatorBackup state = hasOnlyKeys ? null : backup.coordinator();
-        try (ClusterServers cluster = new ClusterServers(options.resolve(console));
-                CoordinatorRestore coordinator =
-                        state == null ? null : new CoordinatorRestore(state, cluster, replaces);
-                Transfer databases = backup.source(true).files().isEmpty() ? null : transfer(backup, cluster, true);
-                Transfer keys = transfer(backup, cluster, false)) {
-            Set<Integer> used = databases == null ? Set.of() : databases.check();
-            keys.check();
-            new SharingRestore(backup, cluster, console).prepare(used);
-            keys.writeScripts(); // The files of the databases have the same.
-            if (coordinator != null) {
-                coordinator.restorePolicies();
-            }
-            write(
-                    databases == null ? List.of(keys) : List.of(databases, keys),
-                    WriteOrder.of(cluster, backup.settings()));
-            boolean isSound = databases == null || prove("databases", databases);
-            DatabaseSet leftOut = backup.manifest().leftOut();
-            if (!leftOut.contains(DatabasePolicies.CLUSTER)) {
-                isSound &= prove("cluster keys", keys);
-            }
-            if (!leftOut.isEmpty()) {
-                console.out().println("NOT in this backup, and not restored: the databases " + leftOut);
-            }
-            if (coordinator != null) {
-                console.out().println("coordinator: " + coordinator.run());
-            }
-            return isSound ? ExitCode.OK : ExitCode.FAILED;
+        try (ClusterServers cluster = new ClusterServers(options.resolve(console))) {
+            return ExitCode.of(new RestoreRun(console, cluster, backup, replaces, !skipsComparison).run(hasOnlyKeys));
         }
-    }
-
-    private Transfer transfer(StoredBackup backup, ClusterServers cluster, boolean isPlain) throws IOException {
-        return new Transfer(console, backup.source(isPlain), new Keyspace(cluster, isPlain, null));
-    }
-
-    /** The keys of both ports share the memory, so each stage covers both. */
-    private void write(List<Transfer> transfers, WriteOrder order) throws IOException {
-        transfers.forEach(transfer -> transfer.setOrder(order));
-        for (WriteOrder.Stage stage : WriteOrder.Stage.values()) {
-            for (Transfer transfer : transfers) {
-                transfer.write(stage, replaces, Transfer.Change.NONE);
-            }
-        }
-    }
-
-    private boolean prove(String what, Transfer transfer) throws IOException {
-        boolean isSound = skipsComparison ? transfer.hasSucceeded() : transfer.prove(RealDeadlines.SAME);
-        console.out().println(what + ": " + transfer.summary());
-        return isSound;
     }
 }

@@ -1,7 +1,10 @@
 package io.raftkv.cli.backup;
 
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.Console;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.options.ClusterOptions;
+import io.raftkv.transfer.backup.BackupStore;
+import io.raftkv.transfer.backup.LocalStore;
+import io.raftkv.transfer.backup.S3Store;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.stream.Stream;

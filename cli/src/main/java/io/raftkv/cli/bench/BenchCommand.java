@@ -1,9 +1,9 @@
 package io.raftkv.cli.bench;
 
 import io.raftkv.callback.ClientConfig;
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.Console;
-import io.raftkv.cli.ExitCode;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.options.ClusterOptions;
 import io.raftkv.config.HostPort;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.raftkv.cli.certs;
 
-import io.raftkv.cli.transfer.WholeFile;
 import io.raftkv.net.OwnerOnly;
 import io.raftkv.net.tls.CertificateBuilder;
 import io.raftkv.net.tls.IssuedCertificate;
+import io.raftkv.transfer.file.WholeFile;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.raftkv.cli.certs;
 
-import io.raftkv.cli.Console;
-import io.raftkv.cli.ExitCode;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.console.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

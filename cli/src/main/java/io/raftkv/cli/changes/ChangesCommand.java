@@ -1,10 +1,10 @@
 package io.raftkv.cli.changes;
 
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.Console;
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.Failures;
-import io.raftkv.cli.Signals;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.console.Failures;
+import io.raftkv.cli.console.Signals;
+import io.raftkv.cli.options.ClusterOptions;
 import io.raftkv.config.DatabaseLayout;
 import io.raftkv.config.DatabaseSet;
 import io.raftkv.kvclient.KvClient;

@@ -1,6 +1,6 @@
 package io.raftkv.cli.changes;
 
-import io.raftkv.cli.transfer.WholeFile;
+import io.raftkv.transfer.file.WholeFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,11 +1,11 @@
 package io.raftkv.cli.combined;
 
-import io.raftkv.cli.Console;
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.Logging;
 import io.raftkv.cli.certs.CertificateFolder;
 import io.raftkv.cli.conf.ConfArguments;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.console.ExitCode;
 import io.raftkv.cli.node.ForegroundProcess;
+import io.raftkv.cli.node.Logging;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.MemoryLimit;
 import io.raftkv.config.NodeAddress;

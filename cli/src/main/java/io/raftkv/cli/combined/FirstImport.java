@@ -1,9 +1,12 @@
 package io.raftkv.cli.combined;
 
-import io.raftkv.cli.Console;
-import io.raftkv.cli.redis.ImportCommand;
+import io.raftkv.cli.console.Console;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.protocol.ShardRouting;
+import io.raftkv.transfer.ClusterServers;
+import io.raftkv.transfer.Keyspace;
+import io.raftkv.transfer.redis.ImportRun;
+import io.raftkv.transfer.redis.SavedFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -70,10 +73,12 @@ record FirstImport(NodeSettings settings, NodeFolder folder, Console console) {
                     console.outTerminal(),
                     console.columns(),
                     name -> null);
-            if (!new ImportCommand(messages)
-                    .importIntoPlain(source, hidden.client().withRequestTimeoutMs(60_000))) {
-                throw new IOException("not all keys of " + source
-                        + " have arrived, so this node does not serve; raise maxmemory, or add: --import no");
+            try (ClusterServers cluster = new ClusterServers(hidden.client().withRequestTimeoutMs(60_000))) {
+                if (!new ImportRun(messages, new Keyspace(cluster, true, null), false, true)
+                        .fromFiles(SavedFiles.of(source))) {
+                    throw new IOException("not all keys of " + source
+                            + " have arrived, so this node does not serve; raise maxmemory, or add: --import no");
+                }
             }
         }
     }

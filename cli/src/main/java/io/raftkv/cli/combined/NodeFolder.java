@@ -1,10 +1,10 @@
 package io.raftkv.cli.combined;
 
-import io.raftkv.cli.Folders;
-import io.raftkv.cli.LocalNode;
-import io.raftkv.cli.transfer.WholeFile;
+import io.raftkv.cli.options.LocalNode;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.NodeAddress;
+import io.raftkv.transfer.file.Folders;
+import io.raftkv.transfer.file.WholeFile;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;

@@ -1,9 +1,9 @@
 package io.raftkv.cli.combined;
 
 import io.raftkv.cli.certs.CertificateFolder;
-import io.raftkv.cli.transfer.WholeFile;
 import io.raftkv.config.ConfigException;
 import io.raftkv.config.TextFile;
+import io.raftkv.transfer.file.WholeFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.CharacterCodingException;

@@ -1,8 +1,8 @@
 package io.raftkv.cli.combined;
 
 import io.raftkv.callback.ClientConfig;
-import io.raftkv.cli.Console;
 import io.raftkv.cli.conf.Directive;
+import io.raftkv.cli.console.Console;
 import io.raftkv.client.ClientAccess;
 import io.raftkv.config.ConfigBuilder;
 import io.raftkv.config.CoordinatorConfig;

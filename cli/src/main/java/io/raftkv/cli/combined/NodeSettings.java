@@ -1,9 +1,9 @@
 package io.raftkv.cli.combined;
 
-import io.raftkv.cli.Console;
-import io.raftkv.cli.Logging;
 import io.raftkv.cli.conf.Directive;
 import io.raftkv.cli.conf.OtherDirectives;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.node.Logging;
 import io.raftkv.config.ConfigBuilder;
 import io.raftkv.config.ConfigException;
 import io.raftkv.config.CoordinatorConfig;

@@ -1,7 +1,7 @@
 package io.raftkv.cli.combined;
 
-import io.raftkv.cli.Console;
 import io.raftkv.cli.conf.Directive;
+import io.raftkv.cli.console.Console;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.NodeAddress;
 import io.raftkv.kvserver.KvServer;

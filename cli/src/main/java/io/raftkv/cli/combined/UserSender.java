@@ -2,8 +2,8 @@ package io.raftkv.cli.combined;
 
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.callback.CoordinatorException;
-import io.raftkv.cli.Failures;
 import io.raftkv.protocol.UserLines;
+import io.raftkv.transfer.text.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,7 +46,7 @@ record UserSender(FileUsers users, Path file, CoordinatorClient client, boolean 
                         || refusal.is("ERR")
                         || refusal.is(CoordinatorException.REFUSED)) {
                     throw new IllegalStateException(
-                            "the cluster refuses the users of this node: " + Failures.text(e), e);
+                            "the cluster refuses the users of this node: " + FailureText.of(e), e);
                 }
                 new CountDownLatch(1).await(RETRY_MS, TimeUnit.MILLISECONDS);
             }

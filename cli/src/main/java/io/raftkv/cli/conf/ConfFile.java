@@ -1,9 +1,9 @@
 package io.raftkv.cli.conf;
 
-import io.raftkv.cli.Failures;
-import io.raftkv.cli.shell.ArgumentSplitter;
 import io.raftkv.config.ConfigException;
 import io.raftkv.config.TextFile;
+import io.raftkv.transfer.text.ArgumentSplitter;
+import io.raftkv.transfer.text.FailureText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -69,7 +69,7 @@ public final class ConfFile {
             }
             open.remove(real);
         } catch (IOException e) {
-            String reason = e instanceof NoSuchFileException ? "there is no such file" : Failures.text(e);
+            String reason = e instanceof NoSuchFileException ? "there is no such file" : FailureText.of(e);
             throw new ConfigException(file, 0, null, "cannot be read: " + reason);
         }
     }
@@ -168,7 +168,7 @@ public final class ConfFile {
                     .toList()
                     .stream();
         } catch (IOException e) {
-            throw new IllegalArgumentException("cannot list " + Failures.text(e), e);
+            throw new IllegalArgumentException("cannot list " + FailureText.of(e), e);
         }
     }
 }

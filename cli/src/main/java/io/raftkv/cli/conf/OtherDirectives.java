@@ -1,6 +1,6 @@
 package io.raftkv.cli.conf;
 
-import io.raftkv.cli.Suggestion;
+import io.raftkv.cli.console.Suggestion;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

@@ -1,10 +1,9 @@
 package io.raftkv.cli.ctl;
 
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.ProgressLine;
-import io.raftkv.cli.Table;
-import io.raftkv.cli.Units;
-import io.raftkv.cli.shell.ReplyText;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.console.ProgressLine;
+import io.raftkv.cli.console.Table;
+import io.raftkv.cli.options.FormatOption;
 import io.raftkv.overview.BigKey;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.Json;
@@ -13,6 +12,8 @@ import io.raftkv.overview.ReplicaReader;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.SlotSets;
 import io.raftkv.resp.RespValue;
+import io.raftkv.transfer.text.ReplyText;
+import io.raftkv.transfer.text.Units;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -21,6 +22,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -40,8 +42,8 @@ final class BigKeysCommand implements Callable<Integer> {
     @Option(names = "--count", paramLabel = "N", description = "How many keys, up to 100. Default: ${DEFAULT-VALUE}.")
     private int count = 16;
 
-    @Option(names = "--output", paramLabel = "text|json", description = "Default: text.")
-    private FormatOption.Format format = FormatOption.Format.TEXT;
+    @Mixin
+    private final FormatOption format = new FormatOption();
 
     BigKeysCommand(CtlSession session) {
         this.session = session;
@@ -56,7 +58,7 @@ final class BigKeysCommand implements Callable<Integer> {
         largest.clear();
         List<String> missing = new ArrayList<>();
         read(view, missing);
-        if (format == FormatOption.Format.JSON) {
+        if (format.json()) {
             session.print(Json.of(largest.stream().map(BigKey::toFields).toList()));
         } else {
             boolean hasDatabases = largest.stream().anyMatch(key -> key.database() != null);

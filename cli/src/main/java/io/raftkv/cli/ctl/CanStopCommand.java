@@ -1,9 +1,9 @@
 package io.raftkv.cli.ctl;
 
 import io.raftkv.callback.CoordinatorException;
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.Failures;
+import io.raftkv.cli.console.ExitCode;
 import io.raftkv.config.HostPort;
+import io.raftkv.transfer.text.FailureText;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -43,7 +43,7 @@ final class CanStopCommand implements Callable<Integer> {
             session.print("no: " + e.missing());
             return ExitCode.FAILED;
         } catch (CoordinatorException | IllegalStateException e) {
-            session.warn("(error) " + Failures.text(e));
+            session.warn("(error) " + FailureText.of(e));
             return ExitCode.UNKNOWN;
         }
     }

@@ -2,11 +2,11 @@ package io.raftkv.cli.ctl;
 
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.callback.CoordinatorException;
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.Failures;
+import io.raftkv.cli.options.ClusterOptions;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.ShardList;
 import io.raftkv.protocol.ClusterInfo;
+import io.raftkv.transfer.text.FailureText;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -142,7 +142,7 @@ final class ClusterWaiter {
                 if (e.is(CoordinatorException.INTERRUPTED)) {
                     throw e;
                 }
-                progress.show(Failures.text(e));
+                progress.show(FailureText.of(e));
                 // The deadline may have cut this attempt short. The failure of the attempt before is then more useful.
                 failure = failure == null || !isOver() ? e : failure;
             }

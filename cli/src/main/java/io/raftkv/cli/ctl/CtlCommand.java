@@ -1,12 +1,15 @@
 package io.raftkv.cli.ctl;
 
 import io.raftkv.callback.ClientConfig;
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.Console;
-import io.raftkv.cli.shell.LineLoop;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.console.Suggestion;
+import io.raftkv.cli.options.ClusterOptions;
+import io.raftkv.cli.prompt.LineLoop;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -45,8 +48,22 @@ public final class CtlCommand implements Callable<Integer> {
 
     /** Returns whether there is a command with this name. */
     public boolean has(String name) {
-        try (CtlSession unused = new CtlSession(console, ClientConfig.of(ClusterOptions.DEFAULT), service)) {
-            return new CtlInterpreter(unused).has(name);
+        return withoutCluster(interpreter -> interpreter.has(name));
+    }
+
+    /** Prints the help on a command. Returns the exit code. */
+    public int help(String name) {
+        return withoutCluster(interpreter -> interpreter.help(List.of(name)));
+    }
+
+    /** Returns a hint for an unknown word: a command of ctl with this name, or a similar one of {@code names}. */
+    public String suggestion(String word, Collection<String> names) {
+        return has(word) ? "; did you mean 'raftkv ctl " + word + "'?" : Suggestion.of(word, names);
+    }
+
+    private <T> T withoutCluster(Function<CtlInterpreter, T> question) {
+        try (CtlSession unconnected = new CtlSession(console, ClientConfig.of(ClusterOptions.DEFAULT), service)) {
+            return question.apply(new CtlInterpreter(unconnected));
         }
     }
 

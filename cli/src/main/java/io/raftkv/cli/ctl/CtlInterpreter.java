@@ -1,11 +1,11 @@
 package io.raftkv.cli.ctl;
 
-import io.raftkv.cli.CommandSet;
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.Failures;
-import io.raftkv.cli.Suggestion;
-import io.raftkv.cli.Table;
-import io.raftkv.cli.shell.LineLoop;
+import io.raftkv.cli.console.CommandSet;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.console.Suggestion;
+import io.raftkv.cli.console.Table;
+import io.raftkv.cli.prompt.LineLoop;
+import io.raftkv.transfer.text.FailureText;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.List;
@@ -120,7 +120,7 @@ final class CtlInterpreter implements LineLoop.Interpreter {
             session.warn("invalid command: " + failure.getMessage() + "; write " + synopsis(command));
             return ExitCode.USAGE;
         }
-        session.warn("(error) " + Failures.text(failure));
+        session.warn("(error) " + FailureText.of(failure));
         return ExitCode.FAILED;
     }
 
@@ -130,7 +130,7 @@ final class CtlInterpreter implements LineLoop.Interpreter {
         return ExitCode.USAGE;
     }
 
-    private int help(List<String> about) {
+    int help(List<String> about) {
         if (!about.isEmpty()) {
             if (!commands.contains(about.get(0))) {
                 return unknown(about.get(0));

@@ -1,14 +1,15 @@
 package io.raftkv.cli.ctl;
 
 import io.raftkv.callback.CoordinatorException;
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.Failures;
-import io.raftkv.cli.Signals;
-import io.raftkv.cli.Units;
-import io.raftkv.cli.share.Finding;
-import io.raftkv.cli.share.TrafficCheck;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.console.Signals;
+import io.raftkv.cli.options.FormatOption;
 import io.raftkv.overview.Json;
 import io.raftkv.resp.RespClient;
+import io.raftkv.transfer.share.Finding;
+import io.raftkv.transfer.share.TrafficCheck;
+import io.raftkv.transfer.text.FailureText;
+import io.raftkv.transfer.text.Units;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Locale;
@@ -29,7 +30,7 @@ record DatabaseCheck(CtlSession session, int number, FormatOption format) {
                         () -> session.warn(
                                 "watching database " + number + " for " + age(time) + "; CTRL+C ends early")));
             } catch (CoordinatorException | IllegalStateException e) {
-                session.warn("(error) " + Failures.text(e));
+                session.warn("(error) " + FailureText.of(e));
                 return ExitCode.UNKNOWN;
             }
         });

@@ -1,14 +1,15 @@
 package io.raftkv.cli.ctl;
 
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.share.SharingLock;
-import io.raftkv.cli.share.SharingState;
-import io.raftkv.cli.share.SharingState.Phase;
-import io.raftkv.cli.transfer.ClusterServers;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.options.ClusterOptions;
+import io.raftkv.cli.options.FormatOption;
 import io.raftkv.config.DatabaseLayout;
 import io.raftkv.overview.Json;
 import io.raftkv.protocol.Feature;
+import io.raftkv.transfer.ClusterServers;
+import io.raftkv.transfer.share.SharingLock;
+import io.raftkv.transfer.share.SharingState;
+import io.raftkv.transfer.share.SharingState.Phase;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -1,17 +1,18 @@
 package io.raftkv.cli.ctl;
 
 import io.raftkv.callback.CoordinatorException;
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.Failures;
-import io.raftkv.cli.Signals;
-import io.raftkv.cli.share.SharingLock;
-import io.raftkv.cli.share.SharingRun;
-import io.raftkv.cli.transfer.ClusterServers;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.console.Signals;
+import io.raftkv.cli.options.FormatOption;
 import io.raftkv.overview.Json;
 import io.raftkv.overview.PlainKeys;
 import io.raftkv.overview.ReplicaReader;
 import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
+import io.raftkv.transfer.ClusterServers;
+import io.raftkv.transfer.share.SharingLock;
+import io.raftkv.transfer.share.SharingRun;
+import io.raftkv.transfer.text.FailureText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -47,7 +48,7 @@ record DatabaseShare(CtlSession session, int number, FormatOption format) {
                 }
                 return ExitCode.OK;
             } catch (IOException | ExecutionException e) {
-                session.warn("(error) " + Failures.text(e));
+                session.warn("(error) " + FailureText.of(e));
                 return ExitCode.FAILED;
             }
         });
@@ -119,7 +120,7 @@ record DatabaseShare(CtlSession session, int number, FormatOption format) {
                     .forEach(server -> replies.put(
                             server, session.servers().ask(server, PlainKeys.on(number, List.of("EXISTS", "key")))));
         } catch (CoordinatorException e) {
-            session.warn("the servers were not asked; each changes over at its next command: " + Failures.text(e));
+            session.warn("the servers were not asked; each changes over at its next command: " + FailureText.of(e));
         }
         replies.forEach((server, reply) -> {
             String trouble = reply.handle((value, failure) -> failure != null

@@ -1,12 +1,13 @@
 package io.raftkv.cli.ctl;
 
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.transfer.ClusterServers;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.options.ClusterOptions;
+import io.raftkv.cli.options.FormatOption;
 import io.raftkv.config.DatabaseSet;
 import io.raftkv.config.units.Sizes;
 import io.raftkv.protocol.Bookmark;
 import io.raftkv.protocol.FeedStatus;
+import io.raftkv.transfer.ClusterServers;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,14 +1,14 @@
 package io.raftkv.cli.ctl;
 
-import io.raftkv.cli.Console;
-import io.raftkv.cli.Table;
-import io.raftkv.cli.Units;
-import io.raftkv.cli.transfer.ServerLink;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.console.Table;
 import io.raftkv.config.DatabaseSet;
 import io.raftkv.config.units.Sizes;
 import io.raftkv.overview.Json;
 import io.raftkv.protocol.FeedSettings;
 import io.raftkv.protocol.FeedStatus;
+import io.raftkv.transfer.ServerLink;
+import io.raftkv.transfer.text.Units;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,14 +1,14 @@
 package io.raftkv.cli.ctl;
 
-import io.raftkv.cli.Console;
-import io.raftkv.cli.Table;
-import io.raftkv.cli.Units;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.console.Table;
 import io.raftkv.overview.ClusterSummary;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.MetricValues;
 import io.raftkv.overview.ProcessStatus;
 import io.raftkv.overview.ReplicaStatus;
 import io.raftkv.overview.Severity;
+import io.raftkv.transfer.text.Units;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

@@ -1,9 +1,10 @@
 package io.raftkv.cli.ctl;
 
 import io.raftkv.callback.CoordinatorException;
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.Table;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.console.Table;
+import io.raftkv.cli.options.ClusterOptions;
+import io.raftkv.cli.options.FormatOption;
 import io.raftkv.overview.Json;
 import io.raftkv.protocol.ClusterInfo;
 import io.raftkv.protocol.CoordinatorNodes;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -37,13 +39,11 @@ final class NodesCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        return list(FormatOption.Format.TEXT);
+        return list(new FormatOption());
     }
 
     @Command(name = "list", description = "List the nodes: id, address, state and lag in entries.")
-    int list(
-            @Option(names = "--output", paramLabel = "text|json", defaultValue = "TEXT", description = "Default: text.")
-                    FormatOption.Format format) {
+    int list(@Mixin FormatOption format) {
         ClusterInfo info = session.coordinator().info();
         CoordinatorNodes nodes;
         String trouble = null;
@@ -56,7 +56,7 @@ final class NodesCommand implements Callable<Integer> {
             trouble = e.getMessage();
             nodes = viewOfOneNode(info);
         }
-        session.print(format == FormatOption.Format.JSON ? json(info, nodes) : text(info, nodes));
+        session.print(format.json() ? json(info, nodes) : text(info, nodes));
         if (trouble != null) {
             session.warn("(error) " + trouble + "; this list is the view of one node");
         }

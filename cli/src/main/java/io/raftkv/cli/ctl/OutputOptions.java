@@ -1,5 +1,6 @@
 package io.raftkv.cli.ctl;
 
+import io.raftkv.cli.options.FormatOption;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 

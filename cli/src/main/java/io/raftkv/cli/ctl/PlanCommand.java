@@ -1,14 +1,15 @@
 package io.raftkv.cli.ctl;
 
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.Table;
-import io.raftkv.cli.Units;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.console.Table;
+import io.raftkv.cli.options.ClusterOptions;
+import io.raftkv.cli.options.FormatOption;
 import io.raftkv.config.units.Sizes;
 import io.raftkv.overview.Json;
 import io.raftkv.overview.Severity;
 import io.raftkv.protocol.BalanceSettings;
 import io.raftkv.protocol.Plan;
+import io.raftkv.transfer.text.Units;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
@@ -16,7 +17,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code plan}, and its subcommands for the settings of the planner. */
@@ -29,8 +30,8 @@ import picocli.CommandLine.Parameters;
 final class PlanCommand implements Callable<Integer> {
     private final CtlSession session;
 
-    @Option(names = "--output", paramLabel = "text|json", description = "Default: text.")
-    private FormatOption.Format format = FormatOption.Format.TEXT;
+    @Mixin
+    private final FormatOption format = new FormatOption();
 
     PlanCommand(CtlSession session) {
         this.session = session;
@@ -39,7 +40,7 @@ final class PlanCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         Plan plan = session.coordinator().plan();
-        if (format == FormatOption.Format.JSON) {
+        if (format.json()) {
             session.print(json(plan));
             return ExitCode.OK;
         }

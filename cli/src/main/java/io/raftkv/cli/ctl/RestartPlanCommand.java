@@ -1,10 +1,10 @@
 package io.raftkv.cli.ctl;
 
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.Table;
-import io.raftkv.cli.Units;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.console.Table;
 import io.raftkv.overview.ProcessStatus;
 import io.raftkv.overview.Severity;
+import io.raftkv.transfer.text.Units;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;

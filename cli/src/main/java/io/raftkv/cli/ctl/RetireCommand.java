@@ -1,6 +1,6 @@
 package io.raftkv.cli.ctl;
 
-import io.raftkv.cli.ExitCode;
+import io.raftkv.cli.console.ExitCode;
 import io.raftkv.config.HostPort;
 import io.raftkv.protocol.ClusterNode;
 import io.raftkv.protocol.Plan;

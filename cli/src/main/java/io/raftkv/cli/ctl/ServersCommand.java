@@ -1,18 +1,19 @@
 package io.raftkv.cli.ctl;
 
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.Table;
-import io.raftkv.cli.Units;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.console.Table;
+import io.raftkv.cli.options.FormatOption;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.Json;
 import io.raftkv.overview.MetricValues;
 import io.raftkv.overview.ProcessStatus;
+import io.raftkv.transfer.text.Units;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
+import picocli.CommandLine.Mixin;
 
 @Command(
         name = "servers",
@@ -25,8 +26,8 @@ import picocli.CommandLine.Option;
 final class ServersCommand implements Callable<Integer> {
     private final CtlSession session;
 
-    @Option(names = "--output", paramLabel = "text|json", description = "Default: text.")
-    private FormatOption.Format format = FormatOption.Format.TEXT;
+    @Mixin
+    private final FormatOption format = new FormatOption();
 
     ServersCommand(CtlSession session) {
         this.session = session;
@@ -36,7 +37,7 @@ final class ServersCommand implements Callable<Integer> {
     public Integer call() {
         ClusterView view = session.shownView();
         List<ProcessStatus> processes = session.processes(view);
-        if (format == FormatOption.Format.JSON) {
+        if (format.json()) {
             session.print(Json.of(
                     processes.stream().map(process -> fields(process, view)).toList()));
             return ExitCode.OK;

@@ -1,7 +1,7 @@
 package io.raftkv.cli.ctl;
 
 import io.raftkv.callback.Slots;
-import io.raftkv.cli.Table;
+import io.raftkv.cli.console.Table;
 import io.raftkv.overview.Json;
 import io.raftkv.protocol.ClusterInfo;
 import io.raftkv.protocol.Member;

@@ -4,8 +4,9 @@ import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.callback.Holder;
 import io.raftkv.callback.ServiceSummary;
 import io.raftkv.callback.Slot;
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.Table;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.console.Table;
+import io.raftkv.cli.options.FormatOption;
 import io.raftkv.overview.Json;
 import io.raftkv.overview.ServiceFields;
 import java.util.List;
@@ -16,7 +17,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /**
@@ -30,8 +31,8 @@ final class ServicesCommand implements Callable<Integer> {
 
     private final CtlSession session;
 
-    @Option(names = "--output", paramLabel = "text|json", description = "Default: text.")
-    private FormatOption.Format format = FormatOption.Format.TEXT;
+    @Mixin
+    private final FormatOption format = new FormatOption();
 
     @Parameters(paramLabel = "SERVICE", arity = "0..1", description = "The service to show.")
     private @Nullable String name;
@@ -55,7 +56,7 @@ final class ServicesCommand implements Callable<Integer> {
     }
 
     private void list(List<ServiceSummary> services) {
-        if (format == FormatOption.Format.JSON) {
+        if (format.json()) {
             session.print(Json.of(services.stream().map(ServiceFields::of).toList()));
             return;
         }
@@ -90,7 +91,7 @@ final class ServicesCommand implements Callable<Integer> {
         List<String> members = coordinator.alive(service.name());
         List<Holder> locks = coordinator.locks(service.name());
         List<Slot> slots = coordinator.slotsOf(service.name()).list();
-        if (format == FormatOption.Format.JSON) {
+        if (format.json()) {
             Map<String, Object> fields = ServiceFields.of(service);
             fields.putAll(ServiceFields.of(members, locks, slots));
             session.print(Json.of(fields));

@@ -1,7 +1,7 @@
 package io.raftkv.cli.ctl;
 
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.ExitCode;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.options.ClusterOptions;
 import io.raftkv.config.HostPort;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.ReplicaStatus;

@@ -2,9 +2,9 @@ package io.raftkv.cli.ctl;
 
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.callback.CoordinatorException;
-import io.raftkv.cli.Failures;
 import io.raftkv.config.HostPort;
 import io.raftkv.protocol.ShardMap;
+import io.raftkv.transfer.text.FailureText;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -138,7 +138,7 @@ final class ShardMapCommands {
             });
         } catch (CoordinatorException e) {
             // The change itself succeeded.
-            session.warn("map " + version + ": could not determine which shards move: " + Failures.text(e));
+            session.warn("map " + version + ": could not determine which shards move: " + FailureText.of(e));
         }
     }
 

@@ -1,12 +1,12 @@
 package io.raftkv.cli.ctl;
 
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.Table;
-import io.raftkv.cli.Units;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.console.Table;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.Json;
 import io.raftkv.overview.MigrationProgress;
 import io.raftkv.overview.ReplicaStatus;
+import io.raftkv.transfer.text.Units;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

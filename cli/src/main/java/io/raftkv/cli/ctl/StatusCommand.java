@@ -1,7 +1,7 @@
 package io.raftkv.cli.ctl;
 
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.Table;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.console.Table;
 import io.raftkv.config.DatabaseLayout;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.Json;

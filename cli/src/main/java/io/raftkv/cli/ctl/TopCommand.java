@@ -1,10 +1,10 @@
 package io.raftkv.cli.ctl;
 
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.Console;
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.Failures;
-import io.raftkv.cli.shell.SystemTerminal;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.options.ClusterOptions;
+import io.raftkv.cli.prompt.SystemTerminal;
+import io.raftkv.transfer.text.FailureText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -65,7 +65,7 @@ final class TopCommand implements Callable<Integer> {
                         show(terminal, next.lines(last, console(terminal)));
                         last = next;
                     } catch (RuntimeException e) { // The coordinator has no leader, and will have one again.
-                        show(terminal, List.of("(error) " + Failures.text(e), "trying again; q ends"));
+                        show(terminal, List.of("(error) " + FailureText.of(e), "trying again; q ends"));
                     }
                 }
             } finally {

@@ -1,7 +1,8 @@
 package io.raftkv.cli.ctl;
 
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.Table;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.console.Table;
+import io.raftkv.cli.options.FormatOption;
 import io.raftkv.overview.Json;
 import io.raftkv.protocol.FeatureLevels;
 import java.time.Instant;
@@ -10,7 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
+import picocli.CommandLine.Mixin;
 
 /** {@code upgrade} and {@code upgrade finish}. */
 @Command(
@@ -22,8 +23,8 @@ import picocli.CommandLine.Option;
 final class UpgradeCommand implements Callable<Integer> {
     private final CtlSession session;
 
-    @Option(names = "--output", paramLabel = "text|json", description = "Default: text.")
-    private FormatOption.Format format = FormatOption.Format.TEXT;
+    @Mixin
+    private final FormatOption format = new FormatOption();
 
     UpgradeCommand(CtlSession session) {
         this.session = session;
@@ -32,7 +33,7 @@ final class UpgradeCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         FeatureLevels levels = session.coordinator().levels();
-        session.print(format == FormatOption.Format.JSON ? json(levels) : text(levels, versions()));
+        session.print(format.json() ? json(levels) : text(levels, versions()));
         return ExitCode.OK;
     }
 

@@ -1,7 +1,7 @@
 package io.raftkv.cli.ctl;
 
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.Table;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.console.Table;
 import io.raftkv.resp.RespValue;
 import java.util.List;
 import java.util.concurrent.Callable;

@@ -1,7 +1,7 @@
 package io.raftkv.cli.ctl;
 
-import io.raftkv.cli.Console;
-import io.raftkv.cli.ProgressLine;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.console.ProgressLine;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.MigrationProgress;
 import io.raftkv.overview.ReplicaStatus;

@@ -1,6 +1,6 @@
 package io.raftkv.cli.log;
 
-import io.raftkv.cli.ExitCode;
+import io.raftkv.cli.console.ExitCode;
 import io.raftkv.raft.log.LogInspection;
 import io.raftkv.raft.log.RecoveredGroup;
 import io.raftkv.raft.snapshot.SnapshotStore.Checked;

@@ -1,7 +1,7 @@
 package io.raftkv.cli.log;
 
-import io.raftkv.cli.Console;
-import io.raftkv.cli.ExitCode;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.console.ExitCode;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;

@@ -1,6 +1,6 @@
 package io.raftkv.cli.log;
 
-import io.raftkv.cli.ExitCode;
+import io.raftkv.cli.console.ExitCode;
 import io.raftkv.coordinator.Coordinator;
 import io.raftkv.raft.log.Disk;
 import io.raftkv.raft.repair.UnsafeRecovery;

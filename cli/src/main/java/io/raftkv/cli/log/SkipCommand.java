@@ -1,6 +1,6 @@
 package io.raftkv.cli.log;
 
-import io.raftkv.cli.ExitCode;
+import io.raftkv.cli.console.ExitCode;
 import io.raftkv.kvserver.apply.StoredCommands;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.core.CommandBatch;

@@ -1,6 +1,6 @@
 package io.raftkv.cli.log;
 
-import io.raftkv.cli.ExitCode;
+import io.raftkv.cli.console.ExitCode;
 import io.raftkv.raft.firstformat.FolderConversion;
 import io.raftkv.raft.firstformat.OldFolder;
 import io.raftkv.raft.log.FileDisk;

@@ -1,11 +1,14 @@
 package io.raftkv.cli.mirror;
 
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.Console;
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.Failures;
-import io.raftkv.cli.Signals;
-import io.raftkv.cli.transfer.ClusterServers;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.console.Failures;
+import io.raftkv.cli.console.Signals;
+import io.raftkv.cli.options.ClusterOptions;
+import io.raftkv.transfer.ClusterServers;
+import io.raftkv.transfer.mirror.Mirror;
+import io.raftkv.transfer.mirror.Pairing;
+import io.raftkv.transfer.mirror.Switch;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -74,15 +77,8 @@ public final class MirrorCommand implements Callable<Integer> {
         Duration patience = ClusterOptions.duration("--wait", wait);
         return Signals.interrupting(() -> {
             try (ClusterServers cluster = sides.cluster(console)) {
-                Pairing pairing = sides.pairing(cluster, console);
-                Selection selection = Selection.of(pairing);
-                pairing.warnOfOmissions(selection, console);
-                try (Target target = Target.forSwitch(pairing);
-                        ChangeFeed feed = new ChangeFeed(pairing, selection)) {
-                    return new Switch(console, pairing, target, feed, patience, !skipsProof).run(isDrill)
-                            ? ExitCode.OK
-                            : ExitCode.FAILED;
-                }
+                return ExitCode.of(
+                        Switch.execute(console, sides.pairing(cluster, console), patience, !skipsProof, isDrill));
             } catch (IOException | IllegalStateException e) {
                 Failures.report(e, console.err());
                 return ExitCode.UNKNOWN;

@@ -1,12 +1,14 @@
 package io.raftkv.cli.mirror;
 
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.Console;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.options.ClusterOptions;
+import io.raftkv.cli.options.DatabaseOptions;
 import io.raftkv.cli.redis.RedisOptions;
-import io.raftkv.cli.redis.RedisSource;
-import io.raftkv.cli.transfer.ClusterServers;
-import io.raftkv.cli.transfer.DatabaseOptions;
 import io.raftkv.net.tls.ClientTls;
+import io.raftkv.transfer.ClusterServers;
+import io.raftkv.transfer.mirror.Pairing;
+import io.raftkv.transfer.mirror.TargetUrl;
+import io.raftkv.transfer.redis.RedisSource;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;

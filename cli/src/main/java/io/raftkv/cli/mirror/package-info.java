@@ -1,10 +1,4 @@
-/**
- * {@code raftkv mirror}: keeps another server equal to the cluster, and switches to it.
- *
- * <p>{@code Mirror} takes a cursor of the change feed, copies all keys, and then applies the feed. Each record has the whole state of its key, so
- * a record may be applied twice. The cursor is stored at the target, behind the writes that it covers ({@code Marker}). So each failure has the
- * same remedy: connect again, and continue from that cursor.
- */
+/** {@code raftkv mirror} and {@code mirror switch}. */
 @NullMarked
 package io.raftkv.cli.mirror;
 

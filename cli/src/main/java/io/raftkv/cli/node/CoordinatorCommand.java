@@ -1,6 +1,6 @@
 package io.raftkv.cli.node;
 
-import io.raftkv.cli.Console;
+import io.raftkv.cli.console.Console;
 import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
 import io.raftkv.coordinator.Coordinator;

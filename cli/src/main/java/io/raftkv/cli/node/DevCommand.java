@@ -1,7 +1,7 @@
 package io.raftkv.cli.node;
 
 import io.raftkv.callback.RaftClient;
-import io.raftkv.cli.Console;
+import io.raftkv.cli.console.Console;
 import io.raftkv.cli.shell.KvInterpreter;
 import io.raftkv.cli.shell.ShellCommand;
 import io.raftkv.config.HostPort;

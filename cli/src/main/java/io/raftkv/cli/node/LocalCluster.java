@@ -2,7 +2,6 @@ package io.raftkv.cli.node;
 
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
-import io.raftkv.cli.Folders;
 import io.raftkv.config.ConfigBuilder;
 import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
@@ -14,6 +13,7 @@ import io.raftkv.kvserver.KvServer;
 import io.raftkv.ledger.HeapWatch;
 import io.raftkv.ledger.Ledger;
 import io.raftkv.protocol.ShardRouting;
+import io.raftkv.transfer.file.Folders;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

@@ -1,7 +1,6 @@
 package io.raftkv.cli.node;
 
-import io.raftkv.cli.Console;
-import io.raftkv.cli.Logging;
+import io.raftkv.cli.console.Console;
 import io.raftkv.config.ConfigBuilder;
 import io.raftkv.config.ConfigException;
 import io.raftkv.config.ConfigTable;

@@ -1,7 +1,7 @@
 package io.raftkv.cli.node;
 
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.Console;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.options.ClusterOptions;
 import io.raftkv.config.ConfigBuilder;
 import io.raftkv.config.ConfigException;
 import io.raftkv.config.HostPort;

@@ -1,17 +1,19 @@
 package io.raftkv.cli.redis;
 
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.Console;
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.Failures;
-import io.raftkv.cli.transfer.ClusterServers;
-import io.raftkv.cli.transfer.Comparison;
-import io.raftkv.cli.transfer.DatabaseOptions;
-import io.raftkv.cli.transfer.Keyspace;
-import io.raftkv.cli.transfer.RdbFiles;
-import io.raftkv.cli.transfer.RealDeadlines;
-import io.raftkv.cli.transfer.Source;
-import io.raftkv.cli.transfer.TransferProgress;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.console.Failures;
+import io.raftkv.cli.options.ClusterOptions;
+import io.raftkv.cli.options.DatabaseOptions;
+import io.raftkv.transfer.ClusterServers;
+import io.raftkv.transfer.Comparison;
+import io.raftkv.transfer.Keyspace;
+import io.raftkv.transfer.RdbFiles;
+import io.raftkv.transfer.RealDeadlines;
+import io.raftkv.transfer.Source;
+import io.raftkv.transfer.TransferProgress;
+import io.raftkv.transfer.redis.RedisScan;
+import io.raftkv.transfer.redis.RedisSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -79,7 +81,7 @@ public final class CompareCommand implements Callable<Integer> {
                 target.read(comparison.cluster(RealDeadlines.SAME), progress);
             }
             Comparison.Result result = comparison.result(false, source.deadlineErrorMs());
-            result.print(console.out());
+            result.print(console::result);
             console.out().println(result.summary());
             return result.different() == 0 ? ExitCode.OK : ExitCode.FAILED;
         }

@@ -1,19 +1,17 @@
 package io.raftkv.cli.redis;
 
-import io.raftkv.callback.ClientConfig;
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.Console;
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.transfer.ClusterServers;
-import io.raftkv.cli.transfer.DatabaseOptions;
-import io.raftkv.cli.transfer.Keyspace;
-import io.raftkv.cli.transfer.RealDeadlines;
-import io.raftkv.cli.transfer.Transfer;
-import io.raftkv.cli.transfer.WriteOrder;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.options.ClusterOptions;
+import io.raftkv.cli.options.DatabaseOptions;
+import io.raftkv.transfer.ClusterServers;
+import io.raftkv.transfer.Keyspace;
+import io.raftkv.transfer.redis.ImportRun;
+import io.raftkv.transfer.redis.LiveImport;
+import io.raftkv.transfer.redis.RedisSource;
+import io.raftkv.transfer.redis.SavedFiles;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -95,29 +93,8 @@ public final class ImportCommand implements Callable<Integer> {
         }
         SavedFiles saved = file == null ? null : SavedFiles.of(file);
         try (ClusterServers cluster = new ClusterServers(options.resolve(console))) {
-            return (saved != null ? importFiles(saved, databases.in(cluster, false)) : importFrom(cluster))
-                    ? ExitCode.OK
-                    : ExitCode.FAILED;
-        }
-    }
-
-    /** Does the same as {@code raftkv import --plain FILE}. Returns whether each key has arrived. */
-    public boolean importIntoPlain(Path source, ClientConfig config) throws IOException {
-        try (ClusterServers cluster = new ClusterServers(config)) {
-            return importFiles(SavedFiles.of(source), databases.in(cluster, true));
-        }
-    }
-
-    private boolean importFiles(SavedFiles saved, Keyspace target) throws IOException {
-        try (Transfer transfer = new Transfer(console, saved.snapshot(), target)) {
-            Set<Integer> used =
-                    transfer.check(saved.commands().isEmpty() ? Transfer.Change.NONE : ShiftedDeadlines::shifted);
-            if (!saved.commands().isEmpty()) {
-                new AppendOnlyImport(console, saved, transfer, target).run(used, replaces, !skipsComparison);
-                return true;
-            }
-            transfer.writeScripts();
-            return writeKeys(transfer, target.cluster());
+            return ExitCode.of(
+                    saved != null ? run(databases.in(cluster, false)).fromFiles(saved) : importFrom(cluster));
         }
     }
 
@@ -140,22 +117,11 @@ public final class ImportCommand implements Callable<Integer> {
                 return true;
             }
         }
-        try (Transfer transfer = new Transfer(console, new RedisScan(source, cluster.loops()), target)) {
-            transfer.check();
-            transfer.writeScripts();
-            if (replaces) {
-                target.clear(transfer.uploader());
-            }
-            return writeKeys(transfer, cluster);
-        }
+        return run(target).byScan(source);
     }
 
-    private boolean writeKeys(Transfer transfer, ClusterServers cluster) throws IOException {
-        transfer.setOrder(WriteOrder.of(cluster, Map.of()));
-        transfer.write(replaces, Transfer.Change.NONE);
-        boolean isSound = skipsComparison ? transfer.hasSucceeded() : transfer.prove(RealDeadlines.SAME);
-        console.out().println(transfer.summary());
-        return isSound;
+    private ImportRun run(Keyspace target) {
+        return new ImportRun(console, target, replaces, !skipsComparison);
     }
 
     /** Returns whether the import should end as soon as it has everything. */

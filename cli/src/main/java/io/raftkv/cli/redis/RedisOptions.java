@@ -1,9 +1,10 @@
 package io.raftkv.cli.redis;
 
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.Console;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.options.ClusterOptions;
 import io.raftkv.net.tls.ClientTls;
 import io.raftkv.resp.Credentials;
+import io.raftkv.transfer.redis.RedisSource;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;

@@ -2,7 +2,7 @@ package io.raftkv.cli.role;
 
 import io.raftkv.callback.FencedLock;
 import io.raftkv.callback.ServiceClient;
-import io.raftkv.cli.Console;
+import io.raftkv.cli.console.Console;
 import io.raftkv.config.units.Times;
 import java.time.Duration;
 import java.util.Optional;

@@ -3,9 +3,9 @@ package io.raftkv.cli.role;
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorException;
 import io.raftkv.callback.ServiceClient;
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.Console;
-import io.raftkv.cli.Failures;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.options.ClusterOptions;
+import io.raftkv.transfer.text.FailureText;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -149,7 +149,7 @@ abstract class RoleCommand implements Callable<Integer> {
             if (e.is(CoordinatorException.INTERRUPTED)) {
                 return shells.exitCode();
             }
-            say(Failures.text(e));
+            say(FailureText.of(e));
             return hasStarted ? LOST : NO_COORDINATOR;
         }
     }
@@ -164,7 +164,7 @@ abstract class RoleCommand implements Callable<Integer> {
                     throw e;
                 }
                 if (isFirst) {
-                    say("waiting for the coordinator: " + Failures.text(e));
+                    say("waiting for the coordinator: " + FailureText.of(e));
                 }
             }
             TimeUnit.NANOSECONDS.sleep(RETRY_PAUSE.toNanos());

@@ -1,10 +1,10 @@
 package io.raftkv.cli.service;
 
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.Console;
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.ProgressLine;
-import io.raftkv.cli.Table;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.console.ProgressLine;
+import io.raftkv.cli.console.Table;
+import io.raftkv.cli.options.ClusterOptions;
 import io.raftkv.overview.Severity;
 import io.raftkv.service.MemberStatus;
 import io.raftkv.service.ServiceAdmin;

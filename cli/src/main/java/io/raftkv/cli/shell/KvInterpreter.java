@@ -1,10 +1,12 @@
 package io.raftkv.cli.shell;
 
-import io.raftkv.cli.Console;
-import io.raftkv.cli.ExitCode;
-import io.raftkv.cli.Main;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.cli.ctl.CtlCommand;
+import io.raftkv.cli.prompt.LineLoop;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.resp.RespValue;
+import io.raftkv.transfer.text.ReplyText;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -78,8 +80,9 @@ public final class KvInterpreter implements LineLoop.Interpreter, AutoCloseable 
 
     private int help(List<byte[]> words) {
         String about = words.size() == 1 ? "" : new String(words.get(1), StandardCharsets.UTF_8);
-        if (Main.isCtlCommand(about, console)) {
-            return Main.run(new String[] {"ctl", "help", about}, console);
+        CtlCommand ctl = new CtlCommand(console);
+        if (ctl.has(about)) {
+            return ctl.help(about);
         }
         console.out().println(ShellHelp.text(about));
         return ExitCode.OK;
@@ -95,7 +98,9 @@ public final class KvInterpreter implements LineLoop.Interpreter, AutoCloseable 
         }
         String word = new String(args[0], StandardCharsets.UTF_8);
         console.out().flush();
-        console.err().println("(error) " + reply.errorMessage() + Main.suggestion(word, ShellHelp.commands(), console));
+        console.err()
+                .println("(error) " + reply.errorMessage()
+                        + new CtlCommand(console).suggestion(word, ShellHelp.commands()));
         return ExitCode.FAILED;
     }
 

@@ -1,8 +1,9 @@
 package io.raftkv.cli.shell;
 
 import io.raftkv.callback.ClientConfig;
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.Console;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.options.ClusterOptions;
+import io.raftkv.cli.prompt.LineLoop;
 import io.raftkv.kvclient.KvClient;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,5 @@
 /**
- * The shell of the key-value store: reads lines, splits them into arguments, and prints replies.
+ * The shell of the key-value store: executes lines, and prints replies.
  *
  * <p>Threads: the main thread, unless a class says otherwise.
  */

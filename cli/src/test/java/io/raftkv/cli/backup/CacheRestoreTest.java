@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.cli.OneServerCluster;
 import io.raftkv.cli.Run;
-import io.raftkv.cli.transfer.ClusterServers;
-import io.raftkv.cli.transfer.ServerLink;
-import io.raftkv.cli.transfer.Uploader;
+import io.raftkv.transfer.ClusterServers;
+import io.raftkv.transfer.ServerLink;
+import io.raftkv.transfer.Uploader;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;

@@ -2,8 +2,8 @@ package io.raftkv.cli.certs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.cli.ExitCode;
 import io.raftkv.cli.Run;
+import io.raftkv.cli.console.ExitCode;
 import io.raftkv.net.tls.IssuedCertificate;
 import java.io.IOException;
 import java.nio.file.Files;

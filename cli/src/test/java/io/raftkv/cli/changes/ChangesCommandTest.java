@@ -2,10 +2,10 @@ package io.raftkv.cli.changes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.cli.ExitCode;
 import io.raftkv.cli.OneServerCluster;
 import io.raftkv.cli.Run;
-import io.raftkv.cli.transfer.ServerLink;
+import io.raftkv.cli.console.ExitCode;
+import io.raftkv.transfer.ServerLink;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,9 +3,9 @@ package io.raftkv.cli.combined;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftkv.cli.Console;
 import io.raftkv.cli.Run;
 import io.raftkv.cli.conf.ConfArguments;
+import io.raftkv.cli.console.Console;
 import io.raftkv.config.NodeAddress;
 import io.raftkv.config.ServerConfig;
 import java.io.IOException;

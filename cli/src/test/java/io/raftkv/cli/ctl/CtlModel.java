@@ -1,8 +1,8 @@
 package io.raftkv.cli.ctl;
 
 import io.raftkv.callback.ClientConfig;
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.Console;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.options.ClusterOptions;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 

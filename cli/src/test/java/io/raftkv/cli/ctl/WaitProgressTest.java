@@ -2,7 +2,7 @@ package io.raftkv.cli.ctl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.cli.Console;
+import io.raftkv.cli.console.Console;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.ReplicaStatus;
 import io.raftkv.protocol.ShardMap;

@@ -2,8 +2,8 @@ package io.raftkv.cli.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.cli.ExitCode;
 import io.raftkv.cli.Run;
+import io.raftkv.cli.console.ExitCode;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.RaftOptions;

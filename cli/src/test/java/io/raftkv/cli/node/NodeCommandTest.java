@@ -3,8 +3,8 @@ package io.raftkv.cli.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftkv.cli.ClusterOptions;
-import io.raftkv.cli.Console;
+import io.raftkv.cli.console.Console;
+import io.raftkv.cli.options.ClusterOptions;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.ServerConfig;
 import java.io.ByteArrayInputStream;

@@ -2,12 +2,12 @@ package io.raftkv.cli.share;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.cli.ExitCode;
 import io.raftkv.cli.Run;
+import io.raftkv.cli.console.ExitCode;
 import io.raftkv.cli.share.LocalServers.Client;
-import io.raftkv.cli.transfer.ServerLink;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.resp.RespValue;
+import io.raftkv.transfer.ServerLink;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

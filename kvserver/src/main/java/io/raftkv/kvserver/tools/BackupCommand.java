@@ -3,7 +3,6 @@ package io.raftkv.kvserver.tools;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.apply.Sharing;
-import io.raftkv.kvserver.archive.ArchiveStreams;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;

@@ -1,6 +1,5 @@
 package io.raftkv.kvserver.tools;
 
-import io.raftkv.kvserver.archive.ArchiveStreams;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.ledger.Tab;
 import io.raftkv.raft.CommittedEntry;

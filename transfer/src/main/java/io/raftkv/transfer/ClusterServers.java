@@ -1,0 +1,235 @@
+package io.raftkv.transfer;
+
+import io.netty.channel.EventLoopGroup;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.raftkv.callback.ClientConfig;
+import io.raftkv.config.HostPort;
+import io.raftkv.net.SocketIo;
+import io.raftkv.protocol.ShardRouting;
+import io.raftkv.resp.RespClient;
+import io.raftkv.resp.RespValue;
+import io.raftkv.transfer.text.FailureText;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the servers of a cluster, and connects to them. */
+public final class ClusterServers implements AutoCloseable {
+    /** In place of the number of the shared database. */
+    public static final int NONE_SHARED = -1;
+
+    private final ClientConfig config;
+    private final RespClient.Options options;
+    private final EventLoopGroup loops = SocketIo.newLoops(1, new DefaultThreadFactory("raftkv-backup-loop", true));
+
+    public ClusterServers(ClientConfig config) {
+        this.config = config;
+        this.options = config.access().applyTo(ServerLink.OPTIONS);
+    }
+
+    public EventLoopGroup loops() {
+        return loops;
+    }
+
+    public ServerLink connect(HostPort server) throws IOException {
+        return ServerLink.connect(loops, server, options);
+    }
+
+    /** Asks one of the given addresses where the shards are. */
+    public ShardRouting routing() throws IOException {
+        IOException last = new IOException("no address is given; use --coordinators");
+        for (HostPort address : config.coordinators()) {
+            try (ServerLink link = connect(address)) {
+                ShardRouting routing = ShardRouting.of(link.call("ROUTING", ShardRouting.SERVICE));
+                if (routing.map().shards() > 0) {
+                    return routing;
+                }
+                last = new IOException(address + " knows no shard map yet");
+            } catch (IOException e) {
+                last = e;
+            }
+        }
+        throw new IOException(
+                "no address in " + config.coordinators() + " returns the shard map; the last failure: "
+                        + FailureText.of(last),
+                last);
+    }
+
+    /** Returns the servers of a shard, the leader last, because it has the most to do. */
+    static List<HostPort> serversOf(ShardRouting routing, int shard) {
+        List<HostPort> servers = new ArrayList<>();
+        routing.map().serversOf(shard).forEach(server -> servers.add(HostPort.parse(server)));
+        String leader = shard < routing.slots().size() ? routing.slots().get(shard) : null;
+        HostPort address = leader == null ? null : HostPort.parseOrNull(leader);
+        if (address != null) {
+            servers.remove(address);
+            servers.add(address);
+        }
+        return servers;
+    }
+
+    /** Returns all servers of the groups, also those without shards. */
+    public List<HostPort> members() throws IOException {
+        return routing().map().groups().values().stream()
+                .flatMap(List::stream)
+                .map(HostPort::parse)
+                .distinct()
+                .toList();
+    }
+
+    private static Set<HostPort> all(ShardRouting routing) throws IOException {
+        Set<HostPort> servers = new LinkedHashSet<>();
+        for (int shard = 0; shard < routing.map().shards(); shard++) {
+            servers.addAll(serversOf(routing, shard));
+        }
+        if (servers.isEmpty()) {
+            throw new IOException("the cluster has no servers; add some with: raftkv ctl join");
+        }
+        return servers;
+    }
+
+    /** Asks one server. */
+    @FunctionalInterface
+    public interface Question<T> {
+        T ask(ServerLink server) throws IOException;
+    }
+
+    /** Returns the answer of the first KV server that has one. */
+    public <T> T ask(Question<T> question) throws IOException {
+        IOException last = null;
+        for (HostPort server : all(routing())) {
+            try (ServerLink link = connect(server)) {
+                return question.ask(link);
+            } catch (IOException e) {
+                last = e;
+            }
+        }
+        throw Objects.requireNonNull(last);
+    }
+
+    /** Sends a command to each KV server that runs. Throws if one refuses it. */
+    void sendToAll(String... command) throws IOException {
+        for (HostPort server : all(routing())) {
+            try (ServerLink link = connect(server)) {
+                link.call(command);
+            } catch (ServerLink.ErrorReply e) {
+                throw e;
+            } catch (IOException down) {
+                // Others lead its shards.
+            }
+        }
+    }
+
+    /** Returns a number that only this cluster has. */
+    public String id() throws IOException {
+        return ask(link -> link.info("raft").getOrDefault("raft_cluster_id", ""));
+    }
+
+    /** Returns the feature level of the cluster. Servers whose highest level is 3 do not report it. */
+    public int level() throws IOException {
+        return Integer.parseInt(ask(link -> link.info("raft").getOrDefault("raft_feature_level", "3")));
+    }
+
+    /** Returns the database of the plain port that shows the keys of the cluster, or {@link #NONE_SHARED}. */
+    public int sharedDatabase() throws IOException {
+        String wanted = setting("shared-database");
+        return ask(link -> {
+            int shared = sharedDatabaseAt(link);
+            if (shared != NONE_SHARED || wanted == null || Integer.parseInt(wanted) == NONE_SHARED) {
+                return shared;
+            }
+            // A new cluster shares the database of its setting before the first command there, whatever its reply is.
+            link.replyTo(link.send(ServerLink.bytes("RKV.PLAIN", wanted, "EXISTS", OwnKeys.NAME)));
+            return sharedDatabaseAt(link);
+        });
+    }
+
+    private static int sharedDatabaseAt(ServerLink server) throws IOException {
+        String number = server.info("raft").get("raft_shared_database");
+        return number == null ? NONE_SHARED : Integer.parseInt(number);
+    }
+
+    /** Returns a setting of a KV server, or null if this user may not read it. */
+    public @Nullable String setting(String name) throws IOException {
+        List<RespValue> pair = ask(link -> {
+            RespValue reply = link.replyTo(link.send(ServerLink.bytes("CONFIG", "GET", name)));
+            return reply.isError() ? List.of() : reply.asList();
+        });
+        return pair.size() < 2 ? null : pair.get(1).asText();
+    }
+
+    /** Returns the way to the coordinator, also if the given addresses are those of KV servers. */
+    public Destination coordinator() throws IOException {
+        List<HostPort> nodes = coordinatorsAmong(config.coordinators());
+        String known = nodes.isEmpty() ? setting("coordinator") : null;
+        if (known != null) {
+            nodes = coordinatorsAmong(HostPort.parseList(known));
+        }
+        if (nodes.isEmpty()) {
+            throw new IOException("no node of the coordinator replies");
+        }
+        return new ServerDestination(this, nodes);
+    }
+
+    private List<HostPort> coordinatorsAmong(List<HostPort> addresses) {
+        return addresses.stream().filter(this::isCoordinator).toList();
+    }
+
+    private boolean isCoordinator(HostPort address) {
+        try (ServerLink link = connect(address)) {
+            return !link.call("COMMAND", "INFO", "coord.info").asList().get(0).isNull();
+        } catch (IOException down) {
+            return false;
+        }
+    }
+
+    /** Returns the name of the user with which this program logs in. */
+    public String user() {
+        return config.access().user();
+    }
+
+    ClientConfig config() {
+        return config;
+    }
+
+    /** Connects to the plain port of a server. The caller closes the connection. */
+    public ServerLink connectPlain() throws IOException {
+        return connect(plainEndpoints().get(0));
+    }
+
+    /** Returns the addresses for clients without cluster support. */
+    List<HostPort> plainEndpoints() throws IOException {
+        List<HostPort> endpoints = new ArrayList<>();
+        IOException last = null;
+        for (HostPort server : all(routing())) {
+            try (ServerLink link = connect(server)) {
+                List<RespValue> setting = link.call("CONFIG", "GET", "plain").asList();
+                int port =
+                        setting.size() < 2 ? 0 : Integer.parseInt(setting.get(1).asText());
+                if (port != 0) {
+                    connect(server.withPort(port)).close(); // A node may listen only at other addresses.
+                    endpoints.add(server.withPort(port));
+                }
+            } catch (IOException e) {
+                last = e;
+            }
+        }
+        if (endpoints.isEmpty()) {
+            throw new IOException(
+                    "no server has databases for applications without cluster support; start the servers with --plain PORT, or add the address of each node to its bind"
+                            + (last == null ? "" : ". A server did not reply: " + FailureText.of(last)),
+                    last);
+        }
+        return endpoints;
+    }
+
+    @Override
+    public void close() {
+        loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
+    }
+}

@@ -1,0 +1,104 @@
+package io.raftkv.transfer.backup;
+
+import io.raftkv.net.OwnerOnly;
+import io.raftkv.transfer.archive.ArchiveStore;
+import io.raftkv.transfer.archive.Catalog;
+import io.raftkv.transfer.file.WholeFile;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.UUID;
+import java.util.function.Predicate;
+
+/**
+ * The archive of one cluster: a folder within the one that users name, beside those of other clusters and of backups.
+ *
+ * <p>Threads: one.
+ */
+record ArchiveFolder(BackupStore folder) implements ArchiveStore {
+    private static final String PREFIX = "archive-";
+    private static final String DRAFT = "draft-";
+
+    static ArchiveFolder of(BackupStore parent, String cluster) {
+        return new ArchiveFolder(parent.child(PREFIX + cluster));
+    }
+
+    /** Returns the archives in a folder, or the folder itself if it is one. */
+    static List<ArchiveFolder> in(BackupStore named) throws IOException {
+        if (isArchive(named)) {
+            return List.of(new ArchiveFolder(named));
+        }
+        return named.children().stream()
+                .filter(name -> name.startsWith(PREFIX))
+                .map(name -> new ArchiveFolder(named.child(name)))
+                .toList();
+    }
+
+    static boolean isArchive(BackupStore folder) throws IOException {
+        return new Catalog(folder.files()).newestMs() != 0;
+    }
+
+    /** Returns the id of the cluster. */
+    String cluster() {
+        return location("").replaceFirst("(?s).*" + PREFIX, "");
+    }
+
+    Catalog catalog() throws IOException {
+        return new Catalog(objects());
+    }
+
+    @Override
+    public String location(String name) {
+        return folder.location(name);
+    }
+
+    @Override
+    public SortedMap<String, Long> objects() throws IOException {
+        return folder.files();
+    }
+
+    @Override
+    public InputStream open(String name) throws IOException {
+        return folder.open(name);
+    }
+
+    @Override
+    public String add(Content content) throws IOException {
+        Path temporary = WholeFile.temporary(folder.draft(DRAFT + UUID.randomUUID()));
+        String name;
+        try {
+            OwnerOnly.createFile(temporary);
+            try (OutputStream out = Files.newOutputStream(temporary)) {
+                name = content.writeTo(out);
+            }
+            WholeFile.finish(temporary, folder.draft(name));
+        } finally {
+            Files.deleteIfExists(temporary);
+        }
+        try {
+            folder.put(name);
+        } catch (IOException e) {
+            Files.deleteIfExists(folder.draft(name)); // The next attempt has other bytes.
+            throw e;
+        }
+        return name;
+    }
+
+    /** Deletes the unfinished files of a killed archiver. Another one that still runs repeats its work. */
+    void deleteDrafts() throws IOException {
+        LocalStore drafts =
+                new LocalStore(Objects.requireNonNull(folder.draft(DRAFT).getParent()));
+        boolean isSpool = !drafts.equals(folder); // It also has objects whose upload was interrupted.
+        drafts.delete(name -> name.matches(DRAFT + "[0-9a-f-]{36}") || isSpool && Catalog.isObject(name));
+    }
+
+    @Override
+    public void delete(Predicate<String> names) throws IOException {
+        folder.delete(names);
+    }
+}

@@ -1,0 +1,79 @@
+package io.raftkv.transfer.backup;
+
+import io.raftkv.net.OwnerOnly;
+import io.raftkv.rdb.RdbWriter;
+import io.raftkv.transfer.file.WholeFile;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** Writes an RDB file. The file gets its name when it is complete and on the disk, so an incomplete file never looks like a complete one. */
+public final class RdbFile implements AutoCloseable {
+    private final Path path;
+    private final Path temporary;
+    private final FileChannel channel;
+    private final OutputStream out;
+    private final RdbWriter writer;
+
+    public RdbFile(Path path) throws IOException {
+        this.path = path;
+        this.temporary = WholeFile.temporary(path);
+        Files.deleteIfExists(temporary);
+        OwnerOnly.createFile(temporary);
+        this.channel = FileChannel.open(temporary, StandardOpenOption.WRITE);
+        this.out = new BufferedOutputStream(Channels.newOutputStream(channel), 1 << 16);
+        this.writer = new RdbWriter(out, settings());
+    }
+
+    private static Map<String, String> settings() {
+        Map<String, String> settings = new LinkedHashMap<>();
+        settings.put("redis-ver", "7.0.0"); // The release whose format this is.
+        settings.put("redis-bits", "64");
+        settings.put("ctime", Long.toString(System.currentTimeMillis() / 1_000));
+        settings.put("raftkv", "1");
+        return settings;
+    }
+
+    RdbWriter.Mark mark() {
+        return writer.mark();
+    }
+
+    /** Removes everything that was written since the mark. */
+    void reset(RdbWriter.Mark mark) throws IOException {
+        out.flush();
+        channel.truncate(mark.position());
+        channel.position(mark.position());
+        writer.reset(mark);
+    }
+
+    void write(byte[] records) throws IOException {
+        try {
+            writer.write(records);
+        } catch (IOException e) {
+            throw new IOException(path + " could not be written: " + e.getMessage(), e);
+        }
+    }
+
+    /** Completes the file. Returns its length. */
+    public long finish() throws IOException {
+        writer.finish();
+        out.flush();
+        channel.close();
+        WholeFile.finish(path);
+        return Files.size(path);
+    }
+
+    /** Deletes an incomplete file. */
+    @Override
+    public void close() throws IOException {
+        channel.close();
+        Files.deleteIfExists(temporary);
+    }
+}
