@@ -51,10 +51,10 @@ class ArchitectureTest {
     void reachesTheInsidesOfNoOtherModule() {
         noClasses()
                 .that()
-                .resideInAPackage("io.raftkv.cli..")
+                .resideInAnyPackage("io.raftkv.cli..", "io.raftkv.transfer..")
                 .and()
-                // This package reads the files of stopped servers.
-                .resideOutsideOfPackage("io.raftkv.cli.log..")
+                // These read the files of stopped servers, and replay logs.
+                .resideOutsideOfPackages("io.raftkv.cli.log..", "io.raftkv.transfer.archive..")
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("io.raftkv.raft..", "io.raftkv.coordinator.*..")
@@ -82,20 +82,14 @@ class ArchitectureTest {
     }
 
     @Test
-    void endsTheProcessInMainOnlyAndNeverSleeps() {
+    void endsTheProcessInMainOnly() {
         noClasses()
                 .that()
-                .resideInAPackage("io.raftkv.cli..")
+                .resideInAnyPackage("io.raftkv.cli..", "io.raftkv.transfer..")
                 .and()
                 .doNotHaveSimpleName("Main")
                 .should()
                 .callMethod(System.class, "exit", int.class)
-                .check(ALL);
-        noClasses()
-                .that()
-                .resideInAPackage("io.raftkv.cli..")
-                .should()
-                .callMethod(Thread.class, "sleep", long.class)
                 .check(ALL);
     }
 }

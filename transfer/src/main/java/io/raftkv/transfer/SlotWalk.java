@@ -5,11 +5,8 @@ import io.raftkv.protocol.Migration;
 import io.raftkv.protocol.ShardMap;
 import io.raftkv.protocol.SlotSets;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.BitSet;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Reads each hash slot exactly once, while slots may move. The map only says where to ask. Each shard says which of the wanted slots it has
@@ -21,7 +18,7 @@ public final class SlotWalk {
     /** No shard serves a slot while it is copied, which takes long for a large one. */
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
-    private static final int PAUSE_MS = 50;
+    private static final Duration PAUSE = Duration.ofMillis(50);
 
     /** Returns the present shard map. */
     @FunctionalInterface
@@ -63,15 +60,13 @@ public final class SlotWalk {
 
     static void run(Maps maps, BitSet done, Reader reader, Duration patience) throws IOException {
         SlotWalk walk = new SlotWalk(done, reader);
-        long advancedNanos = System.nanoTime();
+        Poll poll = new Poll(PAUSE, patience);
         while (!walk.missing.isEmpty()) {
             if (walk.round(maps.get())) {
-                advancedNanos = System.nanoTime();
-            } else if (System.nanoTime() - advancedNanos >= patience.toNanos()) {
+                poll = new Poll(PAUSE, patience);
+            } else if (!poll.next()) {
                 throw new IOException("no shard has served the hash slots " + SlotSets.text(walk.missing) + " for "
                         + patience.toSeconds() + " s; see: raftkv ctl status");
-            } else {
-                pause();
             }
         }
     }
@@ -92,15 +87,6 @@ public final class SlotWalk {
         slots.and(missing);
         if (!slots.isEmpty()) {
             missing.andNot(reader.read(new Step(shard, slots, KeySlot.SLOTS - missing.cardinality())));
-        }
-    }
-
-    private static void pause() throws InterruptedIOException {
-        try {
-            new CountDownLatch(1).await(PAUSE_MS, TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted");
         }
     }
 }

@@ -2,8 +2,8 @@ package io.raftkv.cli.bench;
 
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
+import io.raftkv.transfer.Poll;
+import java.time.Duration;
 
 /**
  * A change of the cluster during which the load is measured again.
@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
  * <p>Threads: any; {@link #run} blocks.
  */
 interface ShardChange {
-    int PAUSE_MS = 20;
+    Duration PAUSE = Duration.ofMillis(20);
 
     int shard();
 
@@ -32,7 +32,7 @@ interface ShardChange {
                     throw new IllegalStateException(
                             "the " + name() + " has not ended; see: raftkv ctl explain " + shard());
                 }
-                new CountDownLatch(1).await(PAUSE_MS, TimeUnit.MILLISECONDS);
+                Poll.pause(PAUSE);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -12,14 +12,15 @@ import io.raftkv.ledger.HeapWatch;
 import io.raftkv.ledger.Ledger;
 import io.raftkv.overview.dashboard.Dashboard;
 import io.raftkv.resp.RespClient;
+import io.raftkv.transfer.Poll;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RunningNode implements AutoCloseable {
     private static final long WATCH_MS = 1_000;
-    private static final long POLL_MS = 20;
+    private static final Duration POLL_PAUSE = Duration.ofMillis(20);
     private static final int REQUEST_MS = 2_000;
 
     private final NodePlan plan;
@@ -154,7 +155,7 @@ final class RunningNode implements AutoCloseable {
 
     private static void await(BooleanSupplier condition) throws InterruptedException {
         while (!condition.getAsBoolean()) {
-            new CountDownLatch(1).await(POLL_MS, TimeUnit.MILLISECONDS);
+            Poll.pause(POLL_PAUSE);
         }
     }
 

@@ -3,14 +3,14 @@ package io.raftkv.cli.combined;
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.callback.CoordinatorException;
 import io.raftkv.protocol.UserLines;
+import io.raftkv.transfer.Poll;
 import io.raftkv.transfer.text.FailureText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Objects;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  */
 record UserSender(FileUsers users, Path file, CoordinatorClient client, boolean isAlone) {
     private static final Logger LOG = LoggerFactory.getLogger(UserSender.class);
-    private static final long RETRY_MS = 1_000;
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(1_000);
 
     /** Returns the version of the cluster's users that has the changes; 0 if there are none. Waits for a majority of the coordinator. */
     long send() throws IOException, InterruptedException {
@@ -48,7 +48,7 @@ record UserSender(FileUsers users, Path file, CoordinatorClient client, boolean 
                     throw new IllegalStateException(
                             "the cluster refuses the users of this node: " + FailureText.of(e), e);
                 }
-                new CountDownLatch(1).await(RETRY_MS, TimeUnit.MILLISECONDS);
+                Poll.pause(RETRY_PAUSE);
             }
         }
     }

@@ -6,12 +6,12 @@ import io.raftkv.cli.options.ClusterOptions;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.ShardList;
 import io.raftkv.protocol.ClusterInfo;
+import io.raftkv.transfer.Poll;
 import io.raftkv.transfer.text.FailureText;
+import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -21,21 +21,21 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: one.
  */
 final class ClusterWaiter {
-    private static final int PAUSE_MS = 50;
+    private static final Duration PAUSE = Duration.ofMillis(50);
 
     /** The shortest time limit of a request. A busy machine needs some 100 ms for the first one. */
     private static final int MIN_REQUEST_MS = 1_000;
 
     private final CtlSession session;
     private final Duration longest;
-    private final long deadline;
+    private final Poll poll;
     private final WaitProgress progress;
 
     /** @param progress shows the shards that are not ready yet */
     ClusterWaiter(CtlSession session, Duration longest, WaitProgress progress) {
         this.session = session;
         this.longest = longest;
-        this.deadline = System.nanoTime() + longest.toNanos();
+        this.poll = new Poll(PAUSE, longest);
         this.progress = progress;
     }
 
@@ -102,7 +102,7 @@ final class ClusterWaiter {
 
     /** Returns a client whose requests end by the deadline. */
     private CoordinatorClient coordinator() {
-        long restMs = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
+        long restMs = poll.rest().toMillis();
         int configured = session.config().requestTimeoutMs();
         return session.coordinator().withRequestTimeoutMs((int) Math.min(configured, Math.max(MIN_REQUEST_MS, restMs)));
     }
@@ -144,24 +144,18 @@ final class ClusterWaiter {
                 }
                 progress.show(FailureText.of(e));
                 // The deadline may have cut this attempt short. The failure of the attempt before is then more useful.
-                failure = failure == null || !isOver() ? e : failure;
+                failure = failure == null || !poll.isOver() ? e : failure;
             }
-            if (isOver()) {
+            if (!next()) {
                 throw failure;
             }
-            pause();
         }
     }
 
-    private boolean isOver() {
-        return System.nanoTime() - deadline >= 0;
-    }
-
-    private static void pause() {
+    private boolean next() {
         try {
-            new CountDownLatch(1).await(PAUSE_MS, TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+            return poll.next();
+        } catch (InterruptedIOException e) {
             throw new IllegalStateException("interrupted while waiting", e);
         }
     }

@@ -2,11 +2,11 @@ package io.raftkv.cli.ctl;
 
 import io.raftkv.callback.CoordinatorException;
 import io.raftkv.protocol.CoordinatorNodes;
+import io.raftkv.transfer.Poll;
+import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: one.
  */
 final class NodeChange {
-    private static final int PAUSE_MS = 100;
+    private static final Duration PAUSE = Duration.ofMillis(100);
     /** Errors after which the same request may be repeated. */
     private static final Set<String> RETRYABLE = Set.of(
             CoordinatorException.NOT_READY,
@@ -29,7 +29,7 @@ final class NodeChange {
     private final @Nullable String joins;
     private final @Nullable String leaves;
     private final Duration longest;
-    private final long deadline;
+    private final Poll poll;
     private String printed = "";
 
     NodeChange(CtlSession session, @Nullable String joins, @Nullable String leaves, Duration longest) {
@@ -37,7 +37,7 @@ final class NodeChange {
         this.joins = joins;
         this.leaves = leaves;
         this.longest = longest;
-        this.deadline = System.nanoTime() + longest.toNanos();
+        this.poll = new Poll(PAUSE, longest);
     }
 
     /** Carries out the change. Returns the message for the user. */
@@ -121,13 +121,12 @@ final class NodeChange {
     }
 
     private void pause(String trouble) {
-        if (System.nanoTime() - deadline >= 0) {
-            throw new IllegalStateException("not done after " + longest.toMillis() + " ms; " + trouble);
-        }
         try {
-            new CountDownLatch(1).await(PAUSE_MS, TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+            if (!poll.next()) {
+                throw new IllegalStateException("not done after " + longest.toMillis() + " ms; " + trouble);
+            }
+
+        } catch (InterruptedIOException e) {
             throw new IllegalStateException("interrupted while waiting; " + trouble, e);
         }
     }

@@ -4,13 +4,12 @@ import io.raftkv.cli.console.Console;
 import io.raftkv.cli.console.ExitCode;
 import io.raftkv.cli.options.ClusterOptions;
 import io.raftkv.cli.prompt.SystemTerminal;
+import io.raftkv.transfer.Poll;
 import io.raftkv.transfer.text.FailureText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jline.terminal.Attributes;
 import org.jline.terminal.Terminal;
@@ -45,7 +44,7 @@ final class TopCommand implements Callable<Integer> {
             showUntilKey(pause);
         } else {
             LoadView before = LoadView.read(session);
-            new CountDownLatch(1).await(pause.toMillis(), TimeUnit.MILLISECONDS);
+            Poll.pause(pause);
             LoadView.read(session).lines(before, session.console()).forEach(session::print);
         }
         return ExitCode.OK;

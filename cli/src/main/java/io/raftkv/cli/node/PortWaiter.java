@@ -1,15 +1,15 @@
 package io.raftkv.cli.node;
 
 import io.raftkv.config.HostPort;
+import io.raftkv.transfer.Poll;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -22,7 +22,7 @@ import java.util.function.Consumer;
  * <p>Threads: any; no state.
  */
 final class PortWaiter {
-    private static final long PAUSE_MS = 250;
+    private static final Duration PAUSE = Duration.ofMillis(250);
     private static final List<Path> SOCKET_TABLES = List.of(Path.of("/proc/net/tcp"), Path.of("/proc/net/tcp6"));
     private static final String LISTENING = "0A";
 
@@ -61,7 +61,7 @@ final class PortWaiter {
                     + "; waiting until the port is free, which is at most 60 s after the connection ends."
                     + " To find the connection: ss -tanp sport = :" + address.port());
             do {
-                new CountDownLatch(1).await(PAUSE_MS, TimeUnit.MILLISECONDS);
+                Poll.pause(PAUSE);
             } while (isHeld(address));
         }
     }

@@ -1,5 +1,6 @@
 package io.raftkv.cli.role;
 
+import io.raftkv.transfer.Poll;
 import java.io.BufferedReader;
 import java.io.FileReader;
 import java.io.FileWriter;
@@ -14,7 +15,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +38,7 @@ final class Launcher {
     /** The shells keep these variables for the program, and hide them from this JVM. */
     private static final Pattern JAVA_OPTIONS = Pattern.compile("^(JAVA_TOOL|JDK_JAVA|_JAVA)_OPTIONS=");
 
-    private static final long WATCH_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final Duration WATCH_PAUSE = Duration.ofMillis(100);
 
     /**
      * One start of the program.
@@ -194,7 +194,7 @@ final class Launcher {
 
     private void watchShells() {
         while (shellsLive()) {
-            LockSupport.parkNanos(WATCH_NANOS);
+            Poll.pauseDespiteInterrupt(WATCH_PAUSE);
         }
         synchronized (this) {
             end(KILLED);

@@ -1,5 +1,6 @@
 package io.raftkv.cli.role;
 
+import io.raftkv.transfer.Poll;
 import java.io.IOException;
 import java.io.Writer;
 import java.security.SecureRandom;
@@ -14,7 +15,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -55,7 +55,7 @@ final class ProcessFamily implements AutoCloseable {
     private static final Pattern MARK = Pattern.compile("Max file locks +(\\d{18}) ");
     private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long KILL_NANOS = TimeUnit.SECONDS.toNanos(5);
-    private static final long KILL_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final Duration KILL_PAUSE = Duration.ofMillis(10);
 
     private final long mark = new SecureRandom().nextLong(LEAST_MARK, 10 * LEAST_MARK);
     private final Process watchdog;
@@ -92,7 +92,7 @@ final class ProcessFamily implements AutoCloseable {
         if (!search()) {
             return true;
         }
-        TimeUnit.NANOSECONDS.sleep(pause.toNanos());
+        Poll.pause(pause);
         return false;
     }
 
@@ -111,7 +111,7 @@ final class ProcessFamily implements AutoCloseable {
                 LOG.warn("SIGKILL does not end the processes {}; they may belong to another user", known);
                 return;
             }
-            LockSupport.parkNanos(KILL_PAUSE_NANOS);
+            Poll.pauseDespiteInterrupt(KILL_PAUSE);
         }
     }
 

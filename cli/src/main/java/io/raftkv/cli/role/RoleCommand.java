@@ -5,6 +5,7 @@ import io.raftkv.callback.CoordinatorException;
 import io.raftkv.callback.ServiceClient;
 import io.raftkv.cli.console.Console;
 import io.raftkv.cli.options.ClusterOptions;
+import io.raftkv.transfer.Poll;
 import io.raftkv.transfer.text.FailureText;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -19,7 +20,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -167,7 +167,7 @@ abstract class RoleCommand implements Callable<Integer> {
                     say("waiting for the coordinator: " + FailureText.of(e));
                 }
             }
-            TimeUnit.NANOSECONDS.sleep(RETRY_PAUSE.toNanos());
+            Poll.pause(RETRY_PAUSE);
         }
     }
 

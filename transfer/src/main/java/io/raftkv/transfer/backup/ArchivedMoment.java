@@ -2,6 +2,7 @@ package io.raftkv.transfer.backup;
 
 import io.raftkv.config.DatabaseSet;
 import io.raftkv.transfer.ClusterServers;
+import io.raftkv.transfer.Poll;
 import io.raftkv.transfer.ShardCopy;
 import io.raftkv.transfer.TransferListener;
 import io.raftkv.transfer.TransferProgress;
@@ -12,11 +13,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +28,7 @@ public record ArchivedMoment(ArchiveFolder archive, Catalog catalog, long timeMs
     /** An archiver with the default interval has had three rounds by then. */
     private static final long PATIENCE_MS = 30_000;
 
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final Duration PAUSE = Duration.ofMillis(500);
 
     /** Finds the only archive in a folder that covers a time, and prints both. Waits for an archiver that is about to store the time. */
     public static ArchivedMoment find(BackupStore named, String typed, TransferListener listener) throws IOException {
@@ -38,7 +38,7 @@ public record ArchivedMoment(ArchiveFolder archive, Catalog catalog, long timeMs
         if (wanted != null && all.stream().anyMatch(ArchivedMoment::isComing)) {
             listener.message("waiting until the archiver has stored " + moments.text(wanted));
             while (all.stream().anyMatch(ArchivedMoment::isComing)) {
-                LockSupport.parkNanos(PAUSE_NANOS);
+                Poll.pauseIo(PAUSE);
                 all = candidates(named, wanted);
             }
         }

@@ -4,6 +4,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.protocol.Bookmark;
 import io.raftkv.protocol.Feature;
 import io.raftkv.transfer.ClusterServers;
+import io.raftkv.transfer.Poll;
 import io.raftkv.transfer.ShardLogs;
 import io.raftkv.transfer.TransferListener;
 import io.raftkv.transfer.Uploader;
@@ -20,7 +21,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -155,7 +155,7 @@ public final class FollowRun {
                     }
                 });
                 if (snapshots.isPresent()) {
-                    LockSupport.parkNanos(pause.toNanos());
+                    Poll.pause(pause);
                     pause = shorter(pause.multipliedBy(2), LONGEST_SNAPSHOT_RETRY);
                 } else {
                     pause = SNAPSHOT_RETRY;

@@ -1,14 +1,13 @@
 package io.raftkv.transfer.mirror;
 
+import io.raftkv.transfer.Poll;
 import io.raftkv.transfer.ServerLink;
 import io.raftkv.transfer.TransferListener;
 import io.raftkv.transfer.text.FailureText;
 import java.io.IOException;
-import java.io.InterruptedIOException;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,7 +66,7 @@ public final class Mirror {
                 wasRefused = isRefusal;
                 pauseMs = hasAdvanced ? FIRST_PAUSE_MS : Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
                 listener.message(FailureText.of(e) + "; trying again in " + pauseMs + " ms");
-                pause(pauseMs);
+                Poll.pauseIo(Duration.ofMillis(pauseMs));
             }
         }
     }
@@ -135,15 +134,6 @@ public final class Mirror {
         } else if (!used.isEmpty()) {
             throw new IllegalArgumentException(pairing.name() + " has keys in the databases " + used
                     + ", and is no mirror of this cluster; --replace deletes them first");
-        }
-    }
-
-    static void pause(long ms) throws InterruptedIOException {
-        try {
-            new CountDownLatch(1).await(ms, TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted");
         }
     }
 }

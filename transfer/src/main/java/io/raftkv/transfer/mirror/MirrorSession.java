@@ -5,6 +5,7 @@ import io.raftkv.protocol.ChangePage;
 import io.raftkv.protocol.SlotSets;
 import io.raftkv.rdb.RdbRecord;
 import io.raftkv.transfer.NamedKeys;
+import io.raftkv.transfer.Poll;
 import io.raftkv.transfer.TransferListener;
 import io.raftkv.transfer.TransferProgress;
 import io.raftkv.transfer.Visitor;
@@ -26,7 +27,7 @@ final class MirrorSession {
     /** So long a switch waits until an idle mirror reads its request. */
     private static final int WAIT_MS = 200;
     /** After a large key was fetched again. So a key that changes all the time costs the servers a limited number of copies. */
-    private static final int FETCH_PAUSE_MS = 100;
+    private static final Duration FETCH_PAUSE = Duration.ofMillis(100);
 
     private final TransferListener listener;
     private final Pairing pairing;
@@ -183,7 +184,7 @@ final class MirrorSession {
             if (holds && hold(earlierPhase)) {
                 return;
             } else if (hasFetchedAgain) {
-                Mirror.pause(FETCH_PAUSE_MS);
+                Poll.pauseIo(FETCH_PAUSE);
             }
         }
     }

@@ -3,6 +3,7 @@ package io.raftkv.transfer.mirror;
 import io.raftkv.protocol.ChangePage;
 import io.raftkv.transfer.Comparison;
 import io.raftkv.transfer.Keyspace;
+import io.raftkv.transfer.Poll;
 import io.raftkv.transfer.Source;
 import io.raftkv.transfer.TransferListener;
 import io.raftkv.transfer.TransferProgress;
@@ -31,7 +32,7 @@ public final class Switch {
     /** Writes that were accepted before the pause have ended if the feed has none for so long. */
     private static final int QUIET_MS = 100;
 
-    private static final int POLL_MS = 20;
+    private static final Duration POLL_PAUSE = Duration.ofMillis(20);
 
     private final TransferListener listener;
     private final Pairing pairing;
@@ -149,18 +150,18 @@ public final class Switch {
     }
 
     private Marker.State await(String failure, Predicate<Marker.State> condition) throws IOException {
-        long endNanos = System.nanoTime() + patience.toNanos();
+        Poll poll = new Poll(POLL_PAUSE, patience);
         try (TransferListener.Progress line = listener.progress()) {
             for (Marker.State state = marker.read(); ; state = marker.read()) {
                 if (condition.test(state)) {
                     return state;
-                } else if (System.nanoTime() - endNanos > 0) {
+                }
+                line.show(state.hasCopy() ? "waiting for the mirror" : "waiting for the copy of the mirror");
+                if (!poll.next()) {
                     throw new IOException("the mirror to " + pairing.name() + " " + failure + " after "
                             + Units.age(patience.toMillis() / 1e3)
                             + ", so nothing was switched; check that raftkv mirror runs, or raise --wait");
                 }
-                line.show(state.hasCopy() ? "waiting for the mirror" : "waiting for the copy of the mirror");
-                Mirror.pause(POLL_MS);
             }
         }
     }

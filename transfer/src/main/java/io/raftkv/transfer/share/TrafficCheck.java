@@ -4,7 +4,9 @@ import io.netty.channel.EventLoopGroup;
 import io.raftkv.config.HostPort;
 import io.raftkv.overview.ReplicaReader;
 import io.raftkv.resp.RespClient;
+import io.raftkv.transfer.Poll;
 import io.raftkv.transfer.text.FailureText;
+import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -14,8 +16,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
@@ -25,7 +25,7 @@ import java.util.concurrent.TimeoutException;
  * <p>Threads: one.
  */
 public final class TrafficCheck implements AutoCloseable {
-    private static final int ROUND_MS = 50;
+    private static final Duration ROUND_PAUSE = Duration.ofMillis(50);
     /** The calls of scripts that were sent before the beginning would count as undeclared. */
     private static final Duration WARM_UP = Duration.ofMillis(500);
 
@@ -88,17 +88,17 @@ public final class TrafficCheck implements AutoCloseable {
 
     /** Returns false after an interrupt. */
     private boolean rounds(Duration time, boolean counts) {
-        long endNanos = System.nanoTime() + time.toNanos();
-        boolean isInterrupted = false;
-        while (!isInterrupted && !watched.isEmpty() && endNanos - System.nanoTime() > 0) {
-            try {
-                new CountDownLatch(1).await(ROUND_MS, TimeUnit.MILLISECONDS);
-            } catch (InterruptedException e) {
-                isInterrupted = true;
+        Poll poll = new Poll(ROUND_PAUSE, time);
+        try {
+            while (!watched.isEmpty() && poll.next()) {
+                round(counts);
             }
+            return true;
+        } catch (InterruptedIOException e) {
+            Thread.interrupted();
             round(counts);
+            return false;
         }
-        return !isInterrupted;
     }
 
     private void round(boolean counts) {
