@@ -127,7 +127,7 @@ public final class ClusterServers implements AutoCloseable {
 
     /** Returns a number that only this cluster has. */
     public String id() throws IOException {
-        return ask(link -> link.info("raft").getOrDefault("raft_cluster_id", ""));
+        return ask(ServerLink::clusterId);
     }
 
     /** Returns the feature level of the cluster. Servers whose highest level is 3 do not report it. */
@@ -144,7 +144,7 @@ public final class ClusterServers implements AutoCloseable {
                 return shared;
             }
             // A new cluster shares the database of its setting before the first command there, whatever its reply is.
-            link.replyTo(link.send(ServerLink.bytes("RKV.PLAIN", wanted, "EXISTS", OwnKeys.NAME)));
+            link.ask("RKV.PLAIN", wanted, "EXISTS", OwnKeys.NAME);
             return sharedDatabaseAt(link);
         });
     }
@@ -157,7 +157,7 @@ public final class ClusterServers implements AutoCloseable {
     /** Returns a setting of a KV server, or null if this user may not read it. */
     public @Nullable String setting(String name) throws IOException {
         List<RespValue> pair = ask(link -> {
-            RespValue reply = link.replyTo(link.send(ServerLink.bytes("CONFIG", "GET", name)));
+            RespValue reply = link.ask("CONFIG", "GET", name);
             return reply.isError() ? List.of() : reply.asList();
         });
         return pair.size() < 2 ? null : pair.get(1).asText();

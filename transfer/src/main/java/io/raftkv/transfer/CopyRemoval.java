@@ -110,11 +110,7 @@ final class CopyRemoval implements AutoCloseable {
         link.call(command("UNLINK", unchanged));
         RespValue result = link.call("EXEC");
         if (!result.isNull()) {
-            RespValue count = result.asList().get(0);
-            if (count instanceof RespValue.Error error) {
-                throw new ServerLink.ErrorReply(link.server(), error);
-            }
-            removed += count.asLong();
+            removed += link.checked(result.asList().get(0)).asLong();
         } else if (copies.size() > 1) {
             int half = (unchanged.size() + 1) / 2;
             remove(link, unchanged.subList(0, half));

@@ -5,9 +5,6 @@ import static io.raftkv.transfer.ServerLink.word;
 import io.raftkv.rdb.RdbRecord;
 import io.raftkv.resp.RespValue;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -64,12 +61,7 @@ final class KeyUploader {
             collected = null;
             listener.ended(database, key, Outcome.EXPIRED, "");
         } else if (value.isWhole() && value.payload().length <= maxArgumentBytes) {
-            byte[] deadline = word(value.deadlineMs() == RdbRecord.NO_DEADLINE ? 0 : value.deadlineMs());
-            byte[][] restore = {word("RESTORE"), key, deadline, value.payload(), word("ABSTTL"), word("REPLACE")};
-            report(
-                    database,
-                    key,
-                    uploader.send(database, replaces ? restore : Arrays.copyOf(restore, restore.length - 1)));
+            report(database, key, uploader.send(database, PayloadCommands.restore(value, replaces)));
         } else {
             collect(database, value);
         }
@@ -104,7 +96,8 @@ final class KeyUploader {
                 earlier,
                 database,
                 value.payload().length,
-                reply -> extend(temporary, value.isFirst() ? 0 : reply.asLong(), value.payload()));
+                reply -> PayloadCommands.extend(
+                        temporary, value.isFirst() ? 0 : reply.asLong(), value.payload(), maxArgumentBytes));
         collected = stored;
         if (value.isLast()) {
             CompletableFuture<RespValue> published = publish(stored, database, value, temporary);
@@ -122,16 +115,6 @@ final class KeyUploader {
                 : uploader.send(database, word("EXISTS"), key)
                         .thenApply(reply -> reply.equals(RespValue.integer(1)) ? EXISTS : reply);
         return uploader.sendAfter(isFree, database, 0, reply -> new byte[][] {word("UNLINK"), temporary});
-    }
-
-    /** The payload with an element of the highest length is slightly longer than an argument may be. */
-    private byte[][] extend(byte[] temporary, long position, byte[] payload) {
-        List<byte[]> words = new ArrayList<>(List.of(word("RKV.EXTEND"), temporary, word(position)));
-        for (long at = 0; at < payload.length; at += maxArgumentBytes) {
-            int end = (int) Math.min(payload.length, at + maxArgumentBytes);
-            words.add(end - at == payload.length ? payload : Arrays.copyOfRange(payload, (int) at, end));
-        }
-        return words.toArray(byte[][]::new);
     }
 
     /** Gives a complete value its deadline and its name. */

@@ -59,9 +59,8 @@ final class ServerDestination implements Destination {
                             endpoints.get(Math.floorMod(nextEndpoint.getAndIncrement(), endpoints.size())));
                     link = open;
                     // Before the first command, which would change database 0 if the server refuses this one.
-                    RespValue selected = database == 0
-                            ? RespValue.ok()
-                            : open.replyTo(open.send(ServerLink.bytes("SELECT", Integer.toString(database))));
+                    RespValue selected =
+                            database == 0 ? RespValue.ok() : open.ask("SELECT", Integer.toString(database));
                     if (selected.isError()) {
                         close();
                         return CompletableFuture.completedFuture(selected);

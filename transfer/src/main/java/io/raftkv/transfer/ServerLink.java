@@ -107,7 +107,21 @@ public final class ServerLink implements AutoCloseable {
 
     /** As {@link #call(String...)}. */
     public RespValue call(byte[]... command) throws IOException {
-        RespValue reply = await(server, send(command));
+        return resultOf(send(command));
+    }
+
+    /** Returns the reply, which may be an error. */
+    public RespValue ask(String... command) throws IOException {
+        return replyTo(send(bytes(command)));
+    }
+
+    /** Waits for a reply, and {@linkplain #checked checks} it. */
+    public RespValue resultOf(CompletableFuture<RespValue> sent) throws IOException {
+        return checked(replyTo(sent));
+    }
+
+    /** Returns a reply of this server, or a part of one. Throws if it is an error. */
+    public RespValue checked(RespValue reply) throws ErrorReply {
         if (reply instanceof RespValue.Error error) {
             throw new ErrorReply(server, error);
         }
@@ -124,6 +138,11 @@ public final class ServerLink implements AutoCloseable {
                 .filter(pair -> pair.length == 2)
                 .forEach(pair -> fields.put(pair[0], pair[1].strip()));
         return fields;
+    }
+
+    /** Returns the id of the server's cluster. It is empty for Redis, and for a server that has not joined its cluster. */
+    public String clusterId() throws IOException {
+        return info("raft").getOrDefault("raft_cluster_id", "");
     }
 
     public static byte[] word(Object text) {

@@ -71,10 +71,8 @@ final class ServerParts implements AutoCloseable {
     private RespValue part(long number) throws IOException {
         for (int reconnects = 0; ; reconnects++) {
             try {
-                RespValue reply = link().replyTo(ahead == null ? request(number) : ahead);
-                if (reply instanceof RespValue.Error error) {
-                    throw new ServerLink.ErrorReply(server, error);
-                }
+                RespValue reply = link().resultOf(ahead == null ? request(number) : ahead);
+
                 ahead = reply.isNull() ? null : request(number + 1);
                 return reply;
             } catch (IOException e) {

@@ -115,7 +115,7 @@ public final class ShardLogs implements ArchiveSource, AutoCloseable {
     private ServerLink connect(HostPort server) throws IOException {
         ServerLink opened = cluster.connect(server);
         link = opened;
-        String id = opened.info("raft").getOrDefault("raft_cluster_id", "");
+        String id = opened.clusterId();
         if (id.isEmpty()) {
             throw new IOException(server + " has not joined its cluster yet");
         } else if (!id.equals(clusterId)) {

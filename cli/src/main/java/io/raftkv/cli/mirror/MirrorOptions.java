@@ -63,9 +63,7 @@ final class MirrorOptions {
             throw new IllegalArgumentException("--to-tls-key needs --to-tls-cert");
         }
         TargetUrl url = TargetUrl.parse(to, console.environment().apply(RedisOptions.PASSWORD));
-        ClientTls tls = url.isEncrypted() || isEncrypted || trusted != null || certificate != null
-                ? ClientTls.openForOthers(trusted, certificate, key)
-                : null;
+        ClientTls tls = RedisOptions.tls(url.isEncrypted() || isEncrypted, trusted, certificate, key);
         return Pairing.of(
                 databases.in(source, false), new RedisSource(url.address(), url.credentials(), tls), url.database());
     }

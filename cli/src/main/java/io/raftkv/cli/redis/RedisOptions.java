@@ -57,8 +57,15 @@ public final class RedisOptions {
         return new RedisSource(
                 ClusterOptions.address("--from", String.valueOf(from)),
                 password == null ? null : new Credentials(user, password),
-                isEncrypted || trusted != null || certificate != null
-                        ? ClientTls.openForOthers(trusted, certificate, key)
-                        : null);
+                tls(isEncrypted, trusted, certificate, key));
+    }
+
+    /** Returns the TLS for a server outside the cluster, or null for none. A certificate of either side implies TLS. */
+    public static @Nullable ClientTls tls(
+            boolean isWanted, @Nullable Path trusted, @Nullable Path certificate, @Nullable Path key)
+            throws IOException {
+        return isWanted || trusted != null || certificate != null
+                ? ClientTls.openForOthers(trusted, certificate, key)
+                : null;
     }
 }

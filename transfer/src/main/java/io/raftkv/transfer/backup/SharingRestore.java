@@ -1,14 +1,13 @@
 package io.raftkv.transfer.backup;
 
 import io.raftkv.protocol.Feature;
-import io.raftkv.resp.RespValue;
 import io.raftkv.transfer.ClusterServers;
 import io.raftkv.transfer.Comparison;
 import io.raftkv.transfer.ServerLink;
 import io.raftkv.transfer.TransferListener;
 import io.raftkv.transfer.TransferProgress;
+import io.raftkv.transfer.share.SharingState;
 import java.io.IOException;
-import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -53,14 +52,12 @@ record SharingRestore(StoredBackup backup, ClusterServers cluster, TransferListe
         if (!Feature.ONE_KEYSPACE.isIn(level)) {
             return "sharing it " + Feature.ONE_KEYSPACE.missingAt(level);
         }
-        List<RespValue> state = cluster.ask(server -> server.call("RKV.SHARE", Integer.toString(database), "SHARE"))
-                .asRow(2);
-        long named = state.get(0).asLong();
-        boolean isShared = state.get(1).asText().equals("shared");
+        SharingState state = SharingState.after(cluster, database, SharingState.Step.SHARE, 0);
+        int named = state.database();
         if (named != database && named != ClusterServers.NONE_SHARED) {
             return "the cluster shares database " + named + "; restore into another cluster";
         }
-        return isShared
+        return state.phase() == SharingState.Phase.SHARED
                 ? null
                 : "this database has keys in the cluster, or is being shared; first run: raftkv ctl database share "
                         + database;

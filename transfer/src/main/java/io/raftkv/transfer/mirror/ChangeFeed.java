@@ -179,11 +179,7 @@ final class ChangeFeed implements AutoCloseable {
 
     private RespValue await(CompletableFuture<RespValue> sent) throws IOException {
         try {
-            RespValue reply = link().replyTo(sent);
-            if (reply instanceof RespValue.Error error) {
-                throw new ServerLink.ErrorReply(link().server(), error);
-            }
-            return reply;
+            return link().resultOf(sent);
         } catch (IOException e) {
             disconnect();
             throw e;

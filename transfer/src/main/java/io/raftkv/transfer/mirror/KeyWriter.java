@@ -3,13 +3,11 @@ package io.raftkv.transfer.mirror;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.rdb.RdbRecord;
 import io.raftkv.transfer.OwnKeys;
+import io.raftkv.transfer.PayloadCommands;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.BitSet;
-import java.util.List;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -42,8 +40,7 @@ final class KeyWriter implements ChangeApplier.Keys {
             throw new Target.Refusal("the cluster has the key " + marker.name()
                     + ", which the mirror needs for itself at the target; delete it, and start the mirror again");
         } else if (value.isWhole() && canRestore(value.payload())) {
-            long deadlineMs = value.deadlineMs() == RdbRecord.NO_DEADLINE ? 0 : value.deadlineMs();
-            target.send(database, key, "RESTORE", key, deadlineMs, value.payload(), "ABSTTL", "REPLACE");
+            target.send(database, key, (Object[]) PayloadCommands.restore(value, true));
         } else if (value.isWhole() && !abilities.isRaftKv()) {
             target.send(database, key, "MULTI");
             target.send(database, key, "UNLINK", key);
@@ -122,22 +119,14 @@ final class KeyWriter implements ChangeApplier.Keys {
 
         void add(RdbRecord.Value part) throws IOException {
             if (abilities.isRaftKv()) {
-                extend(part.payload());
+                Object[] extend = PayloadCommands.extend(temporary, position, part.payload(), abilities.bulkBytes());
+                position = target.call(database, key, extend).asLong();
             } else {
                 commands.add(part);
             }
             if (part.isLast()) {
                 publish(part);
             }
-        }
-
-        private void extend(byte[] payload) throws IOException {
-            List<Object> command = new ArrayList<>(List.of("RKV.EXTEND", temporary, position));
-            for (long at = 0; at < payload.length; at += abilities.bulkBytes()) {
-                command.add(Arrays.copyOfRange(
-                        payload, (int) at, (int) Math.min(payload.length, at + abilities.bulkBytes())));
-            }
-            position = target.call(database, key, command.toArray()).asLong();
         }
 
         /** The first call also waits for the parts, so an incomplete value never gets its name. */

@@ -112,6 +112,6 @@ public record Pairing(
 
     /** A server without a plain port replies with an error. */
     private static boolean hasKeys(ServerLink server, String... count) throws IOException {
-        return server.replyTo(server.send(ServerLink.bytes(count))) instanceof RespValue.Int keys && keys.value() > 0;
+        return server.ask(count) instanceof RespValue.Int keys && keys.value() > 0;
     }
 }

@@ -142,7 +142,7 @@ final class Target implements AutoCloseable {
         Map<String, String> server = link.info("server");
         boolean isRaftKv = server.containsKey("raftkv_version");
         // Hosted servers refuse CONFIG.
-        RespValue limit = link.replyTo(link.send(ServerLink.bytes("CONFIG", "GET", "proto-max-bulk-len")));
+        RespValue limit = link.ask("CONFIG", "GET", "proto-max-bulk-len");
         return new Abilities(
                 isRaftKv,
                 isRaftKv ? Integer.MAX_VALUE : Abilities.rdbVersionOf(server.getOrDefault("redis_version", "")),

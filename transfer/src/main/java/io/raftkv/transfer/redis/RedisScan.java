@@ -180,7 +180,7 @@ public final class RedisScan implements Source {
         }
 
         void readFunctions() throws IOException {
-            RespValue reply = link.replyTo(link.send(word("FUNCTION"), word("DUMP")));
+            RespValue reply = link.ask("FUNCTION", "DUMP");
             if (reply instanceof RespValue.Error error) {
                 if (!error.message().startsWith("ERR unknown")) { // As before Redis 7.
                     throw new ServerLink.ErrorReply(link.server(), error);

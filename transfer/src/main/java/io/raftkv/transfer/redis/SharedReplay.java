@@ -103,9 +103,7 @@ final class SharedReplay {
                 server.call(marker.command(ImportMarker.Phase.REPLAYING));
             }
             for (RespValue reply : server.call("EXEC").asList()) {
-                if (reply instanceof RespValue.Error error) {
-                    throw new ServerLink.ErrorReply(server.server(), error);
-                }
+                server.checked(reply);
             }
         }
         clearedAt = offset;

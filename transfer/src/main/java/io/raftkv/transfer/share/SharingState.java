@@ -29,7 +29,7 @@ public record SharingState(int database, Phase phase) {
     }
 
     /** A step that does not fit the phase changes nothing, so each may be repeated. */
-    enum Step {
+    public enum Step {
         STATE,
         SHARE,
         FREEZE,
@@ -51,7 +51,7 @@ public record SharingState(int database, Phase phase) {
     }
 
     /** Takes a step for the run with a fencing token, or with 0. After a failure, the step may have been taken. */
-    static SharingState after(ClusterServers cluster, int database, Step step, long run) throws IOException {
+    public static SharingState after(ClusterServers cluster, int database, Step step, long run) throws IOException {
         List<RespValue> row = cluster.ask(
                         link -> link.call("RKV.SHARE", Integer.toString(database), step.name(), Long.toString(run)))
                 .asRow(2);
