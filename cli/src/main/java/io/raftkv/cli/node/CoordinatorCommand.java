@@ -2,13 +2,7 @@ package io.raftkv.cli.node;
 
 import io.raftkv.cli.console.Console;
 import io.raftkv.config.CoordinatorConfig;
-import io.raftkv.config.HostPort;
 import io.raftkv.coordinator.Coordinator;
-import io.raftkv.ledger.HeapWatch;
-import io.raftkv.ledger.Ledger;
-import java.util.List;
-import java.util.Objects;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 
 /** {@code raftkv coordinator}. */
@@ -27,18 +21,11 @@ public final class CoordinatorCommand extends NodeCommand<CoordinatorConfig> {
     @Override
     public Integer call() throws Exception {
         CoordinatorConfig config = config();
-        List<HostPort> ports = Stream.of(
-                        config.listen(),
-                        config.listen().withPort(config.jgroupsPort()),
-                        config.admin().listen())
-                .filter(Objects::nonNull)
-                .toList();
-        Coordinator node = PortWaiter.start(ports, console.err()::println, () -> {
-            Ledger ledger = Ledger.ofHeap(); // A failed attempt leaves its accounts behind.
-            Coordinator started = Coordinator.start(config, ledger);
-            HeapWatch.start(ledger);
-            return started;
-        });
+        Coordinator node = start(
+                ledger -> Coordinator.start(config, ledger),
+                config.listen(),
+                config.listen().withPort(config.jgroupsPort()),
+                config.admin().listen());
         console.err()
                 .println("coordinator listening " + node.address() + ", cluster size " + config.clusterSize()
                         + ", waiting for majority");

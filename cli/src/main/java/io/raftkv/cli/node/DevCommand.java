@@ -95,17 +95,19 @@ public final class DevCommand implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         check();
-        LocalCluster cluster = LocalCluster.start(new LocalCluster.Plan(
-                coordinators,
-                servers,
-                shards,
-                coordinatorPort,
-                serverPort,
-                plainPort,
-                adminPort,
-                engine,
-                data,
-                secure));
+        LocalCluster cluster = LocalCluster.start(
+                new LocalCluster.Plan(
+                        coordinators,
+                        servers,
+                        shards,
+                        coordinatorPort,
+                        serverPort,
+                        plainPort,
+                        adminPort,
+                        engine,
+                        data,
+                        secure),
+                console::message);
         RaftClient watcher = new RaftClient(new ElectionPrinter(console.err()));
         cluster.closeFirst(watcher);
         watcher.connect(cluster.clientConfig());

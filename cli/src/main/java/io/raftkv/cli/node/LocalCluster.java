@@ -15,13 +15,9 @@ import io.raftkv.ledger.Ledger;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.transfer.file.Folders;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -40,8 +37,6 @@ import org.jspecify.annotations.Nullable;
 final class LocalCluster implements AutoCloseable {
     /** The part of the heap for all servers, which share one process. */
     private static final int MEMORY_PERCENT = 70;
-
-    private static final int PORT_ATTEMPTS = 100;
 
     /** Files that a data folder may hold before its first use. */
     private static final Set<String> HARMLESS = Set.of("certs", "password", "lost+found");
@@ -60,12 +55,12 @@ final class LocalCluster implements AutoCloseable {
     /** Whether the servers have never run before. */
     private boolean isNew;
 
-    private LocalCluster(Plan plan) {
+    private LocalCluster(Plan plan, PortChoice ports) throws IOException {
         this.plan = plan;
-        this.coordinators = addresses(plan.coordinatorPort(), plan.coordinators());
-        this.servers = addresses(plan.serverPort(), plan.servers());
-        this.plain = addresses(plan.plainPort(), plan.servers());
-        this.admin = addresses(plan.adminPort(), plan.coordinators() + plan.servers());
+        this.coordinators = ports.addresses(plan.coordinatorPort(), plan.coordinators());
+        this.servers = ports.addresses(plan.serverPort(), plan.servers());
+        this.plain = ports.addresses(plan.plainPort(), plan.servers());
+        this.admin = ports.addresses(plan.adminPort(), plan.coordinators() + plan.servers());
     }
 
     /**
@@ -92,20 +87,41 @@ final class LocalCluster implements AutoCloseable {
             @Nullable Path data,
             boolean isSecure) {}
 
-    /** Starts all nodes, and joins the servers as group 1 unless the group exists. */
-    static LocalCluster start(Plan plan) throws Exception {
-        LocalCluster cluster = new LocalCluster(plan);
+    /**
+     * Starts all nodes, and joins the servers as group 1 unless the group exists.
+     *
+     * @param messages receives a line if the start waits for a port
+     */
+    static LocalCluster start(Plan plan, Consumer<String> messages) throws IOException, InterruptedException {
+        LocalCluster cluster;
+        try (PortChoice ports = new PortChoice()) {
+            cluster = new LocalCluster(plan, ports);
+        }
+        // One wait for all nodes, because a connection of one node could hold the port of another for ever.
+        return PortWaiter.start(cluster.ports(), messages, cluster::startNodes);
+    }
+
+    private List<HostPort> ports() {
+        List<HostPort> peers = coordinators.stream()
+                .map(node -> node.withPort(CoordinatorConfig.jgroupsPortOf(node.port())))
+                .toList();
+        return Stream.of(coordinators, peers, servers, plain, admin)
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    private LocalCluster startNodes() throws IOException {
         try {
-            Path data = plan.data() != null ? plan.data() : cluster.temporaryFolder();
-            cluster.checkFolder(data);
+            Path data = plan.data() != null ? plan.data() : temporaryFolder();
+            checkFolder(data);
             String name = "dev-" + (plan.data() != null ? data.getFileName() : UUID.randomUUID());
-            cluster.secrets = plan.isSecure() ? ClusterSecrets.in(data) : null;
-            cluster.startCoordinators(data, name);
-            cluster.join();
-            cluster.startServers(data);
-            return cluster;
-        } catch (Exception e) {
-            cluster.close();
+            secrets = plan.isSecure() ? ClusterSecrets.in(data) : null;
+            startCoordinators(data, name);
+            join();
+            startServers(data);
+            return this;
+        } catch (IOException | RuntimeException e) {
+            close();
             throw e;
         }
     }
@@ -190,7 +206,7 @@ final class LocalCluster implements AutoCloseable {
         return folder;
     }
 
-    private void startCoordinators(Path data, String name) throws Exception {
+    private void startCoordinators(Path data, String name) throws IOException {
         for (int i = 0; i < coordinators.size(); i++) {
             HostPort address = coordinators.get(i);
             Coordinator node = Coordinator.start(build(CoordinatorConfig.builder()
@@ -216,7 +232,7 @@ final class LocalCluster implements AutoCloseable {
         }
     }
 
-    private void startServers(Path data) throws Exception {
+    private void startServers(Path data) throws IOException {
         Ledger ledger = Ledger.ofHeap();
         running.push(HeapWatch.start(ledger));
         for (int i = 0; i < servers.size(); i++) {
@@ -233,43 +249,6 @@ final class LocalCluster implements AutoCloseable {
                     ledger);
             running.push(node);
             node.failure().thenAccept(failure::complete);
-        }
-    }
-
-    private static List<HostPort> addresses(int first, int count) {
-        List<HostPort> addresses = new ArrayList<>();
-        // All free ports are held until the last one is known, so that they differ.
-        List<ServerSocket> held = new ArrayList<>();
-        try {
-            for (int i = 0; i < count; i++) {
-                if (first == 0) {
-                    held.add(freePort());
-                }
-                addresses.add(new HostPort("127.0.0.1", first == 0 ? held.get(i).getLocalPort() : first + i));
-            }
-            for (ServerSocket socket : held) {
-                socket.close();
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return addresses;
-    }
-
-    /** Binds a port that a coordinator node can use: the port for its peers, which follows from this one, is free too. */
-    private static ServerSocket freePort() throws IOException {
-        for (int attempt = 1; ; attempt++) {
-            ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-            try {
-                new ServerSocket(CoordinatorConfig.jgroupsPortOf(socket.getLocalPort()), 1, socket.getInetAddress())
-                        .close();
-                return socket;
-            } catch (IOException inUse) {
-                socket.close();
-                if (attempt == PORT_ATTEMPTS) {
-                    throw inUse;
-                }
-            }
         }
     }
 

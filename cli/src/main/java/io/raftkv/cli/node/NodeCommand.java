@@ -4,10 +4,15 @@ import io.raftkv.cli.console.Console;
 import io.raftkv.config.ConfigBuilder;
 import io.raftkv.config.ConfigException;
 import io.raftkv.config.ConfigTable;
+import io.raftkv.config.HostPort;
 import io.raftkv.config.SettingRow;
 import io.raftkv.config.SettingScope;
+import io.raftkv.ledger.HeapWatch;
+import io.raftkv.ledger.Ledger;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -131,5 +136,20 @@ abstract class NodeCommand<C extends Record> implements Callable<Integer> {
                 .findFirst()
                 .map(row -> e.as(row.option()))
                 .orElse(e);
+    }
+
+    /** Starts a node that books its memory in a ledger. */
+    interface Starter<N> {
+        N start(Ledger ledger) throws IOException;
+    }
+
+    /** Starts the node as soon as its ports are free, and watches the heap. Null stands for a port that the node does not open. */
+    final <N> N start(Starter<N> starter, @Nullable HostPort... ports) throws IOException, InterruptedException {
+        return PortWaiter.start(Stream.of(ports).filter(Objects::nonNull).toList(), console::message, () -> {
+            Ledger ledger = Ledger.ofHeap(); // A failed attempt leaves its accounts behind.
+            N started = starter.start(ledger);
+            HeapWatch.start(ledger);
+            return started;
+        });
     }
 }

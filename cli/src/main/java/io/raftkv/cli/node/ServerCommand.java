@@ -4,14 +4,8 @@ import io.raftkv.cli.console.Console;
 import io.raftkv.cli.options.ClusterOptions;
 import io.raftkv.config.ConfigBuilder;
 import io.raftkv.config.ConfigException;
-import io.raftkv.config.HostPort;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.kvserver.KvServer;
-import io.raftkv.ledger.HeapWatch;
-import io.raftkv.ledger.Ledger;
-import java.util.List;
-import java.util.Objects;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 
 /** {@code raftkv server}. */
@@ -31,19 +25,12 @@ public final class ServerCommand extends NodeCommand<ServerConfig> {
     @Override
     public Integer call() throws Exception {
         ServerConfig config = config();
-        List<HostPort> ports = Stream.of(
-                        config.listen(),
-                        config.listen().withPort(config.plain()),
-                        config.listen().withPort(config.operation().sentinelPort()),
-                        config.admin().listen())
-                .filter(Objects::nonNull)
-                .toList();
-        KvServer server = PortWaiter.start(ports, console.err()::println, () -> {
-            Ledger ledger = Ledger.ofHeap(); // A failed attempt leaves its accounts behind.
-            KvServer started = KvServer.start(config, ledger);
-            HeapWatch.start(ledger);
-            return started;
-        });
+        KvServer server = start(
+                ledger -> KvServer.start(config, ledger),
+                config.listen(),
+                config.listen().withPort(config.plain()),
+                config.listen().withPort(config.operation().sentinelPort()),
+                config.admin().listen());
         console.err().println("server listening " + server.address());
         return ForegroundProcess.run(console, "server " + server.address(), server, server.failure());
     }

@@ -3,6 +3,7 @@ package io.raftkv.cli.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
 import io.raftkv.testkit.FreePorts;
 import io.raftkv.testkit.HeldPort;
@@ -15,6 +16,7 @@ import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -44,15 +46,14 @@ class PortWaiterTest {
         return new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
     }
 
+    private void waitBegins(String message) {
+        messages.add(message);
+        closeConnections();
+    }
+
     /** The connections end when the wait begins. */
     private void start(PortWaiter.Starter<ServerSocket> starter) throws Exception {
-        PortWaiter.start(
-                        List.of(new HostPort("127.0.0.1", port)),
-                        message -> {
-                            messages.add(message);
-                            closeConnections();
-                        },
-                        starter)
+        PortWaiter.start(List.of(new HostPort("127.0.0.1", port)), this::waitBegins, starter)
                 .close();
     }
 
@@ -74,6 +75,18 @@ class PortWaiterTest {
         });
         assertThat(attempts).isEqualTo(2);
         assertThat(messages).hasSize(1);
+    }
+
+    @Test
+    @Tag("full")
+    void aLocalClusterWaitsForThePeerPortOfItsCoordinator() throws Exception {
+        int peerPort = CoordinatorConfig.jgroupsPortOf(port);
+        connections.add(HeldPort.open(peerPort));
+
+        LocalCluster.start(new LocalCluster.Plan(1, 1, 1, port, 0, 0, 0, "memory", null, false), this::waitBegins)
+                .close();
+
+        assertThat(messages).first().asString().startsWith("an outgoing connection holds port " + peerPort);
     }
 
     @Test
