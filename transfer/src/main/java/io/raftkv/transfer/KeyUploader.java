@@ -2,6 +2,7 @@ package io.raftkv.transfer;
 
 import static io.raftkv.transfer.ServerLink.word;
 
+import io.raftkv.protocol.ErrorCode;
 import io.raftkv.rdb.RdbRecord;
 import io.raftkv.resp.RespValue;
 import java.io.IOException;
@@ -81,7 +82,8 @@ final class KeyUploader {
         if (error.code().equals("BUSYKEY")) {
             return Outcome.KEPT;
         }
-        boolean hadNoRoom = error.code().equals("OOM") || error.message().equals(PARTS_ARE_MISSING);
+        boolean hadNoRoom =
+                ErrorCode.of(error) == ErrorCode.OOM || error.message().equals(PARTS_ARE_MISSING);
         return isCache && hadNoRoom ? Outcome.EVICTED : Outcome.FAILED;
     }
 

@@ -1,12 +1,13 @@
 package io.raftkv.transfer;
 
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.raftkv.callback.CoordinatorException;
+import io.raftkv.protocol.ErrorCode;
 import io.raftkv.resp.RespValue;
 import io.raftkv.transfer.text.FailureText;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.Arrays;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -24,8 +25,6 @@ public final class Uploader implements AutoCloseable {
     private static final int MAX_COMMANDS = 2_000;
     private static final int MAX_KIB = 16 << 10;
     private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(2);
-    private static final Set<String> TEMPORARY =
-            Set.of("TRYAGAIN", "CLUSTERDOWN", "BUSY", "LOADING", "MOVED", "UNKNOWN", "MASTERDOWN", "NOLEADER");
 
     private final Destination destination;
     private final Semaphore commands = new Semaphore(MAX_COMMANDS);
@@ -136,6 +135,11 @@ public final class Uploader implements AutoCloseable {
         }
     }
 
+    /** The destination may be the coordinator, which has a code of its own for this. */
+    private static boolean lacksLeader(RespValue reply) {
+        return reply instanceof RespValue.Error error && error.code().equals(CoordinatorException.NO_LEADER);
+    }
+
     /** A call that fails keeps its permits, so that {@link #finish} cannot miss the failure. */
     private final class Call {
         final CompletableFuture<RespValue> result = new CompletableFuture<>();
@@ -150,10 +154,10 @@ public final class Uploader implements AutoCloseable {
 
         void attempt(byte[][] command) {
             destination.send(database, command).whenComplete((reply, thrown) -> {
-                String code = reply instanceof RespValue.Error error ? error.code() : "";
-                if (thrown != null || TEMPORARY.contains(code)) {
+                ErrorCode code = ErrorCode.of(reply);
+                if (thrown != null || code.isTemporary() || lacksLeader(reply)) {
                     retry(command, thrown != null ? FailureText.of(thrown) : reply.errorMessage());
-                } else if (code.equals("OOM") && endsAtOom) {
+                } else if (code == ErrorCode.OOM && endsAtOom) {
                     fail(new IOException(
                             "the cluster has no memory for more data. What was written is kept; add memory, and repeat the command. "
                                     + reply.errorMessage()));

@@ -1,5 +1,6 @@
 package io.raftkv.cli.bench;
 
+import io.raftkv.protocol.ErrorCode;
 import java.util.Queue;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -18,15 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class KeyLoader implements Operations {
     static final int TIMEOUT_SECONDS = 30;
 
-    private static final Set<String> TEMPORARY = Set.of(
-            "MOVED",
-            "CLUSTERDOWN",
-            "BUSY",
-            "TRYAGAIN",
-            "LOADING",
-            "UNKNOWN",
-            LoadWorker.CONNECTION_LOST,
-            LoadWorker.NOT_CONNECTED);
+    private static final Set<String> UNCONNECTED = Set.of(LoadWorker.CONNECTION_LOST, LoadWorker.NOT_CONNECTED);
 
     private final int keys;
     private final IntFunction<byte[][]> write;
@@ -57,7 +50,8 @@ final class KeyLoader implements Operations {
     public void replied(byte[][] command, @Nullable String error, long now) {
         if (error == null) {
             lastWritten = now;
-        } else if (TEMPORARY.contains(error) && now - lastWritten < TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS)) {
+        } else if ((ErrorCode.named(error).isTemporary() || UNCONNECTED.contains(error))
+                && now - lastWritten < TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS)) {
             retries.add(command);
         } else {
             failure = error;

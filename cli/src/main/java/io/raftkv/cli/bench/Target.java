@@ -4,6 +4,7 @@ import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.config.HostPort;
 import io.raftkv.protocol.KeySlot;
+import io.raftkv.protocol.Moved;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.protocol.SlotOwners;
 import io.raftkv.protocol.SlotRange;
@@ -85,9 +86,9 @@ final class Target implements AutoCloseable {
 
     /** Handles an error reply. A MOVED error contains the new server for the key. */
     void refused(byte[] key, RespValue.Error error) {
-        if (error.code().equals("MOVED")) {
-            String address = error.message().substring(error.message().lastIndexOf(' ') + 1);
-            leaders.put(shardOf(key), HostPort.parse(address));
+        HostPort leader = Moved.target(error, null);
+        if (leader != null) {
+            leaders.put(shardOf(key), leader);
             askForOwners();
         }
     }
