@@ -8,6 +8,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -32,6 +33,7 @@ final class OutputBudget {
     // The heap and the direct memory have the same limit by default, and a reply is in both for a moment.
     private static final int SHARE_OF_HEAP = 8;
     private static final int PART_FOR_UNSENT = 16;
+    private static final int PART_FOR_BLOCKED_INPUT = 4;
     /** Waking thousands of connections for each reply that was sent would use all CPU time. */
     private static final int WOKEN_AT_ONCE = 16;
     /** Enough for a full pipeline of one connection, such as that of another server. */
@@ -47,6 +49,8 @@ final class OutputBudget {
     private final AtomicLong keptInput = new AtomicLong();
 
     private final AtomicBoolean isPermitTaken = new AtomicBoolean();
+    /** The requests that hold heap and wait for this budget. */
+    private final AtomicInteger waitingWithHeap = new AtomicInteger();
 
     private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
 
@@ -117,6 +121,25 @@ final class OutputBudget {
         wake();
     }
 
+    void countWaitingWithHeap(int more) {
+        waitingWithHeap.addAndGet(more);
+    }
+
+    /**
+     * Takes back the share of a request that waits for heap, if other requests hold heap and wait for a share. Wakes no task, because two such
+     * requests would wake each other without end. The caller must call {@link #pollSoon}.
+     */
+    boolean tryTakeBack(long bytes, boolean hasPermit) {
+        if (waitingWithHeap.get() == 0) {
+            return false;
+        }
+        held.addAndGet(-bytes);
+        if (hasPermit) {
+            isPermitTaken.set(false);
+        }
+        return true;
+    }
+
     /** Reserves {@code bytes} for input of a paused connection, if there is room. */
     boolean tryKeepInput(long bytes) {
         if (keptInput.addAndGet(bytes) <= maxBytes) {
@@ -129,6 +152,11 @@ final class OutputBudget {
     /** Returns whether paused connections may read further input. The rest of the budget is for reads that have begun. */
     boolean hasRoomForInput() {
         return keptInput.get() < maxBytes - maxBytes / 16;
+    }
+
+    /** Like {@link #hasRoomForInput}, for connections that may stay blocked for hours. */
+    boolean hasRoomForBlockedInput() {
+        return keptInput.get() < maxBytes / PART_FOR_BLOCKED_INPUT;
     }
 
     void releaseInput(long bytes) {

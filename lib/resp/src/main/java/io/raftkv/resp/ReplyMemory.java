@@ -73,6 +73,12 @@ final class ReplyMemory {
     /** Whether that request has the permit, see {@link OutputBudget}. */
     private boolean hasPermit;
 
+    /** The size with which that request must be admitted again after {@link #giveWay}, or 0. */
+    private long givenUpBytes;
+
+    /** Whether that request holds heap and waits for the budget. */
+    private boolean waitsWithHeap;
+
     /** Bytes received while the connection was paused. */
     private long keptInputBytes;
 
@@ -266,7 +272,9 @@ final class ReplyMemory {
     boolean admit(long bytes) {
         boolean needsPermit = bytes > OutputBudget.USUAL_REQUEST_BYTES;
         long more = Math.min(bytes, OutputBudget.USUAL_REQUEST_BYTES) - requestBytes;
-        if (!(needsPermit ? server.tryTakePermit(more) : server.tryTake(more, false))) {
+        boolean fits = needsPermit ? server.tryTakePermit(more) : server.tryTake(more, false);
+        setWaitsWithHeap(!fits && requestHeap > 0);
+        if (!fits) {
             awaitServer();
             return false;
         }
@@ -278,17 +286,40 @@ final class ReplyMemory {
         return true;
     }
 
+    private void setWaitsWithHeap(boolean waits) {
+        if (waits != waitsWithHeap) {
+            waitsWithHeap = waits;
+            server.countWaitingWithHeap(waits ? 1 : -1);
+        }
+    }
+
     /** Takes heap for the request that is being received, before its bytes are read. It then has {@code bytes} in all. */
     Claim.Outcome admitToHeap(long bytes) {
+        if (givenUpBytes > 0 && !admit(givenUpBytes)) {
+            return Claim.Outcome.WAITING;
+        }
+        givenUpBytes = 0;
         Claim.Outcome outcome = forRequest.take(bytes - requestHeap, requestHeap);
         if (outcome == Claim.Outcome.GRANTED) {
             requestHeap = bytes;
             countUnfinished();
             inputBegins();
         } else if (outcome == Claim.Outcome.WAITING) {
+            giveWay();
             awaitHeap();
         }
         return outcome;
+    }
+
+    /**
+     * A request with a large value takes its share before its heap, and one with many arguments after its first heap. Each would wait for the
+     * other until the claim is refused. So a request without heap gives its share back. Its claim stays, and still makes room.
+     */
+    private void giveWay() {
+        if (requestHeap == 0 && requestBytes > 0 && server.tryTakeBack(requestBytes, hasPermit)) {
+            givenUpBytes = takePermit() ? Long.MAX_VALUE : requestBytes;
+            reserved.addAndGet(-takeRequest());
+        }
     }
 
     private void countUnfinished() {
@@ -405,6 +436,8 @@ final class ReplyMemory {
 
     void dropRequest() {
         forRequest.cancel();
+        setWaitsWithHeap(false);
+        givenUpBytes = 0;
         releaseHeap(requestHeap);
         requestHeap = 0;
         countUnfinished();

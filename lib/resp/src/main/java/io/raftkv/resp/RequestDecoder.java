@@ -173,6 +173,11 @@ final class RequestDecoder {
         return state == State.WAITING_FOR_MEMORY;
     }
 
+    /** Returns whether the request waits for memory, for an argument that is longer than this input. */
+    boolean waitsForMoreThan(long inputBytes) {
+        return isWaiting() && bulkBytes + 2L > inputBytes;
+    }
+
     /** Describes the last {@link #TOO_LARGE} request for the error reply. */
     String lastExcess() {
         return "request of " + bytes + " bytes is larger than the limit of " + limits.maxBulkBytes()

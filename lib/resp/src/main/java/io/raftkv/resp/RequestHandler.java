@@ -27,8 +27,8 @@ import java.util.concurrent.TimeUnit;
  * <p>Threads: the channel's loop.
  */
 final class RequestHandler extends ChannelInboundHandlerAdapter {
-    /** Further input that a paused connection reads to notice its end, see {@link RespConnection#watchEnd}. */
-    private static final int MAX_WATCHED_BYTES = 16 * 1024;
+    /** Further input that a paused connection always reads to notice its end, see {@link RespConnection#watchEnd}. */
+    private static final int LEAST_WATCHED_BYTES = 16 * 1024;
 
     private final ServerConnection connection;
     private final RespHandler handler;
@@ -107,6 +107,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
             if (paused && !connection.isClosing()) {
                 inputEnded = true; // The rest of the input must still be executed.
                 handler.inputEnded(connection);
+                endIfRequestIsCutOff();
             } else {
                 connection.inputEnded();
             }
@@ -168,6 +169,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
                 byte[][] args = decoder.next(in);
                 if (args == null && decoder.isWaiting()) {
                     pause();
+                    endIfRequestIsCutOff();
                     return;
                 } else if (args == null) {
                     if (decoder.isSkipping()) {
@@ -200,10 +202,25 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         readWhilePaused();
         if (connection.watchesEnd()) {
             input.trim(channel.alloc()); // The pause can take hours.
-            ByteBuf rest = input.buffer();
-            if ((rest == null ? 0 : rest.readableBytes()) + connection.memory().keptInput() < MAX_WATCHED_BYTES) {
+            // TCP delivers the end only behind all input.
+            if (!inputEnded
+                    && (undecodedBytes() < LEAST_WATCHED_BYTES
+                            || connection.memory().budget().hasRoomForBlockedInput())) {
                 channel.read();
             }
+        }
+    }
+
+    private long undecodedBytes() {
+        ByteBuf rest = input.buffer();
+        return (rest == null ? 0 : rest.readableBytes()) + connection.memory().keptInput();
+    }
+
+    /** A request that can never be complete must not wait for memory: it would delay other requests, and keys would be evicted for it. */
+    private void endIfRequestIsCutOff() {
+        if (inputEnded && decoder.waitsForMoreThan(undecodedBytes())) {
+            connection.memory().dropRequest();
+            connection.inputEnded();
         }
     }
 

@@ -95,7 +95,7 @@ public interface RespConnection {
 
     /**
      * Lets a paused connection notice that the client has closed it, see {@link RespHandler#inputEnded}. For this, the
-     * server reads some KiB of the client's further input. Valid until the pause ends. Threads: the connection's loop.
+     * server reads the client's further input, as far as it has memory. Valid until the pause ends. Threads: the connection's loop.
      */
     default void watchEnd() {}
 

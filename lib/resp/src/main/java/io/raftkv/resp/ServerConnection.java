@@ -9,6 +9,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.socket.DuplexChannel;
+import io.netty.util.ReferenceCounted;
 import io.raftkv.net.tls.ServerTls;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -434,10 +435,10 @@ final class ServerConnection implements RespConnection {
             unflushed = true;
             flushes.traffic().sent(bytes);
             memory.shared(bytes);
-            message.retain();
+            ReferenceCounted body = message.retainBody();
             channel.write(message.body().retainedDuplicate()).addListener(sent -> {
                 memory.shared(-bytes);
-                message.release();
+                body.release();
             });
         } else {
             encoder.copy(message.body());

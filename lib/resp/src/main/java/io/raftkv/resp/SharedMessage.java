@@ -3,6 +3,7 @@ package io.raftkv.resp;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.util.AbstractReferenceCounted;
+import io.netty.util.ReferenceCounted;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -11,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * A message of bulk strings for many connections. It is encoded once. Connections copy a small message into their output, and share the
  * bytes of a large one.
  *
- * <p>Threads: any. The last {@link #release} frees the bytes.
+ * <p>Threads: any. The last release of the message and of {@link #retainBody} frees the bytes.
  */
 final class SharedMessage extends AbstractReferenceCounted {
     /** A smaller message costs less as a copy than as a buffer of its own. */
@@ -19,8 +20,7 @@ final class SharedMessage extends AbstractReferenceCounted {
 
     private static final byte[] CRLF = {'\r', '\n'};
 
-    private final @Nullable OutputBudget budget;
-    private final ByteBuf body;
+    private final Encoded encoded;
     private final byte[][] items;
 
     /** Encodes a message. A large one counts once in the memory of the server, for all connections together. */
@@ -31,16 +31,13 @@ final class SharedMessage extends AbstractReferenceCounted {
             length += header('$', item.length).length + item.length + CRLF.length;
         }
         boolean isLarge = length >= LARGE_BYTES;
-        budget = isLarge ? first.memory().budget() : null;
-        body = isLarge ? first.allocator().directBuffer(length) : Unpooled.buffer(length);
+        ByteBuf body = isLarge ? first.allocator().directBuffer(length) : Unpooled.buffer(length);
         body.writeBytes(header('*', items.length));
         for (byte[] item : items) {
             body.writeBytes(header('$', item.length)).writeBytes(item).writeBytes(CRLF);
         }
         body.skipBytes(1); // Each protocol has its own first byte.
-        if (budget != null) {
-            budget.add(body.readableBytes());
-        }
+        encoded = new Encoded(body, isLarge ? first.memory().budget() : null);
     }
 
     private static byte[] header(char type, int number) {
@@ -48,7 +45,7 @@ final class SharedMessage extends AbstractReferenceCounted {
     }
 
     boolean isLarge() {
-        return budget != null;
+        return encoded.budget != null;
     }
 
     /** Returns the message for a connection that cannot send it now. */
@@ -58,19 +55,47 @@ final class SharedMessage extends AbstractReferenceCounted {
 
     /** Returns the encoded message without its first byte. */
     ByteBuf body() {
-        return body;
+        return encoded.body;
+    }
+
+    /** Keeps {@link #body} until the result is released. The result does not refer to the items, which no account counts after the delivery. */
+    ReferenceCounted retainBody() {
+        return encoded.retain();
     }
 
     @Override
     protected void deallocate() {
-        if (budget != null) {
-            budget.add(-body.readableBytes());
-        }
-        body.release();
+        encoded.release();
     }
 
     @Override
     public SharedMessage touch(Object hint) {
         return this;
+    }
+
+    private static final class Encoded extends AbstractReferenceCounted {
+        final ByteBuf body;
+        final @Nullable OutputBudget budget;
+
+        Encoded(ByteBuf body, @Nullable OutputBudget budget) {
+            this.body = body;
+            this.budget = budget;
+            if (budget != null) {
+                budget.add(body.readableBytes());
+            }
+        }
+
+        @Override
+        protected void deallocate() {
+            if (budget != null) {
+                budget.add(-body.readableBytes());
+            }
+            body.release();
+        }
+
+        @Override
+        public Encoded touch(Object hint) {
+            return this;
+        }
     }
 }

@@ -1,0 +1,175 @@
+package io.raftkv.resp;
+
+import static io.raftkv.resp.TestBytes.buffer;
+import static io.raftkv.resp.TestBytes.words;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.raftkv.ledger.Account;
+import io.raftkv.ledger.Ledger;
+import java.lang.ref.WeakReference;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Clients that wait, leave or do not read, at a server whose budget admits one large request at a time. */
+class StuckClientsTest {
+    private static final int LARGE_BYTES = 7 << 20;
+    private static final String LARGE_HEAD = "*2\r\n$5\r\nlarge\r\n$" + LARGE_BYTES + "\r\n";
+    private static final String LARGE_REST = "v".repeat(LARGE_BYTES) + "\r\n";
+    /** Takes heap for its first keys, and asks for the budget only then. */
+    private static final String MANY_KEYS =
+            "*201\r\n$4\r\nkeys\r\n" + ("$1000\r\n" + "k".repeat(1000) + "\r\n").repeat(200);
+
+    private final Ledger ledger = new Ledger(Ledger.LEAST_HEAP_BYTES);
+    private final Account otherWork = ledger.open("other", Account.Kind.PASSING, 0);
+    private final OutputBudget budget = OutputBudget.of(RespLimits.DEFAULT, ledger, "clients");
+    private final List<Client> clients = new ArrayList<>();
+    private final List<String> executed = new ArrayList<>();
+
+    /** One connection, with its socket and its handler. */
+    private final class Client extends ChannelOutboundHandlerAdapter implements RespHandler {
+        final EmbeddedChannel channel = new EmbeddedChannel();
+        final ServerConnection connection = new ServerConnection(
+                1, channel, BackPressure.DEFAULT, budget, new FlushList(channel.eventLoop()), List.of(), false);
+        boolean serverReads;
+        boolean clientReads = true;
+
+        Client(String input) {
+            clients.add(this);
+            channel.pipeline()
+                    .addLast(this, new RequestHandler(connection, this, RespLimits.DEFAULT, channel, () -> {}));
+            send(input);
+        }
+
+        void send(String input) {
+            serverReads = false;
+            channel.writeInbound(buffer(input));
+        }
+
+        void endInput() {
+            channel.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
+        }
+
+        @Override
+        public void read(ChannelHandlerContext ctx) {
+            serverReads = true;
+        }
+
+        @Override
+        public void flush(ChannelHandlerContext ctx) {
+            if (clientReads) {
+                ctx.flush();
+            }
+        }
+
+        @Override
+        public void command(RespConnection sender, byte[][] args, Reply reply) {
+            String name = words(args).get(0);
+            executed.add(name);
+            if (name.equals("block")) {
+                sender.pauseInput();
+                sender.watchEnd();
+            } else {
+                reply.ok();
+            }
+        }
+    }
+
+    /** Lets all waiting requests ask again, once for each client. */
+    private void settle() {
+        for (int round = 0; round < clients.size(); round++) {
+            budget.wake();
+            clients.forEach(client -> client.channel.runPendingTasks());
+        }
+    }
+
+    @AfterEach
+    void allMemoryReturns() {
+        clients.forEach(client -> client.channel.finishAndReleaseAll());
+        assertThat(budget.held()).isZero();
+        assertThat(ledger.wantedBytes()).isZero();
+    }
+
+    @Test
+    void aRequestThatWaitsForHeapLeavesTheBudgetToThoseThatHoldTheHeap() {
+        otherWork.add(ledger.freeBytes() - RequestHeap.of(LARGE_BYTES, 2) - (1 << 20));
+        budget.add(budget.maxItemBytes());
+        new Client(LARGE_HEAD + LARGE_REST);
+        for (int i = 0; i < 20; i++) {
+            new Client(MANY_KEYS);
+        }
+        assertThat(executed).isEmpty();
+        budget.add(-budget.maxItemBytes());
+        settle();
+        assertThat(executed).hasSize(21).contains("large");
+        assertThat(budget.account().usedBytes()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRequestThatCannotBeCompletedWaitsForNoMemory(boolean endsDuringAnEarlierPause) {
+        otherWork.add(ledger.freeBytes());
+        Client client = new Client("ping\r\n");
+        if (endsDuringAnEarlierPause) {
+            client.connection.pauseInput();
+        }
+        client.send(LARGE_HEAD + "part");
+        client.endInput();
+        if (endsDuringAnEarlierPause) {
+            client.connection.resumeInput();
+        }
+        settle();
+        assertThat(client.channel.isOpen()).isFalse();
+    }
+
+    @Test
+    void aCompleteRequestStillWaitsForMemoryAfterTheEndOfItsInput() {
+        otherWork.add(ledger.freeBytes());
+        Client client = new Client(LARGE_HEAD);
+        client.send(LARGE_REST);
+        client.endInput();
+        otherWork.release(otherWork.usedBytes());
+        settle();
+        assertThat(executed).containsExactly("large");
+    }
+
+    /** TCP delivers the end of the input only behind all of it. */
+    @Test
+    void aBlockedConnectionReadsItsPipelineAndLeavesMemoryForOthers() {
+        Client client = new Client("block\r\n");
+        while (client.serverReads) {
+            client.send("ping\r\n".repeat(10_000));
+        }
+        assertThat(client.connection.memory().keptInput()).isBetween(4L << 20, 5L << 20);
+        assertThat(executed).containsExactly("block");
+        Client next = new Client("block\r\n");
+        assertThat(next.serverReads).isTrue();
+
+        next.send("ping\r\n".repeat(10_000));
+        assertThat(next.serverReads).isFalse();
+    }
+
+    @Test
+    void anUnreadMessageKeepsNoHeap() {
+        Client subscriber = new Client("subscribe\r\n");
+        subscriber.clientReads = false;
+        WeakReference<byte[]> published = publish(subscriber);
+        settle();
+        System.gc();
+        assertThat(budget.held()).isGreaterThan(50_000);
+        assertThat(published.refersTo(null)).as("no account has these bytes").isTrue();
+    }
+
+    private static WeakReference<byte[]> publish(Client subscriber) {
+        byte[] message = new byte[50_000];
+        new Broadcaster().send(new Broadcaster.Receiver[] {() -> subscriber.connection}, null, message);
+        return new WeakReference<>(message);
+    }
+}
