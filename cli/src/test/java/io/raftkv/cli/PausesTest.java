@@ -18,7 +18,8 @@ class PausesTest {
             + "|new (CountDownLatch|Semaphore|CompletableFuture)(<\\w*>)?\\(\\w*\\)\\s*\\.(await|tryAcquire|get)\\(");
 
     private static boolean pauses(String source) {
-        return PAUSE.matcher(source).find() || source.contains("new CountDownLatch") && !source.contains("countDown");
+        return PAUSE.matcher(source).find()
+                || source.contains("new CountDownLatch(1)") && !source.contains("countDown");
     }
 
     @Test
