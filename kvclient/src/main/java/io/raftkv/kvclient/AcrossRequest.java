@@ -100,8 +100,8 @@ final class AcrossRequest extends ClientRequest implements SlotOrder.Entrant {
         HostPort leader = shard < 0 ? null : routing.leader(shard);
         if (leader != null
                 && !leader.equals(failed)
-                && !dispatcher.connections().isFailing(leader)
-                && !dispatcher.questions().isFailing(leader)) {
+                && !dispatcher.connections().commands(leader).isFailing()
+                && !dispatcher.connections().questions(leader).isFailing()) {
             return leader;
         }
         HostPort avoided = failed != null ? failed : leader;

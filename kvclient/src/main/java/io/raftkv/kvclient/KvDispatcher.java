@@ -28,15 +28,14 @@ import java.util.concurrent.TimeUnit;
  */
 final class KvDispatcher implements AutoCloseable {
     /** The time between two checks of the connections. */
-    static final int WATCH_MS = 200;
+    private static final int WATCH_MS = 200;
     /** For each server: so many for commands across hash slots, and as many for transactions. */
     static final int ACROSS_CONNECTIONS = 64;
     /** Checks of the connections for one check of those for commands across hash slots and for transactions. */
     private static final int WATCHES_PER_ACROSS = 3;
     /** Checks of the connections for one check of those whose commands wait for keys. */
     private static final int WATCHES_PER_WAITING = 10;
-    /** Enough for a reachable server under load. A host that is cut off is given up after at most 1.4 s in all. */
-    private static final int PROBE_MS = 800;
+
     /** Sessions that are not closed by then expire on the servers. */
     private static final int CLOSING_MS = 500;
 
@@ -46,11 +45,6 @@ final class KvDispatcher implements AutoCloseable {
     private final Routing routing;
     private final SlotOrder order;
     private final ServerConnections connections;
-    /**
-     * Connections for requests that a server answers at once. On a connection with commands, a reply may have to wait
-     * for an election.
-     */
-    private final ServerConnections questions;
 
     private final OwnConnections waitingConnections;
     private final OwnConnections acrossConnections;
@@ -76,8 +70,7 @@ final class KvDispatcher implements AutoCloseable {
                 .applyTo(RespClient.Options.DEFAULT
                         .withLimits(RespLimits.LARGEST)
                         .withConnectTimeoutMs(config.connectTimeoutMs()));
-        this.connections = new ServerConnections(engine, options.withMaxInFlight(config.maxInFlight()));
-        this.questions = new ServerConnections(engine, options);
+        this.connections = new ServerConnections(engine.loop(), options, config.maxInFlight());
         this.waitingConnections = new OwnConnections(engine, options, maxOpen);
         this.acrossConnections = new OwnConnections(engine, options, ACROSS_CONNECTIONS);
         // All commands of a transaction are sent at once.
@@ -88,7 +81,6 @@ final class KvDispatcher implements AutoCloseable {
 
     private void watch() {
         engine.after(WATCH_MS, () -> {
-            connections.watch(this::probe);
             if (++watches % WATCHES_PER_WAITING == 0) {
                 watch(waitingConnections);
             }
@@ -102,19 +94,11 @@ final class KvDispatcher implements AutoCloseable {
 
     /** A server sends nothing while a command waits, so only another connection shows whether the server is still there. */
     private void watch(OwnConnections lent) {
-        lent.watch(server -> questions.ask(server, PROBE_MS, "PING").whenComplete((reply, failure) -> {
+        lent.watch(server -> connections.ping(server).whenComplete((reply, failure) -> {
             if (failure != null) {
                 lent.lose(server);
             }
         }));
-    }
-
-    private void probe(HostPort server) {
-        questions.ask(server, PROBE_MS, "PING").whenComplete((reply, failure) -> {
-            if (failure != null && connections.isSilent(server)) {
-                connections.lose(server);
-            }
-        });
     }
 
     KvClientConfig config() {
@@ -143,10 +127,6 @@ final class KvDispatcher implements AutoCloseable {
 
     OwnConnections transactionConnections() {
         return transactionConnections;
-    }
-
-    ServerConnections questions() {
-        return questions;
     }
 
     /** Returns a future that completes when {@link #close} has ended the open requests. */
@@ -217,7 +197,8 @@ final class KvDispatcher implements AutoCloseable {
         List<CompletableFuture<RespValue>> replies = new ArrayList<>();
         queues.forEach((shard, queue) -> {
             HostPort leader = routing.leader(shard);
-            RespClient client = leader == null ? null : connections.open(leader);
+            RespClient client =
+                    leader == null ? null : connections.commands(leader).open();
             if (client != null) {
                 replies.add(queue.close(client));
             }

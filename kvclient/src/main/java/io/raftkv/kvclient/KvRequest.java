@@ -128,7 +128,7 @@ final class KvRequest extends ClientRequest implements SlotOrder.Entrant {
             dispatcher.waitingConnections().lend(server, this, this::sendAlone, reason -> notSent(server, reason));
             return;
         }
-        dispatcher.connections().use(server, (connection, failure) -> {
+        dispatcher.connections().commands(server).use((connection, failure) -> {
             if (connection == null) {
                 notSent(server, failure == null ? "no connection" : String.valueOf(failure.getMessage()));
             } else if (!isEnded()
@@ -187,7 +187,8 @@ final class KvRequest extends ClientRequest implements SlotOrder.Entrant {
     }
 
     private boolean hasFailed(HostPort server) {
-        return server.equals(failed) || dispatcher.connections().isFailing(server);
+        return server.equals(failed)
+                || dispatcher.connections().commands(server).isFailing();
     }
 
     /** Asks another server, because this request could not be sent to {@code server}. */

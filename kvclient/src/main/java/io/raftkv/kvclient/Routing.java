@@ -119,7 +119,8 @@ final class Routing {
         List<HostPort> order = new ArrayList<>(nodes);
         Collections.shuffle(order, ThreadLocalRandom.current());
         order.sort((a, b) -> Boolean.compare(
-                dispatcher.questions().isFailing(a), dispatcher.questions().isFailing(b)));
+                dispatcher.connections().questions(a).isFailing(),
+                dispatcher.connections().questions(b).isFailing()));
         return order;
     }
 
@@ -128,7 +129,7 @@ final class Routing {
             remember(server);
         }
         // A leader named by MOVED is newer than a stale map, unless the leader has failed.
-        ClusterMap next = fresh.isStale() ? fresh.completing(map, dispatcher.connections()::isFailing) : fresh;
+        ClusterMap next = fresh.isStale() ? fresh.completing(map, this::isFailing) : fresh;
         map = next.including(map);
     }
 
@@ -181,8 +182,7 @@ final class Routing {
 
     private @Nullable HostPort choose(Collection<HostPort> from, @Nullable HostPort lost, boolean reachable) {
         List<HostPort> fit = from.stream()
-                .filter(server -> !server.equals(lost)
-                        && !(reachable && dispatcher.connections().isFailing(server)))
+                .filter(server -> !server.equals(lost) && !(reachable && isFailing(server)))
                 .toList();
         return fit.isEmpty() ? null : fit.get(ThreadLocalRandom.current().nextInt(fit.size()));
     }
@@ -223,5 +223,9 @@ final class Routing {
             log.debug("the coordinator did not report whether shard {} ever had a leader", shard, e);
         }
         return result.getNow(false);
+    }
+
+    private boolean isFailing(HostPort server) {
+        return dispatcher.connections().commands(server).isFailing();
     }
 }

@@ -75,8 +75,9 @@ final class RoutingLookup {
     private void ask(HostPort node) {
         open++;
         dispatcher
-                .questions()
-                .ask(node, REPLY_MS, "ROUTING", ShardRouting.SERVICE)
+                .connections()
+                .questions(node)
+                .ask(REPLY_MS, "ROUTING", ShardRouting.SERVICE)
                 .whenComplete((reply, failure) -> {
                     open--;
                     if (reply == null) {

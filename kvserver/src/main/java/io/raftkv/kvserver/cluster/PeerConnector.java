@@ -4,6 +4,8 @@ import io.netty.channel.EventLoop;
 import io.raftkv.config.HostPort;
 import io.raftkv.net.tls.ClientTls;
 import io.raftkv.resp.RespClient;
+import io.raftkv.resp.link.Link;
+import io.raftkv.resp.link.LinkPolicy;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -26,5 +28,10 @@ public class PeerConnector {
     /** Opens a connection, see {@link RespClient#connect}. */
     public CompletableFuture<RespClient> connect(EventLoop loop, HostPort server, RespClient.Options options) {
         return RespClient.connect(loop, server.host(), server.port(), options.withTls(tls));
+    }
+
+    /** Returns a link that opens its connections with {@link #connect}. */
+    public final Link link(EventLoop loop, HostPort server, RespClient.Options options, LinkPolicy policy) {
+        return new Link(loop, server.toString(), () -> connect(loop, server, options), policy);
     }
 }

@@ -11,12 +11,13 @@ import io.raftkv.resp.ConnectionLost;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespLimits;
 import io.raftkv.resp.RespValue;
+import io.raftkv.resp.link.Link;
+import io.raftkv.resp.link.LinkPolicy;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,23 +43,14 @@ final class LeaderConnection {
     private static final int PING_MS = 5_000;
 
     private final HostPort server;
-    private final EventLoop loop;
+    private final Link link;
     /** The senders of all open work, and how much each has. */
     private final Map<Sender, Integer> senders = new LinkedHashMap<>();
     /** Null if the connection belongs to all clients. */
     private final @Nullable PlainCache cache;
 
-    private final CompletableFuture<RespClient> opening;
-    /** Completes when all earlier work has been handed to the connection. */
-    private CompletableFuture<RespClient> sent;
     /** Commands that wait for their keys, by their ids; and work that waits for locks, by negative ids. */
     private final Map<Long, Completion> waiting = new HashMap<>();
-
-    private boolean isClosed;
-    private boolean isWatched;
-    private long lastReplies;
-    private int silentMs;
-    private int idleMs;
 
     /** Sends the work for one shard. */
     interface Sender {
@@ -74,31 +66,26 @@ final class LeaderConnection {
      */
     LeaderConnection(HostPort server, Sender first, EventLoop loop, PeerConnector peers, @Nullable PlainCache cache) {
         this.server = server;
-        this.loop = loop;
         if (cache != null) {
             senders.put(first, 1); // The invalidations are open work too.
         }
         this.cache = cache;
-        CompletableFuture<RespClient> connecting =
-                peers.connect(loop, server, OPTIONS.withOnPush(this::received).withOnClose(this::lost));
-        this.opening =
-                cache == null ? connecting : connecting.thenCompose(client -> track(client, first.shard(), cache));
-        this.sent = opening;
+        LinkPolicy policy = cache == null
+                ? new LinkPolicy(CHECK_MS, this::check)
+                : new LinkPolicy(CHECK_MS, this::check, client -> track(client, first.shard(), cache));
+        this.link = peers.link(loop, server, OPTIONS.withOnPush(this::received).withOnClose(this::lost), policy);
     }
 
     /** Lets the server send the invalidations. */
-    private CompletableFuture<RespClient> track(RespClient client, int shard, PlainCache ofClient) {
-        watch(client);
+    private static CompletableFuture<Void> track(RespClient client, int shard, PlainCache ofClient) {
         return client.send(new ShardWork.Track(ofClient.options()).toArgs(shard))
-                .thenApply(reply -> {
+                .thenAccept(reply -> {
                     if (reply.isError()) {
-                        client.close();
                         throw new IllegalStateException(reply.errorMessage());
                     }
                     if (ofClient.options().isBroadcast()) {
                         ofClient.invalidate(null); // Keys may have changed before.
                     }
-                    return client;
                 });
     }
 
@@ -106,21 +93,22 @@ final class LeaderConnection {
         return server;
     }
 
+    /** Connects before the first work arrives. */
+    void connect() {
+        link.connection(); // After a failure, the first work opens another connection.
+    }
+
     boolean isClosed() {
-        return isClosed
-                || opening.isDone()
-                        && (opening.isCompletedExceptionally()
-                                || !opening.join().isOpen());
+        return !link.isActive();
     }
 
     void close() {
-        isClosed = true;
-        opening.thenAccept(RespClient::close);
+        link.close();
     }
 
     /** Returns whether a command waits for its keys at this server. */
     boolean hasWaiting(long id) {
-        return waiting.containsKey(id);
+        return !isClosed() && waiting.containsKey(id);
     }
 
     /** @param result receives a {@link RespValue}, perhaps an error */
@@ -142,13 +130,11 @@ final class LeaderConnection {
         if (work instanceof ShardWork.Wait wait) {
             waiting.put(wait.id(), completion);
         }
-        // Each stage depends on the one before it. Stages that depend on the same future run in any order.
-        sent = sent.whenComplete((client, failure) -> {
-            if (failure != null) {
+        link.use((client, failure) -> {
+            if (client == null) {
                 replied(work, null, failure, completion);
                 return;
             }
-            watch(client);
             client.send(work.toArgs(sender.shard()))
                     .whenComplete((value, lost) -> replied(work, value, lost, completion));
         });
@@ -214,6 +200,7 @@ final class LeaderConnection {
     }
 
     private void lost() {
+        link.close();
         List<Completion> open = List.copyOf(waiting.values());
         waiting.clear();
         open.forEach(completion -> completion.failed(new RaftException.OutcomeUnknown(server + " has gone")));
@@ -226,30 +213,15 @@ final class LeaderConnection {
      * Closes the connection if another server leads, or if this one hangs. Then all open work is sent again. The connection for a cache is also
      * closed when the client does not use the cache any more.
      */
-    private void watch(RespClient client) {
-        if (!isWatched) {
-            isWatched = true;
-            loop.schedule(() -> check(client), CHECK_MS, TimeUnit.MILLISECONDS);
-        }
-    }
-
-    private void check(RespClient client) {
-        isWatched = false;
-        boolean isSilent = client.inFlight() > 0 && client.receivedReplies() == lastReplies;
-        silentMs = isSilent ? silentMs + CHECK_MS : 0;
-        lastReplies = client.receivedReplies();
-        idleMs = client.inFlight() == 0 ? idleMs + CHECK_MS : 0;
+    private boolean check(Link checked, RespClient client) {
         boolean isIdle = client.inFlight() == 0 && waiting.isEmpty();
-        if (!client.isOpen() || isIdle && cache == null) {
-            return;
-        } else if (isIdle && cache != null && !cache.isCurrent() || silentMs >= patienceMs()) {
-            client.close();
-        } else {
-            if (idleMs >= PING_MS) {
-                idleMs = 0;
-                client.send("PING");
-            }
-            watch(client);
+        if (isIdle && cache == null) {
+            return false;
+        } else if (isIdle && cache != null && !cache.isCurrent() || checked.silentMs() >= patienceMs()) {
+            checked.close();
+        } else if (checked.idleMs() >= PING_MS) {
+            client.send("PING");
         }
+        return true;
     }
 }

@@ -76,7 +76,7 @@ public final class LeaderLink implements LeaderConnection.Sender {
     private @Nullable HostPort registeredThen;
 
     private @Nullable LeaderConnection connection;
-    /** By server, for work that mostly concerns many shards. All links share these connections, so one packet carries several requests. */
+    /** The connections for transactions across shards and for the feed. The links of all shards share them, to send fewer packets. */
     private final Map<HostPort, LeaderConnection> common;
 
     private long lastWait;
@@ -120,7 +120,7 @@ public final class LeaderLink implements LeaderConnection.Sender {
     void connect() {
         HostPort leader = leads() ? null : leader();
         if (leader != null) {
-            connectionTo(leader);
+            connectionTo(leader).connect();
         }
     }
 

@@ -6,8 +6,9 @@ import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.ledger.Account;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import io.raftkv.resp.link.Link;
+import io.raftkv.resp.link.LinkPolicy;
 import java.io.IOException;
-import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -31,34 +32,23 @@ final class PeerLink {
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
     /** How long senders wait for a reply. After this time without any reply, they do not wait. */
     static final int PATIENCE_MS = 1_000;
-    /** A server that sends no reply for so long hangs. */
-    private static final long SILENCE_SECONDS = 10;
+    /** A server that sends no reply for 10 s hangs, or its machine was switched off. */
+    private static final LinkPolicy POLICY = LinkPolicy.untilSilent(100, 10_000);
 
     private final HostPort server;
     private final EventLoop loop;
-    private final PeerConnector peers;
+    private final Link link;
     private final DropLog drops;
     private final Account account;
     private final AtomicLong waitingBytes = new AtomicLong();
-    /** Messages that wait for the connection. */
-    private final ArrayDeque<Message> waiting = new ArrayDeque<>();
-
-    private @Nullable RespClient client;
-    private boolean isConnecting;
-    /** Whether the last attempt to connect has failed. */
-    private boolean isLost;
-
-    private boolean isWatched;
     private long nextAttemptNanos = System.nanoTime();
-    /** When the last reply arrived, or when the first message after it was sent. */
-    private long silentSinceNanos;
 
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
     private record Message(byte[][] command, CompletableFuture<RespValue> reply) {}
 
     PeerLink(HostPort server, EventLoop loop, PeerConnector peers, Account account) {
         this.account = account;
-        this.peers = peers;
+        this.link = peers.link(loop, server, OPTIONS, POLICY);
         this.server = server;
         this.loop = loop;
         this.drops = new DropLog("the subscribers at server " + server
@@ -113,24 +103,25 @@ final class PeerLink {
     }
 
     private void sendOnLoop(Message message) {
-        RespClient open = client;
-        if (open != null && open.isOpen()) {
-            write(open, message);
-        } else if (isConnecting || System.nanoTime() - nextAttemptNanos >= 0) {
-            waiting.add(message);
-            connect();
-            if (isLost) {
-                fail(message);
-            }
-        } else {
+        if (!link.isActive() && System.nanoTime() - nextAttemptNanos >= 0) {
+            link.use((open, failure) -> nextAttemptNanos = System.nanoTime() + RETRY_NANOS);
+        }
+        if (!link.isActive()) {
             drop(message);
+            return;
+        }
+        link.use((open, failure) -> write(open, message));
+        if (link.isFailing() || link.silentMs() >= PATIENCE_MS) {
+            fail(message);
         }
     }
 
-    private void write(RespClient open, Message message) {
-        silentSinceNanos = open.inFlight() == 0 ? System.nanoTime() : silentSinceNanos;
+    private void write(@Nullable RespClient open, Message message) {
+        if (open == null) {
+            drop(message);
+            return;
+        }
         open.send(message.command).whenComplete((reply, failure) -> {
-            silentSinceNanos = System.nanoTime();
             if (failure == null && !reply.isError()) {
                 count(-bytesOf(message.command));
                 message.reply.complete(reply);
@@ -138,57 +129,5 @@ final class PeerLink {
                 drop(message);
             }
         });
-        if (System.nanoTime() - silentSinceNanos > TimeUnit.MILLISECONDS.toNanos(PATIENCE_MS)) {
-            fail(message);
-        }
-        watch(open);
-    }
-
-    private void connect() {
-        if (isConnecting) {
-            return;
-        }
-        isConnecting = true;
-        peers.connect(loop, server, OPTIONS).whenComplete((connected, failure) -> {
-            if (loop.inEventLoop()) {
-                connected(connected);
-            } else {
-                loop.execute(() -> connected(connected));
-            }
-        });
-    }
-
-    private void connected(@Nullable RespClient connected) {
-        isConnecting = false;
-        client = connected;
-        isLost = connected == null;
-        nextAttemptNanos = System.nanoTime() + RETRY_NANOS;
-        for (Message message = waiting.poll(); message != null; message = waiting.poll()) {
-            if (connected == null) {
-                drop(message);
-            } else {
-                write(connected, message);
-            }
-        }
-    }
-
-    /** Closes the connection if there is no reply for {@link #SILENCE_SECONDS}, for example because the other machine was switched off. */
-    private void watch(RespClient open) {
-        if (isWatched) {
-            return;
-        }
-        isWatched = true;
-        long before = open.receivedReplies();
-        loop.schedule(
-                () -> {
-                    isWatched = false;
-                    if (open.inFlight() > 0 && open.receivedReplies() == before) {
-                        open.close();
-                    } else if (open.inFlight() > 0) {
-                        watch(open);
-                    }
-                },
-                SILENCE_SECONDS,
-                TimeUnit.SECONDS);
     }
 }

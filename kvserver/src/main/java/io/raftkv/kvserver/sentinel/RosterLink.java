@@ -7,11 +7,11 @@ import io.raftkv.protocol.ErrorCode;
 import io.raftkv.protocol.Moved;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import io.raftkv.resp.link.Link;
+import io.raftkv.resp.link.LinkPolicy;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,7 +39,7 @@ final class RosterLink {
     /** The known leader, or the server to which it has redirected, or the next one after a failure. */
     private @Nullable HostPort target;
 
-    private @Nullable CompletableFuture<RespClient> connection;
+    private @Nullable Link link;
 
     /** The request that has no reply yet. */
     private @Nullable CompletableFuture<RespValue> pending;
@@ -72,15 +72,13 @@ final class RosterLink {
     }
 
     private void request(HostPort server, String[] command, Consumer<RespValue> onReply) {
-        if (connection == null) {
-            connection = table.peers().connect(loop, server, RespClient.Options.DEFAULT.withProtocol(3));
+        if (link == null) {
+            link = table.peers().link(loop, server, RespClient.Options.DEFAULT.withProtocol(3), LinkPolicy.NONE);
         }
-        CompletableFuture<RespValue> request = connection.thenCompose(client -> client.send(command));
+        CompletableFuture<RespValue> request = link.ask(PATIENCE_MS, command);
         pending = request;
-        Future<?> deadline = loop.schedule(() -> request.cancel(false), PATIENCE_MS, TimeUnit.MILLISECONDS);
         request.whenCompleteAsync(
                 (reply, failure) -> {
-                    deadline.cancel(false);
                     if (pending != request) {
                         return;
                     }
@@ -116,10 +114,10 @@ final class RosterLink {
 
     /** Closes the connection. The next command opens another one. */
     void close() {
-        if (connection != null) {
-            connection.thenAccept(RespClient::close);
+        if (link != null) {
+            link.close();
         }
-        connection = null;
+        link = null;
         pending = null;
     }
 }

@@ -4,13 +4,13 @@ import io.netty.channel.EventLoop;
 import io.raftkv.config.HostPort;
 import io.raftkv.net.tls.PeerKey;
 import io.raftkv.resp.RespClient;
+import io.raftkv.resp.link.Link;
+import io.raftkv.resp.link.LinkPolicy;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -23,30 +23,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loop.
  */
 final class Links {
-    private static final int CHECK_MS = 500;
+    private static final int CHECK_MS = 250;
+    private static final int FIRST_PROBE_MS = 3 * CHECK_MS;
     private static final int PROBE_MS = 1_000;
-
-    private static final class Link {
-        final CompletableFuture<RespClient> connection;
-        /** The number of replies at the last check; -1 if no request was open. */
-        long replies = -1;
-
-        boolean isProbed;
-
-        Link(CompletableFuture<RespClient> connection) {
-            this.connection = connection;
-        }
-
-        @Nullable
-        RespClient open() {
-            RespClient client = connection.isCompletedExceptionally() ? null : connection.getNow(null);
-            return client != null && client.isOpen() ? client : null;
-        }
-
-        boolean hasEnded() {
-            return connection.isDone() && open() == null;
-        }
-    }
 
     private final EventLoop loop;
     private final RespClient.Options options;
@@ -66,8 +45,6 @@ final class Links {
                         onRoster.accept(Roster.of(push.items().get(1)));
                     }
                 });
-        loop.scheduleWithFixedDelay(
-                () -> List.copyOf(links.keySet()).forEach(this::check), CHECK_MS, CHECK_MS, TimeUnit.MILLISECONDS);
     }
 
     /** Returns the connection to a member, or null if none is open. */
@@ -79,12 +56,7 @@ final class Links {
 
     /** Returns the connection to a member, which is opened if necessary. */
     CompletableFuture<RespClient> to(HostPort address) {
-        Link link = links.get(address);
-        if (link == null || link.hasEnded()) {
-            link = new Link(RespClient.connect(loop, address.host(), address.port(), options));
-            links.put(address, link);
-        }
-        return link.connection;
+        return links.computeIfAbsent(address, this::newLink).connection();
     }
 
     /** Sends a request whose reply is a report. */
@@ -94,35 +66,28 @@ final class Links {
 
     /** Closes the idle connections to all other addresses. */
     void retain(Set<HostPort> addresses) {
-        for (HostPort address : List.copyOf(links.keySet())) {
-            RespClient connection = open(address);
+        links.forEach((address, link) -> {
+            RespClient connection = link.open();
             if (connection != null && connection.inFlight() == 0 && !addresses.contains(address)) {
-                connection.close();
+                link.disconnect();
             }
-        }
-        links.values().removeIf(Link::hasEnded);
+        });
+        links.values().removeIf(link -> !link.isActive());
     }
 
-    private void check(HostPort address) {
-        Link link = links.get(address);
-        RespClient connection = link == null ? null : link.open();
-        if (link == null || connection == null) {
-            return;
-        }
-        long before = link.replies;
-        link.replies = connection.inFlight() == 0 ? -1 : connection.receivedReplies();
-        if (before >= 0 && before == link.replies && !link.isProbed) {
-            link.isProbed = true;
-            RespClient.connect(loop, address.host(), address.port(), options.withConnectTimeoutMs(PROBE_MS))
-                    .whenComplete((second, failure) -> {
-                        link.isProbed = false;
-                        if (failure == null) {
-                            second.close();
-                        } else if (connection.receivedReplies() == before) {
-                            connection.close();
-                        }
-                    });
-        }
+    private Link newLink(HostPort address) {
+        LinkPolicy probing = new LinkPolicy(CHECK_MS, (link, client) -> {
+            if (link.silentMs() >= FIRST_PROBE_MS) {
+                link.probe(() ->
+                        connect(address, options.withConnectTimeoutMs(PROBE_MS)).thenAccept(RespClient::close));
+            }
+            return true;
+        });
+        return new Link(loop, address.toString(), () -> connect(address, options), probing);
+    }
+
+    private CompletableFuture<RespClient> connect(HostPort address, RespClient.Options ofConnection) {
+        return RespClient.connect(loop, address.host(), address.port(), ofConnection);
     }
 
     /** Returns the text of a failed request. */
