@@ -47,7 +47,7 @@ final class Errand {
         return refusals;
     }
 
-    /** Notes where slots are, if a result names that. Returns whether it does. */
+    /** Returns whether a result is a {@link WrongShard} error, and notes the owner that it names. */
     boolean learns(RespValue result) {
         SlotRange owner = WrongShard.parse(result);
         if (owner != null) {

@@ -22,7 +22,7 @@ import java.util.function.Consumer;
  * <p>Threads: one event loop.
  */
 final class Outcomes {
-    /** Commits are collected for so long, so that one entry drops many. */
+    /** The delay before the home shard drops a finished commit. One log entry drops all commits of this time. */
     private static final int FORGET_MS = 100;
 
     private final EventLoop loop;

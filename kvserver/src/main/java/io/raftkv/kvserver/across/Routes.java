@@ -37,13 +37,11 @@ final class Routes {
         return Math.max(table.shards(), highest + 1);
     }
 
-    /** Notes a refusal. Returns whether it names a newer owner. */
-    boolean learn(SlotRange owner) {
-        if (owner.epoch() == 0 || owners().hasReached(owner)) {
-            return false;
+    /** Notes the owner that a refusal has named, unless a newer one is known. */
+    void learn(SlotRange owner) {
+        if (owner.epoch() != 0 && !owners().hasReached(owner)) {
+            owners = owners.with(owner);
         }
-        owners = owners.with(owner);
-        return true;
     }
 
     /** Drops all that refusals have named. After a manual recovery, a batch may never arrive. */

@@ -208,6 +208,11 @@ public final class ShardTable implements ShardFinder {
         return sharedDatabase;
     }
 
+    /** Returns the database that stores the keys of another: 0 for the shared one, else the same. Both are numbers of the engine. */
+    public int storedIn(int database) {
+        return database == sharedDatabase() ? 0 : database;
+    }
+
     /** Notes that the log of its shard has shared a database. That never changes again. */
     public void share(int database) {
         sharedDatabase = database;

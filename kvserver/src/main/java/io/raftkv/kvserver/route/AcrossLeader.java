@@ -83,7 +83,7 @@ final class AcrossLeader {
 
     private void part(ShardGroup group, AcrossWork.Part work, Reply reply) throws CommandException {
         if (work.part().terms().shards().stream().anyMatch(shard -> shard >= table.shards())) {
-            // Nobody could end the transaction.
+            // A lock for a home shard that does not exist would never be released.
             throw new CommandException("TRYAGAIN this server does not know all shards of the transaction");
         } else if (work.keepSlotsMs() > 0) {
             group.keepSlotsFor(work.keepSlotsMs());
@@ -97,7 +97,10 @@ final class AcrossLeader {
         shards.submit(task.inShard(shard).using(KeyUse.ENDS_TRANSACTION), reply);
     }
 
-    /** Uses up the number of the commit, whatever the session replies. From then on, only a stored commit can exist. */
+    /**
+     * Replies whether a transaction has committed. First, a fence takes the sequence number of the commit in its session. So a commit that is
+     * not in the log yet can no longer succeed.
+     */
     private void settle(ShardGroup group, TransactionId id, Reply reply) throws CommandException {
         long session = shards.writes.numberOf(new Turn(new SessionToken(id.group(), id.session()), id.sequence()));
         ShardRead verdict = view -> table.group(group.shard()) == group

@@ -15,6 +15,7 @@ import io.raftkv.kvserver.pubsub.Subscriptions.Kind;
 import io.raftkv.kvserver.pubsub.TrackedClient;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.delivery.PipelineOrder;
+import io.raftkv.kvserver.shard.request.BlockingCall;
 import io.raftkv.kvserver.shard.request.DatabaseKey;
 import io.raftkv.ledger.Account;
 import io.raftkv.protocol.Feature;
@@ -320,5 +321,10 @@ public final class ClientState implements MeasuredClient {
     @Override
     public boolean isDismissed() {
         return isDismissed;
+    }
+
+    /** Ends each command that waits for its keys, now or later, as if its time were over. */
+    public void stopWaiting() {
+        order.stopWaiting(BlockingCall.TIMED_OUT);
     }
 }

@@ -76,7 +76,8 @@ public final class LocalLeader implements LeaderLink.Leader {
         Queued queued = work.command();
         Command command = queued.command();
         Command.Blocking blocking = Objects.requireNonNull(command.blocking());
-        int level = check(List.of(queued));
+        shards.levels.check("rkv.forward", Feature.FORWARDING);
+        int level = shards.writes.levelOf(List.of(queued));
         Bytes write =
                 command.isWrite() ? shards.writes.waiting(queued, new Turn(work.session(), work.sequence())) : null;
         Key[] keys = command.anyKeys(queued.args(), limits);
@@ -113,7 +114,7 @@ public final class LocalLeader implements LeaderLink.Leader {
                         reply);
             } else if (work instanceof ShardWork.Fix fix) {
                 Queued queued = fix.command();
-                Args given = new Args(queued.args(), check(List.of(queued)));
+                Args given = new Args(queued.args(), shards.writes.levelOf(List.of(queued)));
                 ShardRead fixed =
                         view -> RespValue.array(Arrays.stream(queued.command().withoutPresentState(view, given))
                                 .map(RespValue::bulk)
@@ -206,8 +207,7 @@ public final class LocalLeader implements LeaderLink.Leader {
         String name = CommandSpec.lowerCase(command[0]);
         return switch (name) {
             case "flushall" -> CommandEncoder.flush();
-            case "script", "function" ->
-                CommandEncoder.scripts(shards.levels.check(name, Feature.FORWARDING), command, limits);
+            case "script", "function" -> CommandEncoder.scripts(shards.levels.level(), command, limits);
             default -> throw new CommandException("ERR '" + name + "' is not a command for all shards");
         };
     }
@@ -216,17 +216,10 @@ public final class LocalLeader implements LeaderLink.Leader {
         ShardGroup group = table.group(shard);
         List<RespValue> counts = new ArrayList<>();
         for (int database = 0; group != null && database < PlainDatabases.COUNT; database++) {
-            int inEngine = PlainDatabases.inEngine(database);
-            int counted = inEngine == table.sharedDatabase() ? 0 : inEngine;
+            int counted = table.storedIn(PlainDatabases.inEngine(database));
             counts.add(RespValue.integer(group.engine().size(counted)));
             counts.add(RespValue.integer(group.engine().expiringKeys(counted)));
         }
         return RespValue.array(counts);
-    }
-
-    /** Returns the level for the entry. */
-    private int check(List<Queued> commands) throws CommandException {
-        shards.levels.check("rkv.forward", Feature.FORWARDING);
-        return shards.writes.levelOf(commands);
     }
 }

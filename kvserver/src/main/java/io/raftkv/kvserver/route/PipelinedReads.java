@@ -20,8 +20,6 @@ import java.util.List;
  */
 final class PipelinedReads implements ShardRead {
     private final List<ShardRead> reads;
-    private final List<Args> args;
-    private final List<Queued> commands;
     private final long mostBytes;
 
     /** The number of commands that fit into the reply. */
@@ -33,9 +31,8 @@ final class PipelinedReads implements ShardRead {
     /** @param maxBytes the limit of a reply whose size is not known before */
     PipelinedReads(ShardWork.Read work, LocalShards shards, long maxBytes, CommandStatistics statistics)
             throws CommandException {
-        this.commands = work.commands();
+        List<Queued> commands = work.commands();
         int level = shards.writes.levelOf(commands);
-        this.args = new ArrayList<>(commands.size());
         this.reads = new ArrayList<>(commands.size());
         this.mostBytes = work.mostBytes();
         this.count = commands.size();
@@ -44,12 +41,10 @@ final class PipelinedReads implements ShardRead {
                     || queued.database() != commands.get(0).database()) {
                 throw new CommandException("ERR not all commands read the same database");
             }
-            Args given = Args.ofRead(queued.args(), level, maxBytes);
-            args.add(given);
             reads.add(
                     queued.command() == DataCommands.versions()
                             ? new WatchRead(shards.table, queued.args())
-                            : new DataRead(queued.command(), given, statistics));
+                            : new DataRead(queued.command(), Args.ofRead(queued.args(), level, maxBytes), statistics));
         }
     }
 
@@ -100,9 +95,11 @@ final class PipelinedReads implements ShardRead {
         long[] positions = new long[Math.min(View.KEYS_AHEAD, end - from)];
         int keys = 0;
         for (int i = from; i < from + positions.length; i++) {
-            int key = commands.get(i).command().firstKey(commands.get(i).args());
-            if (key >= 0) {
-                positions[keys++] = args.get(i).key(key).position();
+            if (reads.get(i) instanceof DataRead read) {
+                int key = read.command().firstKey(read.args().all());
+                if (key >= 0) {
+                    positions[keys++] = read.args().key(key).position();
+                }
             }
         }
         view.lookAhead(positions, keys);

@@ -250,9 +250,9 @@ public final class Sentinel {
         if (isUsed) {
             announcements.replicasChanged(roster, next, master.address());
         }
-        boolean wasReplica = followed() != null;
+        boolean wasReplica = isUsed && followed() != null;
         roster = next;
-        if (isUsed && wasReplica && master.id() == table.serverId()) {
+        if (wasReplica && master.id() == table.serverId()) {
             clients.reconnect(); // As a Sentinel of Redis does. StackExchange.Redis asks for the role when it connects.
         }
         announced = master.address();

@@ -267,10 +267,9 @@ public final class KvHandler implements RespHandler {
         }
     }
 
-    /** Ends a command that waits for its keys as if its time were over. */
     @Override
     public void serverCloses(RespConnection connection) {
-        ClientState.of(connection).order.stopWaiting(BlockingCall.TIMED_OUT);
+        ClientState.of(connection).stopWaiting();
     }
 
     @Override

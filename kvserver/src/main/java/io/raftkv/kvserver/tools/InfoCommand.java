@@ -185,7 +185,7 @@ final class InfoCommand implements CommandHandler {
                         "maxmemory_policy",
                         shards.memory
                                 .cache()
-                                .policyOf(text.database == table.sharedDatabase() ? 0 : text.database)
+                                .policyOf(table.storedIn(text.database))
                                 .toString())
                 .line("heap_used", runtime.totalMemory() - runtime.freeMemory())
                 .line("heap_max", runtime.maxMemory());
@@ -291,8 +291,7 @@ final class InfoCommand implements CommandHandler {
             return;
         }
         for (int database = 0; database < PlainDatabases.COUNT; database++) {
-            int inEngine = PlainDatabases.inEngine(database);
-            keyspace(text, database, inEngine == table.sharedDatabase() ? 0 : inEngine);
+            keyspace(text, database, table.storedIn(PlainDatabases.inEngine(database)));
         }
     }
 

@@ -4,7 +4,6 @@ import io.raftkv.kvserver.metrics.ServerActivity;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.Port;
 import io.raftkv.kvserver.sentinel.Sentinel;
-import io.raftkv.kvserver.shard.request.BlockingCall;
 import io.raftkv.resp.RespConnection;
 import java.util.Set;
 import java.util.function.BiConsumer;
@@ -24,7 +23,7 @@ record SentinelClients(ServerActivity activity) implements Sentinel.Clients {
     public void reconnect() {
         forEach(Set.of(Port.PLAIN), (connection, client) -> {
             connection.closeAfterReplies();
-            client.order.stopWaiting(BlockingCall.TIMED_OUT);
+            client.stopWaiting();
         });
     }
 
