@@ -196,7 +196,7 @@ public final class CoordinatorLink implements AutoCloseable {
             MigrationReports.send(table, session.coordinator());
             // All three run, even if one of them could not finish.
             boolean inPlace = reconciler.round();
-            boolean reported = reconciler.reportPlacements(session.coordinator());
+            boolean reported = reconciler.reportPlacements(session.coordinator()::place);
             boolean registered = isAllRegistered();
             boolean settled =
                     inPlace && reported && registered && table.waiting().isEmpty();

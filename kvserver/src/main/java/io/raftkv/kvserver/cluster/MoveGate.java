@@ -87,7 +87,7 @@ public final class MoveGate {
         if (targets.isEmpty() || !Feature.ROOM_FOR_REPLICAS.isIn(table.state().level())) {
             return true;
         }
-        long now = System.nanoTime();
+        long now = group.group().loop().nowNanos();
         if (last != null) {
             String note = apply(group, last.verdict.join());
             if (!last.verdict.join().isReserved()) {

@@ -1,6 +1,5 @@
 package io.raftkv.kvserver.cluster;
 
-import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.callback.CoordinatorException;
 import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.shard.ShardGroup;
@@ -20,6 +19,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -169,7 +169,7 @@ public final class Reconciler {
     }
 
     /** Reports new placements of the shards that this server leads. Returns whether the coordinator has accepted all. */
-    boolean reportPlacements(CoordinatorClient coordinator) {
+    boolean reportPlacements(Consumer<Placement> coordinator) {
         boolean all = true;
         for (ShardGroup group : table.groups()) {
             Placement now = group.view().ready() ? placement(group) : null;
@@ -177,7 +177,7 @@ public final class Reconciler {
                 continue;
             }
             try {
-                coordinator.place(now);
+                coordinator.accept(now);
                 table.update(known -> known.withPlacement(now));
             } catch (CoordinatorException e) {
                 LOG.warn(

@@ -31,6 +31,16 @@ class AcrossSimulationTest {
         assertThat(run(2).history().operations()).isEqualTo(run(2).history().operations());
     }
 
+    @Test
+    @Tag("full")
+    void shardsMoveWhileTransactionsAreOpen() {
+        AcrossSimulation run = run(4);
+        assertThat(run.cluster().reached).containsExactly(MoveEvent.values());
+        assertThat(run.history().operations())
+                .hasSizeGreaterThan(100)
+                .isEqualTo(run(4).history().operations());
+    }
+
     private static AcrossSimulation run(long seed) {
         try {
             return new AcrossSimulation(seed, null).run();

@@ -77,7 +77,7 @@ final class FeedSimulation {
             }
         }
         Map<String, String> stored = new TreeMap<>();
-        cluster.server(1).replicas.forEach(replica -> replica.thread().ask(() -> {
+        cluster.server(1).replicas.values().forEach(replica -> replica.thread().ask(() -> {
             View keys = replica.shard().engine().readAll(0, Long.MIN_VALUE);
             List<Key> found = new ArrayList<>();
             keys.scan(0, Position.END, Integer.MAX_VALUE, found::add);

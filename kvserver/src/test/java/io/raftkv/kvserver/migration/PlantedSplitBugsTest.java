@@ -63,7 +63,8 @@ class PlantedSplitBugsTest {
         "read-has-one-round, 1",
         "read-ignores-locks, 2",
         "refused-write-is-overtaken, 3",
-        "locked-slots-leave, 1"
+        "locked-slots-leave, 1",
+        "recovery-needs-a-local-home, 4"
     })
     void theSimulationOfTransactionsFinds(String bug, long firstSeed) throws Exception {
         search(bug, AcrossRun.class, firstSeed);

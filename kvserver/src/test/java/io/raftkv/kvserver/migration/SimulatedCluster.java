@@ -10,13 +10,15 @@ import io.raftkv.raft.sim.world.SimWorld;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
-/** One group of {@link SimulatedServer}s and their coordinator. A server learns of a new shard map some time after the change. */
+/** Groups of {@link SimulatedServer}s and their coordinator. A server learns of a new shard map some time after the change. */
 final class SimulatedCluster {
     private static final long TICK_NANOS = SimWorld.millis(5);
     private static final long PATIENCE_NANOS = SimWorld.seconds(20);
@@ -25,6 +27,7 @@ final class SimulatedCluster {
     record Step(int server, int shard, Bytes entry) {}
 
     final SimWorld world;
+    final int groups;
     final SimNetwork network;
     final SimulatedCoordinator coordinator;
     final Migrator.Sizes sizes;
@@ -37,6 +40,7 @@ final class SimulatedCluster {
     final boolean forwards;
 
     final List<SimulatedLink> links = new ArrayList<>();
+    final Set<MoveEvent> reached = EnumSet.noneOf(MoveEvent.class);
 
     /** Receives the entries of migrations. */
     Consumer<Step> onStep = step -> {};
@@ -50,17 +54,25 @@ final class SimulatedCluster {
     private final long[] cutOffUntil;
 
     SimulatedCluster(SimWorld world, int size, int founders, DatabaseLayout databases, Migrator.Sizes sizes) {
-        this(world, size, founders, databases, sizes, false);
+        this(world, 1, size, founders, databases, sizes, false);
     }
 
     SimulatedCluster(
-            SimWorld world, int size, int founders, DatabaseLayout databases, Migrator.Sizes sizes, boolean forwards) {
+            SimWorld world,
+            int groups,
+            int groupSize,
+            int founders,
+            DatabaseLayout databases,
+            Migrator.Sizes sizes,
+            boolean forwards) {
+        int size = groups * groupSize;
+        this.groups = groups;
         this.forwards = forwards;
         this.world = world;
         this.sizes = sizes;
         network = new SimNetwork(world, size, (from, to, frame) -> {});
         network.behave(SimWorld.millis(0.5), SimWorld.millis(2), false);
-        coordinator = new SimulatedCoordinator(size, founders, databases);
+        coordinator = new SimulatedCoordinator(groups, groupSize, founders, databases);
         firstEngine = world.random.nextInt(3);
         cutOffUntil = new long[size + 1];
         for (int id = 1; id <= size; id++) {
@@ -86,6 +98,10 @@ final class SimulatedCluster {
             if (runs && cutOffUntil[server.id] <= world.nowNanos() && world.chance(0.5)) {
                 coordinator.receiveReports(server.table);
                 server.follow(coordinator.state());
+                if (groups > 1) {
+                    coordinator.register(server.table);
+                    server.moves.round(coordinator::place);
+                }
             }
         }
         world.after(TICK_NANOS, this::tick);
@@ -132,7 +148,7 @@ final class SimulatedCluster {
     /** Returns the running replicas of a shard. */
     List<SimulatedServer.Replica> replicas(int shard) {
         return servers.stream()
-                .filter(server -> server.process.alive() && shard < server.replicas.size())
+                .filter(server -> server.process.alive() && server.replicas.containsKey(shard))
                 .map(server -> server.replicas.get(shard))
                 .toList();
     }
@@ -161,7 +177,7 @@ final class SimulatedCluster {
                 "a lock remains",
                 () -> servers.stream()
                                 .allMatch(server -> server.process.alive()
-                                        && server.replicas.stream()
+                                        && server.replicas.values().stream()
                                                 .map(replica -> replica.shard()
                                                         .transactions()
                                                         .counts())
@@ -169,6 +185,21 @@ final class SimulatedCluster {
                         && IntStream.range(0, coordinator.state().shards()).allMatch(shard -> leader(shard)
                                 .filter(group -> group.view().ready())
                                 .isPresent()));
+    }
+
+    /** Lets time pass until each shard is on the servers that the map names, and on no others. */
+    void awaitMoves() {
+        await(
+                "a move does not end",
+                () -> IntStream.range(0, coordinator.state().shards()).allMatch(this::isInPlace));
+    }
+
+    boolean isInPlace(int shard) {
+        List<String> wanted = coordinator.state().map().serversOf(shard);
+        return servers.stream()
+                .allMatch(server -> server.process.alive()
+                        && server.replicas.containsKey(shard)
+                                == wanted.contains(server.table.self().toString()));
     }
 
     void awaitMigrations() {

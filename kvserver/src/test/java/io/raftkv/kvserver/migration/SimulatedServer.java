@@ -12,6 +12,7 @@ import io.raftkv.kvserver.cluster.LogKeeper;
 import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.cluster.SharedSettings;
+import io.raftkv.kvserver.cluster.SimulatedMoves;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.route.LocalShards;
@@ -30,6 +31,7 @@ import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.RaftMetrics;
 import io.raftkv.raft.RaftOptions;
 import io.raftkv.raft.ReplicaId;
+import io.raftkv.raft.driver.Invitation;
 import io.raftkv.raft.driver.NodePacer;
 import io.raftkv.raft.driver.RaftNode;
 import io.raftkv.raft.driver.RaftNodeOptions;
@@ -47,12 +49,16 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** A KV server on simulated threads, network and disk, from its start to its crash. It has a replica of each shard in its map. */
+/** A KV server on simulated threads, network and disk, from its start to its crash. It opens and drops replicas as {@code ReplicaManager} does. */
 final class SimulatedServer implements ShardGroup.Listener {
     /** A wall clock differs from the right time by less. */
     static final long CLOCK_ERROR_MS = 10;
@@ -81,9 +87,10 @@ final class SimulatedServer implements ShardGroup.Listener {
     final int id;
     final SimProcess process;
     final ShardTable table;
+    final SimulatedMoves moves;
     private final ServerMemory memory = new ServerMemory(MEMORY_BYTES, MEMORY_BYTES);
     /** By shard. */
-    final List<Replica> replicas = new ArrayList<>();
+    final SortedMap<Integer, Replica> replicas = new TreeMap<>();
 
     private final SimulatedCluster cluster;
     private final SimWorld world;
@@ -95,6 +102,12 @@ final class SimulatedServer implements ShardGroup.Listener {
     private final LogKeeper keeper;
     private final KvHandler handler;
     private final List<SimulatedConnection> connections = new ArrayList<>();
+    /** By shard: the replicas that a leader has added, and that are not open yet. */
+    private final Map<Integer, ReplicaId> invited = new TreeMap<>();
+    /** The shards whose replicas are being deleted. */
+    private final Set<Integer> dropping = new HashSet<>();
+    /** The number of shards in the last map. */
+    private int knownShards;
 
     SimulatedServer(SimulatedCluster cluster, int id, SimDisk files) throws IOException {
         this.cluster = cluster;
@@ -110,6 +123,7 @@ final class SimulatedServer implements ShardGroup.Listener {
                 id, SimulatedCoordinator.address(id), cluster.forwards ? new Links() : PeerConnector.PLAIN);
 
         keeper = new LogKeeper(table);
+        moves = new SimulatedMoves(table);
         LocalUsers users = new LocalUsers();
         AccessControl access = new AccessControl(users.present, users, new AccessLog(), false, false);
         ServerConfig config = ServerConfig.builder().set("ip", table.self()).build();
@@ -154,6 +168,36 @@ final class SimulatedServer implements ShardGroup.Listener {
         }
     }
 
+    private final class MoveObserver implements RaftObserver {
+        @Override
+        public void loaded(long groupId, ReplicaId self, long index) {
+            Replica replica = replicas.get(ShardIds.shardOf(groupId));
+            if (replica != null
+                    && !replica.shard.group().status().configuration().voters().contains(self)) {
+                reachIf(hasLocks(replica.shard), MoveEvent.LOCK_ARRIVES_IN_SNAPSHOT);
+                reachIf(replica.shard.transactions().counts().commits() > 0, MoveEvent.COMMIT_ARRIVES_IN_SNAPSHOT);
+            }
+        }
+
+        @Override
+        public void configurationChanged(long groupId, ReplicaId self, long index, Configuration configuration) {
+            Replica replica = replicas.get(ShardIds.shardOf(groupId));
+            reachIf(
+                    replica != null && configuration.isJoint() && hasLocks(replica.shard),
+                    MoveEvent.JOINT_CONSENSUS_WITH_LOCK);
+        }
+    }
+
+    private static boolean hasLocks(ShardGroup shard) {
+        return shard.transactions().counts().locks() > 0;
+    }
+
+    private void reachIf(boolean condition, MoveEvent event) {
+        if (condition) {
+            cluster.reached.add(event);
+        }
+    }
+
     private RaftNode openNode() throws IOException {
         return RaftNode.open(new RaftNodeOptions(
                 id,
@@ -169,37 +213,71 @@ final class SimulatedServer implements ShardGroup.Listener {
                 RaftNodeOptions.OnDamage.REFUSE,
                 false,
                 world.random.nextLong(),
-                RaftObserver.NONE,
+                new MoveObserver(),
                 RaftMetrics.NONE,
                 () -> MemoryState.FREE,
                 MemoryLender.UNLIMITED,
-                (group, replica) -> {},
+                (group, replica) -> invited.put(ShardIds.shardOf(group), replica),
                 cause -> world.failure(process + " has stopped: " + cause).initCause(cause)));
     }
 
-    /** Takes over a state of the coordinator, and opens the new shards. */
+    /** Takes over a state of the coordinator, and opens the new replicas. */
     void follow(ClusterState state) {
         table.update(old -> state);
         try {
-            while (replicas.size() < state.shards()) {
-                open(replicas.size(), state);
+            while (knownShards < state.shards()) {
+                openOwn(knownShards++);
             }
+            for (Map.Entry<Integer, ReplicaId> invitation : invited.entrySet()) {
+                openInvited(invitation.getKey(), invitation.getValue());
+            }
+            invited.clear();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private void open(int shard, ClusterState state) throws IOException {
+    /** Opens the replica on the disk, or the first voter of this server. */
+    private void openOwn(int shard) throws IOException {
         long groupId = ShardIds.groupId(Genesis.FIRST, shard);
+        List<ReplicaId> voters = table.state().genesis().get(shard).voters().stream()
+                .map(voter -> new ReplicaId(voter.server(), voter.incarnation()))
+                .toList();
+        ReplicaId self = new ReplicaId(id, Math.max(Genesis.FIRST, node.incarnationOnDisk(groupId)));
+        if (self.incarnation() > Genesis.FIRST) {
+            open(shard, self, null);
+        } else if (voters.contains(self) && node.droppedIncarnation(groupId) == 0) {
+            open(shard, self, Configuration.of(voters));
+        }
+    }
+
+    private void openInvited(int shard, ReplicaId added) throws IOException {
+        if (shard >= knownShards || dropping.contains(shard)) {
+            return; // The leader repeats its invitation.
+        }
+        ShardGroup earlier = table.group(shard);
+        long dropped = node.droppedIncarnation(ShardIds.groupId(Genesis.FIRST, shard));
+        switch (Invitation.judge(added, earlier == null ? null : earlier.group().status(), dropped)) {
+            case OPEN -> {
+                reachIf(dropped > 0, MoveEvent.SHARD_RETURNS);
+                open(shard, added, null);
+            }
+            case REPLACE -> removed(earlier);
+            case IGNORE -> {}
+        }
+    }
+
+    /** @param initial null for a replica that was added later */
+    private void open(int shard, ReplicaId self, Configuration initial) throws IOException {
+        long groupId = ShardIds.groupId(Genesis.FIRST, shard);
+        // The pages of a dropped replica stay on the disk, so each incarnation has its own store.
+        long store = ShardIds.groupId(self.incarnation(), shard);
         SimLoop thread = new SimLoop(world, process, "shard " + shard);
         SimulatedMachine machine = SimulatedMachine.of(
                 cluster.firstEngine + id + shard,
-                new Workload.Host(id, groupId, disk, thread),
-                Ownership.first(shard, state.map().founders()));
-        List<ReplicaId> voters = state.servers().values().stream()
-                .map(server -> new ReplicaId(server, 1))
-                .toList();
-        RaftGroup group = node.openGroup(groupId, new ReplicaId(id, 1), Configuration.of(voters), machine.sessions());
+                new Workload.Host(id, store, disk, thread),
+                Ownership.first(shard, table.state().map().founders()));
+        RaftGroup group = node.openGroup(groupId, self, initial, machine.sessions());
         ShardGroup opened = new ShardGroup(
                 watched(shard, group),
                 machine.state(),
@@ -208,7 +286,7 @@ final class SimulatedServer implements ShardGroup.Listener {
                 memory,
                 this,
                 SessionExpiry.DEFAULT_TTL_MS);
-        replicas.add(new Replica(opened, machine, machine.state().executor() == null ? loop : thread));
+        replicas.put(shard, new Replica(opened, machine, machine.state().executor() == null ? loop : thread));
         table.add(opened);
         opened.start();
     }
@@ -230,6 +308,26 @@ final class SimulatedServer implements ShardGroup.Listener {
     public void leaderChanged(ShardGroup shard, LeaderView before) {
         world.trace(() -> process + " shard " + shard.shard() + ": " + shard.view());
         table.leaderChanged(shard);
+    }
+
+    @Override
+    public void removed(ShardGroup shard) {
+        if (!dropping.add(shard.shard())) {
+            return;
+        }
+        world.trace(() -> process + " drops shard " + shard.shard());
+        reachIf(hasLocks(shard), MoveEvent.REPLICA_LEAVES_WITH_LOCK);
+        replicas.remove(shard.shard());
+        table.remove(shard);
+        shard.close();
+        node.dropGroup(shard.group().id())
+                .whenComplete((nothing, failure) -> loop.execute(() -> {
+                    if (failure != null) {
+                        throw world.failure(process + " could not drop shard " + shard.shard() + ": " + failure);
+                    }
+                    shard.dropData();
+                    dropping.remove(shard.shard());
+                }));
     }
 
     @Override

@@ -44,7 +44,7 @@ final class SlotChecks {
     void afterEvent() {
         for (SimulatedServer server : cluster.servers) {
             if (server.process.alive()) {
-                server.replicas.forEach(replica -> check(server, replica));
+                server.replicas.values().forEach(replica -> check(server, replica));
             }
         }
     }
@@ -112,7 +112,7 @@ final class SlotChecks {
 
     private boolean areEqual(int shard) {
         List<Replica> replicas = cluster.replicas(shard);
-        return replicas.size() == cluster.servers.size()
+        return cluster.isInPlace(shard)
                 && replicas.stream().anyMatch(replica -> replica.shard().view().ready())
                 && replicas.stream()
                                 .map(replica -> replica.shard().group().status().lastApplied())

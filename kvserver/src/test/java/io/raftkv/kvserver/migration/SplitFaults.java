@@ -2,10 +2,12 @@ package io.raftkv.kvserver.migration;
 
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;
+import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.session.SessionCommand;
 import io.raftkv.raft.sim.world.SimProcess;
 import io.raftkv.raft.sim.world.SimWorld;
+import java.util.List;
 
 /** Disturbs a cluster at random times, and just when a leader has proposed a step of a migration or a transaction. */
 final class SplitFaults {
@@ -93,8 +95,13 @@ final class SplitFaults {
             case 4 -> cluster.delayMaps(cluster.anyServer(), 3 * nanos);
             default ->
                 cluster.leader(world.random.nextInt(cluster.coordinator.state().shards()))
-                        .ifPresent(leader -> leader.group().transferLeadership(new ReplicaId(cluster.anyServer(), 1)));
+                        .ifPresent(leader -> transferLeadership(leader.group()));
         }
+    }
+
+    private void transferLeadership(RaftGroup group) {
+        List<ReplicaId> voters = List.copyOf(group.status().configuration().voters());
+        group.transferLeadership(voters.get(world.random.nextInt(voters.size())));
     }
 
     /** A second pause could end the first one early, and change the order of the commands on a connection. */
