@@ -20,8 +20,8 @@ final class Audit {
     private static final Duration STABLE = Duration.ofSeconds(5);
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
-    /** Hundreds of clients may have left large commands in their sockets. These are still executed. */
-    private static final Duration RELEASE_PATIENCE = Duration.ofMinutes(4);
+    /** Clients may have left complete commands in their sockets. These are still executed, and one may wait 15 s for memory. */
+    private static final Duration RELEASE_PATIENCE = Duration.ofSeconds(60);
 
     private static final int HISTOGRAM_LINES = 18;
     /** A server without data has little more than the account {@code base}, which is a fixed estimate. */

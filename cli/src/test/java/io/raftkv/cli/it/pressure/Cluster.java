@@ -94,8 +94,8 @@ final class Cluster implements AutoCloseable {
                         .formatted(coordinators(), address(port), plainPort(port));
         launch(
                 port,
-                "-Xmx%dm -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=%s %s"
-                        .formatted(heapMb, heapDump(port), setup.javaOptions()),
+                "-Xmx%dm -XX:ActiveProcessorCount=%d -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=%s %s"
+                        .formatted(heapMb, setup.processors(), heapDump(port), setup.javaOptions()),
                 command
                         + " --engine %s --maxdisk-mb %d --maxmemory-policy %s --maxmemory-policy-overrides %d=noeviction"
                                 .formatted(setup.engine(), setup.diskMb(), setup.policy(), Place.PROTECTED));

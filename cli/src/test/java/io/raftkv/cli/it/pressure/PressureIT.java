@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the timing of the processes.
  *
  * <ul>
- *   <li>{@code -Dpressure.seeds=0..199} selects the seeds.
+ *   <li>{@code -Dpressure.seeds=0..199} selects the seeds, see {@link Series#parse}.
  *   <li>{@code -Dpressure.nodeSeeds=0..199} selects those for {@code raftkv node}.
  *   <li>{@code -Dpressure.users=TRACKING,BACKUP} replaces the users of each seed.
  *   <li>{@code -Dpressure.seconds=20} lets the users work longer.
@@ -29,8 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("full")
 class PressureIT {
-    private static final String SEEDS = System.getProperty("pressure.seeds", "0..1");
-    private static final String NODE_SEEDS = System.getProperty("pressure.nodeSeeds", "2..3");
+    private static final String SEEDS = System.getProperty("pressure.seeds", Series.SEEDS);
+    private static final String NODE_SEEDS = System.getProperty("pressure.nodeSeeds", Series.NODE_SEEDS);
     private static final String USERS = System.getProperty("pressure.users", "");
     private static final Duration TIME = Duration.ofSeconds(Integer.getInteger("pressure.seconds", 4));
 
@@ -48,29 +48,24 @@ class PressureIT {
     }
 
     private void run(String seeds, boolean areNodes) throws IOException, InterruptedException {
-        String[] bounds = seeds.split("\\.\\.", 2);
-        int last = Integer.parseInt(bounds[bounds.length - 1]);
         List<String> failures = new ArrayList<>();
-        int seed = Integer.parseInt(bounds[0]);
-        while (seed <= last) {
-            int lastOfCluster = Math.min(last, seed - seed % Setup.SEEDS + Setup.SEEDS - 1);
-            seed = runOnOneCluster(
-                            areNodes ? Setup.of(seed).withNodes() : Setup.of(seed), seed, lastOfCluster, failures)
-                    + 1;
+        for (Series series : Series.parse(seeds, areNodes)) {
+            List<Integer> rest = series.seeds();
+            while (!rest.isEmpty()) {
+                rest = rest.subList(runOnOneCluster(series.setup(), rest, failures), rest.size());
+            }
         }
         assertThat(failures).withFailMessage(() -> String.join("\n", failures)).isEmpty();
     }
 
-    /** Runs the seeds until one fails. Returns the last seed that has run. */
-    private int runOnOneCluster(Setup setup, int first, int last, List<String> failures)
+    /** Runs the seeds until one fails. Returns how many have run. */
+    private int runOnOneCluster(Setup setup, List<Integer> seeds, List<String> failures)
             throws IOException, InterruptedException {
 
         try (Trial trial = new Trial(setup, folder)) {
-            for (int seed = first; seed <= last; seed++) {
-                Set<User> users = usersOf(seed);
-                if (setup.areNodes()) {
-                    users.add(User.SLOTS);
-                }
+            for (int count = 1; count <= seeds.size(); count++) {
+                int seed = seeds.get(count - 1);
+                Set<User> users = usersOf(seed, setup);
                 String title = "seed " + seed + " (" + setup + ") " + users;
                 try {
                     Trial.Outcome outcome = trial.press(users, seed, TIME);
@@ -84,21 +79,20 @@ class PressureIT {
                     System.out.println(failure);
                     System.out.printf(
                             "repeat: ./mvnw -pl cli -am verify -Dtest=none -Dsurefire.failIfNoSpecifiedTests=false"
-                                    + " -Dit.test='PressureIT#%s=%d..%d%n%s%n",
+                                    + " -Dit.test='PressureIT#%s=%s%n%s%n",
                             setup.areNodes() ? "nodes*' -Dpressure.nodeSeeds" : "full*' -Dpressure.seeds",
-                            first,
-                            seed,
+                            seeds.stream().limit(count).map(String::valueOf).collect(Collectors.joining(",")),
                             trial.cluster().describe());
-                    return seed;
+                    return count;
                 }
             }
         }
-        return last;
+        return seeds.size();
     }
 
-    private static Set<User> usersOf(int seed) {
+    private static Set<User> usersOf(int seed, Setup setup) {
         return USERS.isEmpty()
-                ? User.of(seed)
+                ? User.of(seed, setup.areNodes())
                 : Stream.of(USERS.split(",")).map(User::valueOf).collect(Collectors.toCollection(TreeSet::new));
     }
 

@@ -10,7 +10,8 @@ import java.util.SplittableRandom;
  * @param lastHeapMb of the last server of group 1; at most {@code heapMb}
  * @param policy of all keys outside {@link Place#PROTECTED}
  * @param databases {@code together} or {@code spread}
- * @param javaOptions of the servers, besides the heap
+ * @param processors that each server sees; with 2 it has one event loop
+ * @param javaOptions of the servers, besides the heap and the processors
  * @param areNodes whether the servers of group 1 are processes of {@code raftkv node}, which are also the coordinator
  */
 record Setup(
@@ -20,10 +21,11 @@ record Setup(
         String policy,
         int shards,
         String databases,
+        int processors,
         String javaOptions,
         boolean areNodes) {
     /** So many consecutive seeds share one cluster, because its start and its fill take longer than a seed. */
-    static final int SEEDS = 10;
+    private static final int SEEDS = 10;
 
     /** Small heaps are filled sooner. The length has no factor in common with the other periods of {@link #of}. */
     private static final List<Integer> HEAPS_MB = List.of(128, 160, 128, 256, 128, 192, 512);
@@ -44,13 +46,14 @@ record Setup(
                 number % 2 == 0 ? POLICIES.get(random.nextInt(POLICIES.size())) : "noeviction",
                 2 << random.nextInt(3),
                 random.nextBoolean() ? "together" : "spread",
+                number % 4 < 2 ? 2 : 8,
                 "",
                 false);
     }
 
     /** Returns a cache in memory, with the smallest heap that is supported. */
     static Setup smallCache(String javaOptions) {
-        return new Setup(128, 128, "memory", "allkeys-lru", 4, "together", javaOptions, false);
+        return new Setup(128, 128, "memory", "allkeys-lru", 4, "together", 2, javaOptions, false);
     }
 
     Setup withNodes() {
@@ -61,6 +64,7 @@ record Setup(
                 policy,
                 shards,
                 databases,
+                processors,
                 javaOptions,
                 true);
     }
@@ -84,7 +88,16 @@ record Setup(
 
     @Override
     public String toString() {
-        return "%d/%d/%d MB, %s, %s, %d shards, databases %s%s"
-                .formatted(heapMb, heapMb, lastHeapMb, engine, policy, shards, databases, areNodes ? ", nodes" : "");
+        return "%d/%d/%d MB, %s, %s, %d shards, databases %s, %d processors%s"
+                .formatted(
+                        heapMb,
+                        heapMb,
+                        lastHeapMb,
+                        engine,
+                        policy,
+                        shards,
+                        databases,
+                        processors,
+                        areNodes ? ", nodes" : "");
     }
 }

@@ -74,8 +74,8 @@ enum User {
                 .collect(Collectors.toSet());
     }
 
-    /** Returns three to six users. Consecutive seeds go through all rows. One user writes, because most others only press beside writes. */
-    static Set<User> of(int seed) {
+    /** Returns three to eight users. Consecutive seeds go through all rows. One user writes, because most others only press beside writes. */
+    static Set<User> of(int seed, boolean onNodes) {
         SplittableRandom random = new SplittableRandom(seed);
         List<User> rest = new ArrayList<>(List.of(values()));
         rest.removeAll(List.of(ACROSS_SHARDS, FEED, SLOTS));
@@ -94,6 +94,9 @@ enum User {
         }
         if (seed % FEED_PERIOD == 1) {
             users.add(FEED);
+        }
+        if (onNodes) {
+            users.add(SLOTS);
         }
         return users;
     }
