@@ -2,6 +2,7 @@ package io.raftkv.kvserver.migration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftkv.coordinator.state.Command;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.raft.sim.world.SimWorld;
 import io.raftkv.resp.RespValue;
@@ -26,6 +27,10 @@ class AcrossScenariosTest {
     /** Sends the write to a server. The fault happens 1 ms after the entry with this number was proposed. */
     private void write(int server, int entry, Runnable fault) {
         cluster = AcrossSimulation.sharing(new SimWorld(1, null), 3);
+        writeToCluster(server, entry, fault);
+    }
+
+    private void writeToCluster(int server, int entry, Runnable fault) {
         assertThat(call(server, "MGET a b c")).isEqualTo("[null, null, null]");
         int[] proposed = {0};
         cluster.onWrite = step -> {
@@ -80,6 +85,23 @@ class AcrossScenariosTest {
             cluster.awaitNoLocks();
             assertThat(call(1, "MGET a b c")).as("the keys after a pause").isEqualTo("[1, 1, 1]");
         }
+    }
+
+    @Test
+    void locksOfALostServerEndInAnotherGroupThanTheirHome() {
+        cluster = AcrossSimulation.sharing(new SimWorld(1, null), 2, 3);
+        move(1, List.of(0, 1, 2));
+        writeToCluster(4, 5, () -> cluster.crash(4));
+        cluster.restart(4);
+        move(2, List.of(0, 1));
+        assertThat(cluster.reached).contains(MoveEvent.LOCK_ARRIVES_IN_SNAPSHOT, MoveEvent.REPLICA_LEAVES_WITH_LOCK);
+        cluster.awaitNoLocks();
+        assertThat(call(1, "MGET a b c")).isEqualTo("[null, null, null]");
+    }
+
+    private void move(int group, List<Integer> shards) {
+        shards.forEach(shard -> cluster.coordinator.execute(new Command.MoveShard(shard, group)));
+        cluster.awaitMoves();
     }
 
     @Test

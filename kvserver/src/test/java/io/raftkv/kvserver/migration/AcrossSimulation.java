@@ -40,7 +40,7 @@ final class AcrossSimulation {
         return sharing(world, 1, shards);
     }
 
-    private static SimulatedCluster sharing(SimWorld world, int groups, int shards) {
+    static SimulatedCluster sharing(SimWorld world, int groups, int shards) {
         Migrator.Sizes sizes = new Migrator.Sizes(4_000, 64, Long.MAX_VALUE, 1_000);
         SimulatedCluster cluster = new SimulatedCluster(world, groups, 3, shards, DatabaseLayout.TOGETHER, sizes, true);
         world.afterEachEvent(cluster::afterEvent);

@@ -63,8 +63,7 @@ class PlantedSplitBugsTest {
         "read-has-one-round, 1",
         "read-ignores-locks, 2",
         "refused-write-is-overtaken, 3",
-        "locked-slots-leave, 1",
-        "recovery-needs-a-local-home, 4"
+        "locked-slots-leave, 5"
     })
     void theSimulationOfTransactionsFinds(String bug, long firstSeed) throws Exception {
         search(bug, AcrossRun.class, firstSeed);
@@ -85,6 +84,7 @@ class PlantedSplitBugsTest {
         "commit-has-limits, apply.AcrossStepsTest, aCommitHasNoLimits, the commit",
         "absent-keys-have-no-stamp, shard.KeyStampsTest, aKeyThatHasComeAndGoneChangesTheStamp, an absent key",
         "timer-unlocks, migration.AcrossScenariosTest, aCrashAtAnyEntryLeavesAllOrNothing, the keys",
+        "recovery-needs-a-local-home, migration.AcrossScenariosTest, locksOfALostServerEndInAnotherGroupThanTheirHome, a lock remains",
         "verdict-without-fence, migration.AcrossScenariosTest, aSlowServerBeginsAgainAfterOthersHaveEndedItsLocks, after a pause",
         "reader-passes-an-arrival, feed.FeedReadingTest, theChangesOfAKeyKeepTheirOrderThroughMoves, the order of the key",
         "position-without-time, feed.FeedReadingTest, aCursorFromBeforeALossOfEntriesIsRefused, a reused number",
