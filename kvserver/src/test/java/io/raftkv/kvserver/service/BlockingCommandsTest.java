@@ -145,7 +145,7 @@ class BlockingCommandsTest {
     /** The socket is closed while the server does not read from it. */
     @Test
     void aClientThatHasGoneTakesNothing() throws Exception {
-        for (String further : List.of("", "PING\r\n", "PING\r\nPI")) {
+        for (String further : List.of("", "PING\r\n", "PING\r\nPI", "PING\r\n".repeat(50_000))) {
             try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
                 socket.getOutputStream().write("BLPOP l 0\r\n".getBytes(StandardCharsets.UTF_8));
                 awaitBlocked(1);
