@@ -14,7 +14,6 @@ import io.raftkv.raft.CommittedEntry;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.OpenSnapshot;
 import io.raftkv.raft.StateMachine;
-import io.raftkv.raft.replica.Replica;
 import io.raftkv.raft.session.SessionMachine;
 import io.raftkv.transfer.archive.ArchiveSource.Mark;
 import java.io.ByteArrayInputStream;
