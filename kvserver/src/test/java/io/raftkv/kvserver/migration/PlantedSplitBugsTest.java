@@ -61,7 +61,7 @@ class PlantedSplitBugsTest {
     @CsvSource({
         "parts-execute-at-once, 1",
         "read-has-one-round, 1",
-        "read-ignores-locks, 2",
+        "read-ignores-locks, 1",
         "refused-write-is-overtaken, 3",
         "locked-slots-leave, 5"
     })
