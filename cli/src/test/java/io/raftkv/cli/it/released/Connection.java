@@ -17,7 +17,11 @@ final class Connection implements AutoCloseable {
     private final RespClient client;
 
     Connection(EventLoopGroup loops, int port) throws Exception {
-        client = Patience.get(RespClient.connect(loops, "127.0.0.1", port, RespClient.Options.DEFAULT));
+        this(loops, port, RespClient.Options.DEFAULT);
+    }
+
+    Connection(EventLoopGroup loops, int port, RespClient.Options options) throws Exception {
+        client = Patience.get(RespClient.connect(loops, "127.0.0.1", port, options));
     }
 
     /** Returns the reply, which may be an error. */
