@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftkv.callback.ClientConfig;
+import io.raftkv.cli.it.released.NodeProcess;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.resp.RespValue;
@@ -11,6 +12,7 @@ import io.raftkv.testkit.Releases;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -121,6 +123,62 @@ class UpgradeIT {
         assertThat(release.run("ctl", "--coordinators", cluster.coordinators(), "query"))
                 .isEqualTo(cluster.ctl("query"));
         assertThat(servers).allSatisfy(port -> assertThat(cluster.output(port)).doesNotContain(" ERROR "));
+    }
+
+    /** While the second node restarts, the majority consists of both builds. */
+    @Test
+    void threeNodesOfTheReleaseAreUpgradedUnderLoad() throws Exception {
+        Build release = Build.of(Releases.newest());
+        Path key = folder.resolve("cluster.key");
+        release.run("node", "key", key.toString(), "--dir", folder.toString());
+        try (NodeProcess first = new NodeProcess(folder.resolve("first"));
+                NodeProcess second = new NodeProcess(folder.resolve("second"));
+                NodeProcess third = new NodeProcess(folder.resolve("third"))) {
+            List<NodeProcess> nodes = List.of(first, second, third);
+            String peers = nodes.stream().map(NodeProcess::address).collect(Collectors.joining(","));
+            for (NodeProcess node : nodes) {
+                node.launch(release, "--peers", peers, "--key-file", key, "--shared-database", 0);
+            }
+            nodes.forEach(NodeProcess::awaitStart);
+            try (CountingLoad load = new CountingLoad(
+                    nodes.stream().map(NodeProcess::coordinator).collect(Collectors.joining(",")))) {
+                for (NodeProcess node : nodes) {
+                    awaitCtl(node, "can-stop " + node.address());
+                    node.terminate();
+                    node.launch(Build.PRESENT, "--peers", peers); // With the keys that the release has stored.
+                    node.awaitStart();
+                    nodes.forEach(this::incrementInBothShards);
+                    load.await(100);
+                }
+                awaitCtl(first, "upgrade finish");
+                load.stopAndCheck();
+                assertThat(load.failures()).isEmpty();
+            }
+            assertThat(Processes.run("", "ctl", first.config(), "upgrade").succeeded())
+                    .startsWith("the cluster has feature level " + FeatureLevel.NEWEST + ";");
+            assertThat(Processes.run("", "shell", first.config(), "GET", "{b}calls")
+                            .succeeded())
+                    .as("a key of the shared database")
+                    .contains(Integer.toString(calls));
+            for (NodeProcess node : nodes) {
+                node.assertHealthy();
+            }
+        }
+    }
+
+    private static void awaitCtl(NodeProcess node, String line) {
+        Processes.patiently().untilAsserted(() -> Processes.run(line + "\n", "ctl", node.config())
+                .succeeded());
+    }
+
+    private void incrementInBothShards(NodeProcess node) {
+        try (Keys plain = new Keys(node.plainPort)) {
+            plain.call("MULTI");
+            plain.call("INCR", "{a}calls");
+            plain.call("INCR", "{b}calls");
+            long expected = ++calls;
+            assertThat(plain.call("EXEC")).isEqualTo(List.of(expected, expected));
+        }
     }
 
     private void restartWith(Build build, ScriptLoad scripts, Integer... ports) throws Exception {
