@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.raftkv</groupId>
   <artifactId>raftkv-parent</artifactId>
-  <version>0.4.0</version>
+  <version>0.5.0</version>
   <packaging>pom</packaging>
   <name>RaftKV</name>
   <description>A sharded, Raft-replicated key-value store that speaks the Redis protocol</description>
@@ -42,10 +42,12 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <!-- The name of the Java module; a Maven module whose name is no Java name sets it. -->
     <raftkv.javaModule>io.raftkv.${project.artifactId}</raftkv.javaModule>
-    <!-- Releases 0.1 to 0.3 had this version. An install leaves a POM under it, so that projects which name it still build.
+    <!-- An install leaves a POM under each earlier version, so that projects which name one still build. Ant fills in @{old}.
          The POM is written into the repository directly, because the goal install-file stops all other modules of a parallel build. -->
-    <raftkv.oldVersion>0.1.0-SNAPSHOT</raftkv.oldVersion>
-    <raftkv.oldPom>${settings.localRepository}/io/raftkv/${project.artifactId}/${raftkv.oldVersion}/${project.artifactId}-${raftkv.oldVersion}.pom</raftkv.oldPom>
+    <raftkv.oldPom>${settings.localRepository}/io/raftkv/${project.artifactId}/@{old}/${project.artifactId}-@{old}.pom</raftkv.oldPom>
+    <!-- If this POM has the profile relocation, it is that of a real release from 0.4.0 on. Then no module of that version is relocated:
+         a release never changes, and its jars do not work beside those of another one. -->
+    <raftkv.oldParent>${settings.localRepository}/io/raftkv/raftkv-parent/@{old}/raftkv-parent-@{old}.pom</raftkv.oldParent>
     <netty.version>4.2.22.Final</netty.version>
     <prometheus.version>1.10.0</prometheus.version>
     <jackson.version>2.23.1</jackson.version>
@@ -259,7 +261,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Relocates the old version of each module to the present one, with all its classifiers. -->
+      <!-- Relocates the old versions of each module to the present one, with all its classifiers. -->
       <id>relocation</id>
       <activation><file><exists>${basedir}/src/main/java/io/raftkv</exists></file></activation>
       <build>
@@ -272,19 +274,29 @@
                 <phase>install</phase>
                 <goals><goal>run</goal></goals>
                 <configuration>
-                  <target>
-                    <echo file="${raftkv.oldPom}"><![CDATA[
-                      <project xmlns="http://maven.apache.org/POM/4.0.0">
-                        <modelVersion>4.0.0</modelVersion>
-                        <groupId>${project.groupId}</groupId>
-                        <artifactId>${project.artifactId}</artifactId>
-                        <version>${raftkv.oldVersion}</version>
-                        <packaging>pom</packaging>
-                        <distributionManagement>
-                          <relocation><version>${project.version}</version></relocation>
-                        </distributionManagement>
-                      </project>
-                    ]]></echo>
+                  <target xmlns:unless="ant:unless">
+                    <macrodef name="relocate">
+                      <attribute name="old"/>
+                      <sequential>
+                        <condition property="released.@{old}">
+                          <resourcecontains resource="${raftkv.oldParent}" substring="&lt;id>relocation&lt;"/>
+                        </condition>
+                        <echo file="${raftkv.oldPom}" unless:set="released.@{old}"><![CDATA[
+                          <project xmlns="http://maven.apache.org/POM/4.0.0">
+                            <modelVersion>4.0.0</modelVersion>
+                            <groupId>${project.groupId}</groupId>
+                            <artifactId>${project.artifactId}</artifactId>
+                            <version>@{old}</version>
+                            <packaging>pom</packaging>
+                            <distributionManagement>
+                              <relocation><version>${project.version}</version></relocation>
+                            </distributionManagement>
+                          </project>
+                        ]]></echo>
+                      </sequential>
+                    </macrodef>
+                    <relocate old="0.1.0-SNAPSHOT"/>
+                    <relocate old="0.4.0"/>
                   </target>
                 </configuration>
               </execution>
@@ -385,7 +397,7 @@
         </configuration>
       </plugin>
       <plugin>
-        <!-- Maven does not relocate a parent, so the old version of this POM is a copy. The copy lacks the profile relocation: a
+        <!-- Maven does not relocate a parent, so each old version of this POM is a copy. The copy lacks the profile relocation: a
              project that inherits the old version would be relocated to itself. -->
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
@@ -395,11 +407,23 @@
             <phase>install</phase>
             <goals><goal>run</goal></goals>
             <configuration>
-              <target>
-                <copy file="${project.basedir}/pom.xml" tofile="${raftkv.oldPom}" overwrite="true"/>
-                <replaceregexp file="${raftkv.oldPom}" encoding="UTF-8" match="(?&lt;=&lt;version>)[^&lt;]+" replace="${raftkv.oldVersion}"/>
-                <replaceregexp file="${raftkv.oldPom}" encoding="UTF-8" flags="s" replace=""
-                    match="&lt;profile>((?!&lt;id>).)*+&lt;id>relocation&lt;.*?&lt;/profile>"/>
+              <target xmlns:unless="ant:unless">
+                <macrodef name="copy-parent">
+                  <attribute name="old"/>
+                  <sequential>
+                    <condition property="released.@{old}">
+                      <resourcecontains resource="${raftkv.oldParent}" substring="&lt;id>relocation&lt;"/>
+                    </condition>
+                    <sequential unless:set="released.@{old}">
+                      <copy file="${project.basedir}/pom.xml" tofile="${raftkv.oldPom}" overwrite="true"/>
+                      <replaceregexp file="${raftkv.oldPom}" encoding="UTF-8" match="(?&lt;=&lt;version>)[^&lt;]+" replace="@{old}"/>
+                      <replaceregexp file="${raftkv.oldPom}" encoding="UTF-8" flags="s" replace=""
+                          match="&lt;profile>((?!&lt;id>).)*+&lt;id>relocation&lt;.*?&lt;/profile>"/>
+                    </sequential>
+                  </sequential>
+                </macrodef>
+                <copy-parent old="0.1.0-SNAPSHOT"/>
+                <copy-parent old="0.4.0"/>
               </target>
             </configuration>
           </execution>

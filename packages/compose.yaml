@@ -6,7 +6,7 @@
 name: raftkv
 
 x-node: &node
-  image: &image ${RAFTKV_IMAGE:-raftkv:0.4.0}
+  image: &image ${RAFTKV_IMAGE:-raftkv:0.5.0}
   # The options of redis-server may follow, such as --maxmemory 1gb.
   command: node --peers node1,node2,node3 --key-file /etc/raftkv/cluster.key
   environment:

@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.raftkv</groupId>
     <artifactId>raftkv-parent</artifactId>
-    <version>0.4.0</version>
+    <version>0.5.0</version>
   </parent>
   <artifactId>testing</artifactId>
   <name>RaftKV :: testing</name>

@@ -12,7 +12,7 @@
   </properties>
 
   <dependencies>
-    <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId><version>0.4.0</version></dependency>
+    <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId><version>0.5.0</version></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>2.0.20</version></dependency>
   </dependencies>
 

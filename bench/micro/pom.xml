@@ -13,7 +13,7 @@
   </properties>
 
   <dependencies>
-    <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId><version>0.4.0</version></dependency>
+    <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId><version>0.5.0</version></dependency>
     <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><version>${jmh.version}</version></dependency>
   </dependencies>
 

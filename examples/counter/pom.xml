@@ -14,7 +14,7 @@
   </properties>
 
   <dependencies>
-    <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId><version>0.4.0</version></dependency>
+    <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId><version>0.5.0</version></dependency>
     <!-- Where the library's log goes: to standard error. Any SLF4J binding will do. -->
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>2.0.20</version><scope>runtime</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><version>5.14.4</version><scope>test</scope></dependency>

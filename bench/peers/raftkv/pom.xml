@@ -6,6 +6,6 @@
 
   <dependencies>
     <dependency><groupId>io.raftkv.bench</groupId><artifactId>peers-harness</artifactId></dependency>
-    <dependency><groupId>io.raftkv</groupId><artifactId>raft-service</artifactId><version>0.4.0</version></dependency>
+    <dependency><groupId>io.raftkv</groupId><artifactId>raft-service</artifactId><version>0.5.0</version></dependency>
   </dependencies>
 </project>
