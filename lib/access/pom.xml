@@ -18,5 +18,6 @@
     <dependency><groupId>io.raftkv</groupId><artifactId>protocol</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>resp</artifactId></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.raftkv</groupId><artifactId>testkit</artifactId><scope>test</scope></dependency>
   </dependencies>
 </project>
