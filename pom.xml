@@ -25,7 +25,8 @@
     <module>lib/lua</module>
     <module>lib/rdb</module>
     <module>lib/access</module>
-    <module>lib/overview</module>
+    <module>lib/store</module>
+    <module>overview</module>
     <module>coordinator</module>
     <module>kvclient</module>
     <module>kvserver</module>
@@ -94,6 +95,8 @@
       <dependency><groupId>io.raftkv</groupId><artifactId>access</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftkv</groupId><artifactId>lua</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftkv</groupId><artifactId>rdb</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.raftkv</groupId><artifactId>store</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.raftkv</groupId><artifactId>store</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
       <dependency><groupId>io.raftkv</groupId><artifactId>ledger</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftkv</groupId><artifactId>kvclient</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.raftkv</groupId><artifactId>kvserver</artifactId><version>${project.version}</version></dependency>

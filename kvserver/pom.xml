@@ -8,7 +8,7 @@
   </parent>
   <artifactId>kvserver</artifactId>
   <name>RaftKV :: kvserver</name>
-  <description>Shard groups, storage engine, Redis commands</description>
+  <description>The KV server: its ports, and the replicas of its shards</description>
 
   <dependencies>
     <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId></dependency>
@@ -16,14 +16,14 @@
     <dependency><groupId>io.raftkv</groupId><artifactId>access</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>admin</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>callback-api</artifactId></dependency>
-    <dependency><groupId>io.raftkv</groupId><artifactId>lua</artifactId></dependency>
+    <dependency><groupId>io.raftkv</groupId><artifactId>store</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>rdb</artifactId></dependency>
-    <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <!-- Tests join a real cluster and use it; no class of the server knows coordinator or client (ArchitectureTest). -->
     <dependency><groupId>io.raftkv</groupId><artifactId>coordinator</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>kvclient</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId><type>test-jar</type></dependency>
+    <dependency><groupId>io.raftkv</groupId><artifactId>store</artifactId><type>test-jar</type></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>testkit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>

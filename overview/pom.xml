@@ -5,7 +5,6 @@
     <groupId>io.raftkv</groupId>
     <artifactId>raftkv-parent</artifactId>
     <version>0.5.0</version>
-    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>overview</artifactId>
   <name>RaftKV :: overview</name>
