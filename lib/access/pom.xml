@@ -14,7 +14,6 @@
   <properties><surefire.forks>1</surefire.forks></properties>
 
   <dependencies>
-    <dependency><groupId>io.raftkv</groupId><artifactId>admin</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>protocol</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>resp</artifactId></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>

@@ -14,6 +14,7 @@
   <properties><surefire.forks>1</surefire.forks></properties>
 
   <dependencies>
+    <dependency><groupId>io.raftkv</groupId><artifactId>access</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>ledger</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>net</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId></dependency>

@@ -1,9 +1,9 @@
 package io.raftkv.coordinator;
 
-import io.raftkv.access.PageGate;
 import io.raftkv.access.ProcessSecurity;
 import io.raftkv.admin.AdminServer;
 import io.raftkv.admin.Page;
+import io.raftkv.admin.PageGate;
 import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.Internal;
@@ -154,7 +154,7 @@ public final class Coordinator implements AutoCloseable {
         NodePages reports = new NodePages(node, security.tls());
         HostPort operators = config.admin().listen();
         if (operators != null) {
-            PageGate gate = security.pageGate();
+            PageGate gate = PageGate.of(security);
             RespClient.Options toMembers = RespClient.Options.DEFAULT.withTls(security.toMembers());
             Dashboard dashboard =
                     resources.add("the dashboard", new Dashboard(address::toString, threads.group(), toMembers));

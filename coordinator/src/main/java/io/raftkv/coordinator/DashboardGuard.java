@@ -1,7 +1,7 @@
 package io.raftkv.coordinator;
 
-import io.raftkv.access.PageGate;
 import io.raftkv.admin.Page;
+import io.raftkv.admin.PageGate;
 import io.raftkv.config.Internal;
 import io.raftkv.overview.dashboard.Dashboard;
 import io.raftkv.protocol.CoordinatorCommands;

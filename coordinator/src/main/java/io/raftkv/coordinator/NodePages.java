@@ -1,7 +1,6 @@
 package io.raftkv.coordinator;
 
 import io.netty.channel.EventLoopGroup;
-import io.raftkv.access.PageGate;
 import io.raftkv.admin.CertificateMetrics;
 import io.raftkv.admin.Health;
 import io.raftkv.admin.HealthPage;
@@ -10,6 +9,7 @@ import io.raftkv.admin.LoopCheck;
 import io.raftkv.admin.Metrics;
 import io.raftkv.admin.MetricsPage;
 import io.raftkv.admin.Page;
+import io.raftkv.admin.PageGate;
 import io.raftkv.admin.RaftNodeMetrics;
 import io.raftkv.coordinator.service.InfoReport;
 import io.raftkv.coordinator.service.NodeReports;

@@ -7,6 +7,7 @@ import io.raftkv.access.ProcessSecurity;
 import io.raftkv.access.Users;
 import io.raftkv.admin.AdminServer;
 import io.raftkv.admin.Page;
+import io.raftkv.admin.PageGate;
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.client.ClientAccess;
@@ -209,7 +210,8 @@ public final class KvServer implements AutoCloseable {
         selectEvents(handler);
         HostPort operators = config.admin().listen();
         if (operators != null) { // First, because it takes a while to open many shards.
-            Map<String, Page> all = new HashMap<>(pages.byPath(loops, security.pageGate()));
+            Map<String, Page> all =
+                    new HashMap<>(pages.byPath(loops, PageGate.of(security)));
             all.putAll(inNode == null ? Map.of() : inNode.pages(security, loops));
             admin = AdminServer.start(operators.host(), operators.port(), all);
         }

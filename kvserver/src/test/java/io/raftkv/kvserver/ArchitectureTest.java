@@ -59,7 +59,8 @@ class ArchitectureTest {
 
     @Test
     void replayedCodeUsesNoClockChanceOrHashOrder() {
-        String roots = "kvserver.(apply|command|engine).*|kvserver.firstformat.OldWrite|raft.session.SessionMachine";
+        String roots =
+                "kvserver.(apply|command|script|engine).*|kvserver.firstformat.OldWrite|raft.session.SessionMachine";
         String onlyBeforeTheProposal =
                 "config.ServerConfig|resp.(RespConnection|ClientCommands)|kvserver.apply.RightsEncoder|ledger.Account";
         assertThat(ReplayedCode.unrepeatableUses(roots, onlyBeforeTheProposal))
@@ -114,6 +115,7 @@ class ArchitectureTest {
                 "resources",
                 "apply",
                 "command..",
+                "script",
                 "engine");
         for (int i = 1; i < layers.size(); i++) {
             noClasses()

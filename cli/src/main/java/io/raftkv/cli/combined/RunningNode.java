@@ -1,5 +1,6 @@
 package io.raftkv.cli.combined;
 
+import io.raftkv.admin.PageGate;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.access.ProcessSecurity;
@@ -118,7 +119,7 @@ final class RunningNode implements AutoCloseable {
     }
 
     private Map<String, Page> pages(ProcessSecurity security, EventLoopGroup loops) {
-        DashboardGuard guard = new DashboardGuard(security.pageGate());
+        DashboardGuard guard = new DashboardGuard(PageGate.of(security));
         Dashboard dashboard =
                 new Dashboard(this::member, loops, RespClient.Options.DEFAULT.withTls(security.toMembers()));
         Map<String, Page> pages = new HashMap<>(dashboard.pages(guard, plan.dashboardKeys()));

@@ -1,7 +1,6 @@
 package io.raftkv.kvserver.admin;
 
 import io.netty.channel.EventLoopGroup;
-import io.raftkv.access.PageGate;
 import io.raftkv.admin.CertificateMetrics;
 import io.raftkv.admin.HealthPage;
 import io.raftkv.admin.LedgerMetrics;
@@ -9,6 +8,7 @@ import io.raftkv.admin.LoopCheck;
 import io.raftkv.admin.Metrics;
 import io.raftkv.admin.MetricsPage;
 import io.raftkv.admin.Page;
+import io.raftkv.admin.PageGate;
 import io.raftkv.admin.RaftNodeMetrics;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.route.LocalShards;

@@ -5,6 +5,7 @@ import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.apply.OpenTransactions;
 import io.raftkv.kvserver.cluster.Reconciler;
 import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.metrics.LockAge;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.Bookmark;
 import io.raftkv.raft.GroupStatus;

@@ -2,11 +2,11 @@ package io.raftkv.kvserver.service;
 
 import io.netty.channel.EventLoop;
 import io.raftkv.kvserver.cluster.ShardTable;
-import io.raftkv.kvserver.command.script.Library;
-import io.raftkv.kvserver.command.script.LibraryDump;
-import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.route.AllShards;
 import io.raftkv.kvserver.route.ClientState;
+import io.raftkv.kvserver.script.Library;
+import io.raftkv.kvserver.script.LibraryDump;
+import io.raftkv.kvserver.script.Scripts;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandSpec;

@@ -1,11 +1,11 @@
 package io.raftkv.kvserver.service;
 
 import io.raftkv.kvserver.command.RequestSize;
-import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.pubsub.PubSub;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.Transaction;
+import io.raftkv.kvserver.script.Scripts;
 import io.raftkv.ledger.Account;
 import io.raftkv.ledger.Claim;
 import io.raftkv.resp.CommandHandler;

@@ -2,10 +2,10 @@ package io.raftkv.kvserver.service;
 
 import io.netty.channel.EventLoop;
 import io.raftkv.kvserver.cluster.ShardTable;
-import io.raftkv.kvserver.command.script.Script;
 import io.raftkv.kvserver.route.AllShards;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.Port;
+import io.raftkv.kvserver.script.Script;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandSpec;

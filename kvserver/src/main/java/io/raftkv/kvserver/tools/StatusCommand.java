@@ -1,13 +1,13 @@
 package io.raftkv.kvserver.tools;
 
 import io.raftkv.config.HostPort;
-import io.raftkv.kvserver.admin.LockAge;
 import io.raftkv.kvserver.apply.OpenTransactions;
 import io.raftkv.kvserver.apply.Sharing;
 import io.raftkv.kvserver.cluster.LeaderBalancer;
 import io.raftkv.kvserver.cluster.Reconciler;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.kvserver.metrics.LockAge;
 import io.raftkv.kvserver.migration.MigrationStatus;
 import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.shard.LeaderView;

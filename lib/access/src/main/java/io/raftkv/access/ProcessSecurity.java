@@ -48,9 +48,4 @@ public record ProcessSecurity(
     public AccessControl control(UserStore store) {
         return new AccessControl(users, store, new AccessLog(), hasPeerKey(), isProtected);
     }
-
-    /** Returns what decides about the pages for operators. */
-    public PageGate pageGate() {
-        return new PageGate(users, isProtected);
-    }
 }

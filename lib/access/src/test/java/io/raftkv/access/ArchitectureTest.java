@@ -8,13 +8,12 @@ import org.junit.jupiter.api.Test;
 
 class ArchitectureTest {
     @Test
-    void needsOnlySettingsTheProtocolPagesAndEventLoops() {
+    void needsOnlySettingsTheProtocolAndEventLoops() {
         classes()
                 .should()
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(
                         "io.raftkv.access..",
-                        "io.raftkv.admin..",
                         "io.raftkv.config..",
                         "io.raftkv.net.tls..",
                         "io.raftkv.protocol..",

@@ -12,7 +12,6 @@ import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.codec.DecoderException;
-import io.raftkv.net.tls.Reasons;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.NoRouteToHostException;
@@ -116,7 +115,7 @@ public final class SocketIo {
      */
     public static String reason(Throwable failure) {
         if (isTlsFailure(failure)) {
-            return Reasons.of(failure);
+            return TlsReasons.of(failure);
         }
         String text = String.valueOf(failure.getMessage());
         if (failure instanceof NoRouteToHostException) {

@@ -5,6 +5,7 @@ import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
+import io.raftkv.net.TlsReasons;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -99,7 +100,7 @@ public final class ClientTls {
                 isFirst = false;
                 result.complete(null);
             } else {
-                SSLException failure = new SSLException(Reasons.of(done.cause()));
+                SSLException failure = new SSLException(TlsReasons.of(done.cause()));
                 failure.initCause(done.cause());
                 result.completeExceptionally(failure);
             }

@@ -3,6 +3,7 @@ package io.raftkv.net.tls;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import io.raftkv.net.TlsReasons;
 
 /**
  * Closes a connection whose handshake fails, and logs the reason. Removes itself after the handshake.
@@ -31,7 +32,7 @@ final class HandshakeWatch extends ChannelInboundHandlerAdapter {
     private void refuse(ChannelHandlerContext context, Throwable cause) {
         if (!isRefused) { // A failure is reported as an event and as an exception.
             isRefused = true;
-            RefusedConnections.log(context.channel().remoteAddress(), Reasons.of(cause));
+            RefusedConnections.log(context.channel().remoteAddress(), TlsReasons.of(cause));
             context.close();
         }
     }

@@ -1,6 +1,7 @@
 package io.raftkv.net.tls;
 
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.raftkv.net.TlsReasons;
 import io.raftkv.net.UndecidedConnections;
 import java.io.IOException;
 import java.net.ServerSocket;
@@ -76,7 +77,7 @@ final class MemberServerSocket extends ServerSocket {
             secured.setSoTimeout(0);
             members.add(secured);
         } catch (IOException e) {
-            RefusedConnections.log(from, Reasons.of(e));
+            RefusedConnections.log(from, TlsReasons.of(e));
             closeQuietly(socket);
         } finally {
             socket.end();

@@ -7,6 +7,7 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.raftkv.net.TlsReasons;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -123,7 +124,7 @@ final class Tls13 {
                     .protocols(versions)
                     .build();
         } catch (SSLException | IllegalArgumentException e) {
-            throw new IOException("a certificate cannot be used: " + Reasons.of(e), e);
+            throw new IOException("a certificate cannot be used: " + TlsReasons.of(e), e);
         }
     }
 }

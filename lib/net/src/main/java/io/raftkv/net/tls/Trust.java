@@ -1,5 +1,6 @@
 package io.raftkv.net.tls;
 
+import io.raftkv.net.TlsReasons;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -65,7 +66,8 @@ final class Trust extends X509ExtendedTrustManager {
             checkClientTrusted(own.chainArray(), algorithm);
             checkServerTrusted(own.chainArray(), algorithm.equals("RSA") ? "RSA" : "ECDHE_ECDSA");
         } catch (CertificateException e) {
-            throw new IOException(file + " cannot be used, because other members would refuse it: " + Reasons.of(e), e);
+            throw new IOException(
+                    file + " cannot be used, because other members would refuse it: " + TlsReasons.of(e), e);
         }
     }
 

@@ -1,6 +1,6 @@
 package io.raftkv.kvserver.apply;
 
-import io.raftkv.kvserver.command.script.ScriptRun;
+import io.raftkv.kvserver.script.ScriptRun;
 import io.raftkv.protocol.Feature;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.MemoryState;

@@ -1,7 +1,7 @@
 package io.raftkv.kvserver.apply;
 
 import io.raftkv.kvserver.command.feed.FeedLog;
-import io.raftkv.kvserver.command.script.Scripts;
+import io.raftkv.kvserver.script.Scripts;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

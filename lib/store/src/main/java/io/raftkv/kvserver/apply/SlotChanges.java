@@ -1,11 +1,11 @@
 package io.raftkv.kvserver.apply;
 
 import io.raftkv.kvserver.command.feed.FeedRecord;
-import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Position;
 import io.raftkv.kvserver.engine.Tx;
+import io.raftkv.kvserver.script.Scripts;
 import io.raftkv.protocol.SlotOwners;
 import io.raftkv.protocol.SlotRange;
 import io.raftkv.raft.EntryInfo;

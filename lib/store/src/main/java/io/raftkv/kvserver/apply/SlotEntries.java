@@ -1,9 +1,9 @@
 package io.raftkv.kvserver.apply;
 
 import io.raftkv.kvserver.command.feed.FeedRecord;
-import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.kvserver.script.Scripts;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.SlotOwners;
 import io.raftkv.protocol.SlotRange;

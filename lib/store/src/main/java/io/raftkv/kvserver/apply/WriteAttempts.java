@@ -1,9 +1,9 @@
 package io.raftkv.kvserver.apply;
 
-import io.raftkv.kvserver.command.script.ScriptRun;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.LimitException;
 import io.raftkv.kvserver.engine.Meter;
+import io.raftkv.kvserver.script.ScriptRun;
 import io.raftkv.raft.MemoryState;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;

@@ -2,8 +2,8 @@ package io.raftkv.kvserver.command;
 
 import io.raftkv.access.MissingRight;
 import io.raftkv.access.User;
-import io.raftkv.kvserver.command.script.Scripts;
 import io.raftkv.kvserver.engine.Meter;
+import io.raftkv.kvserver.script.Scripts;
 import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import org.jspecify.annotations.Nullable;

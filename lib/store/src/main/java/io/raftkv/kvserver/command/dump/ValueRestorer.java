@@ -100,7 +100,8 @@ public final class ValueRestorer {
             });
         }
         return new Part(
-                Type.STREAM, new StreamRestore(((RdbValue.Stream) value).stream(), !args.has(Feature.REDIS_8), isPart));
+                Type.STREAM,
+                new StreamRestore(((RdbValue.Stream) value).stream(), !args.has(Feature.REDIS_8), isPart)::store);
     }
 
     /** Leaves out the runs of zeros, so that a sparse bitmap takes no more memory than it had. */

@@ -13,6 +13,12 @@ import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.LimitException;
 import io.raftkv.kvserver.engine.Meter;
+import io.raftkv.kvserver.script.EarlyScripts;
+import io.raftkv.kvserver.script.Script;
+import io.raftkv.kvserver.script.ScriptException;
+import io.raftkv.kvserver.script.ScriptHost;
+import io.raftkv.kvserver.script.ScriptRun;
+import io.raftkv.kvserver.script.Scripts;
 import io.raftkv.protocol.AcrossSlots;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.KeySlot;
@@ -174,13 +180,7 @@ public final class ScriptCommands {
             }
             case "SCRIPT FLUSH" -> scripts.flush();
             case "FUNCTION LOAD" -> {
-                if (Feature.REDIS_8.isIn(level)) { // These errors come before those of the code.
-                    scripts.replaced(LibraryHead.check(last, level), args.length > 4);
-                }
-                if (Feature.RESULTS_OF_REDIS_8_8.isIn(level)) {
-                    return RespValue.bulk(scripts.loadCheckedLibrary(last, args.length > 4, level));
-                }
-                return RespValue.bulk(scripts.loadLibrary(last, args.length > 4, level));
+                return RespValue.bulk(scripts.loadNewLibrary(last, args.length > 4, level));
             }
             case "FUNCTION RESTORE" ->
                 scripts.restoreLibraries(args[3], args.length > 4 ? Args.option(last) : "APPEND", level);
@@ -355,6 +355,11 @@ public final class ScriptCommands {
         @Override
         public long seed() {
             return script.random().nextLong() ^ calls.timeMs(); // Other shards have the same indexes.
+        }
+
+        @Override
+        public ScriptException noMemory() {
+            return new ScriptException(Errors.NO_MEMORY);
         }
 
         @Override

@@ -1,4 +1,4 @@
-/** Lua scripts: what a shard stores of them, and how they use commands. */
+/** The commands that run Lua scripts, and the commands and rights that a script has. */
 @NullMarked
 package io.raftkv.kvserver.command.script;
 

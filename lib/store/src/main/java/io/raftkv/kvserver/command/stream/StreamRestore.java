@@ -1,7 +1,6 @@
 package io.raftkv.kvserver.command.stream;
 
 import io.raftkv.kvserver.command.CommandException;
-import io.raftkv.kvserver.command.dump.ValueRestorer;
 import io.raftkv.kvserver.command.stream.PendingEntries.Pending;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Tx;
@@ -13,7 +12,7 @@ import java.util.Set;
  *
  * <p>Threads: the loop of the shard.
  */
-public final class StreamRestore implements ValueRestorer.Value {
+public final class StreamRestore {
     private final RdbStream source;
     private final boolean isRedis7;
     private final boolean isPart;
@@ -39,7 +38,6 @@ public final class StreamRestore implements ValueRestorer.Value {
         return new StreamId(id.ms(), id.sequence());
     }
 
-    @Override
     public void store(Tx tx, Key key) {
         StreamEntries stream = StreamEntries.create(tx, key);
         for (RdbStream.Entry entry : source.entries()) {

@@ -1,4 +1,4 @@
-package io.raftkv.kvserver.command.script;
+package io.raftkv.kvserver.script;
 
 import io.raftkv.lua.LuaLimitExceeded;
 import io.raftkv.lua.LuaRun;

@@ -1,10 +1,9 @@
-package io.raftkv.access;
+package io.raftkv.admin;
 
-import io.raftkv.admin.EventStream;
-import io.raftkv.admin.Page;
-import io.raftkv.admin.PageReply;
-import io.raftkv.admin.PageRequest;
-import io.raftkv.admin.Sender;
+import io.raftkv.access.ProcessSecurity;
+import io.raftkv.access.AccessControl;
+import io.raftkv.access.User;
+import io.raftkv.access.Users;
 import io.raftkv.resp.CommandSpec;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -29,6 +28,11 @@ public final class PageGate {
         this.users = users;
         this.isProtected = isProtected;
         users.onChange(() -> watchers.forEach(this::check));
+    }
+
+    /** Returns the gate for the users of a process. */
+    public static PageGate of(ProcessSecurity security) {
+        return new PageGate(security.users(), security.isProtected());
     }
 
     /** Returns a page that only users with the right to the command can open. */

@@ -1,6 +1,5 @@
-package io.raftkv.kvserver.command.script;
+package io.raftkv.kvserver.script;
 
-import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.engine.LimitException;
 import io.raftkv.kvserver.engine.Meter;
 import io.raftkv.lua.LuaError;
@@ -121,7 +120,7 @@ public final class ScriptRun {
         }
         mayGrow = !host.isMemoryFull() || flags != null && flags.contains("allow-oom");
         if (!mayGrow && mayWrite && flags != null) {
-            throw new ScriptException(Errors.NO_MEMORY);
+            throw host.noMemory();
         }
         LuaRun run = new LuaRun(globals, meter.stepsLeft() * STEPS_PER_COMMAND_STEP, live -> hold(meter, live), this);
         run.seed(host.seed());

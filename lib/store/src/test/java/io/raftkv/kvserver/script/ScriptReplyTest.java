@@ -1,4 +1,4 @@
-package io.raftkv.kvserver.command.script;
+package io.raftkv.kvserver.script;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;

@@ -1,4 +1,4 @@
-package io.raftkv.kvserver.command.script;
+package io.raftkv.kvserver.script;
 
 import io.raftkv.kvserver.engine.Meter;
 import io.raftkv.protocol.Feature;
@@ -37,4 +37,7 @@ public interface ScriptHost {
 
     /** Returns whether the servers are above {@code maxmemory}. */
     boolean isMemoryFull();
+
+    /** Returns the error of a script that must not start above {@code maxmemory}. */
+    ScriptException noMemory();
 }

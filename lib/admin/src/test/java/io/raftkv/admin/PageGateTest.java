@@ -1,13 +1,9 @@
-package io.raftkv.access;
+package io.raftkv.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.admin.AdminServer;
-import io.raftkv.admin.EventStream;
-import io.raftkv.admin.Page;
-import io.raftkv.admin.PageReply;
-import io.raftkv.admin.PageRequest;
-import io.raftkv.admin.Sender;
+import io.raftkv.access.User;
+import io.raftkv.access.Users;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.protocol.UserLines;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.raftkv.net.tls;
+package io.raftkv.net;
 
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threads: any; no state.
  */
-public final class Reasons {
+public final class TlsReasons {
     private static final Pattern ALERT = Pattern.compile("Received fatal alert: (\\w+)");
 
-    private Reasons() {}
+    private TlsReasons() {}
 
     /** Returns the reason for a failed handshake or a failed check of certificates. */
     public static String of(Throwable failure) {

@@ -1,4 +1,4 @@
-package io.raftkv.kvserver.command.script;
+package io.raftkv.kvserver.script;
 
 import io.raftkv.protocol.Feature;
 import java.nio.charset.StandardCharsets;

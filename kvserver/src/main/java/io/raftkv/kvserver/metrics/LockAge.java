@@ -1,4 +1,4 @@
-package io.raftkv.kvserver.admin;
+package io.raftkv.kvserver.metrics;
 
 import io.raftkv.kvserver.apply.OpenTransactions;
 

@@ -1,4 +1,4 @@
-package io.raftkv.kvserver.command.script;
+package io.raftkv.kvserver.script;
 
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeatureLevel;
@@ -151,8 +151,18 @@ public final class Scripts {
         return store(Library.of(text, level, false), replaces);
     }
 
+    /** Like {@link #loadLibrary}, with the checks that FUNCTION LOAD has at this level. */
+    public String loadNewLibrary(byte[] text, boolean replaces, int level) throws ScriptException {
+        if (Feature.REDIS_8.isIn(level)) { // These errors come before those of the code.
+            replaced(LibraryHead.check(text, level), replaces);
+        }
+        return Feature.RESULTS_OF_REDIS_8_8.isIn(level)
+                ? loadCheckedLibrary(text, replaces, level)
+                : loadLibrary(text, replaces, level);
+    }
+
     /** Like {@link #loadLibrary}, and refuses what Redis refuses. */
-    String loadCheckedLibrary(byte[] text, boolean replaces, int level) throws ScriptException {
+    private String loadCheckedLibrary(byte[] text, boolean replaces, int level) throws ScriptException {
         Library library = Library.of(text, level, true);
         Library old = replaced(library.name(), replaces);
         for (Library.Function function : library.functions()) {
@@ -190,8 +200,7 @@ public final class Scripts {
     }
 
     /** Returns the library that a new one with this name replaces, or null. */
-    @Nullable
-    Library replaced(String name, boolean mayReplace) throws ScriptException {
+    private @Nullable Library replaced(String name, boolean mayReplace) throws ScriptException {
         Library old = libraries.get(name);
         if (old != null && !mayReplace) {
             throw new ScriptException("ERR Library '" + name + "' already exists");

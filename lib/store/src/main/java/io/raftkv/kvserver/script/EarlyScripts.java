@@ -1,4 +1,4 @@
-package io.raftkv.kvserver.command.script;
+package io.raftkv.kvserver.script;
 
 import io.raftkv.access.MissingRight;
 import io.raftkv.protocol.Feature;
@@ -6,7 +6,7 @@ import io.raftkv.resp.CommandSpec;
 import java.util.Set;
 
 /** What scripts see in entries before {@link Feature#REDIS_8}. A script can store an error, so even those must stay as they were. */
-final class EarlyScripts {
+public final class EarlyScripts {
 
     static final String VERSION = "7.0.15";
     static final int VERSION_NUMBER = 0x07000f;
@@ -17,17 +17,17 @@ final class EarlyScripts {
     private EarlyScripts() {}
 
     /** Returns whether a script could not call a command that it can call today. */
-    static boolean refuses(CommandSpec spec) {
+    public static boolean refuses(CommandSpec spec) {
         return REFUSED.contains(spec.name());
     }
 
     /** Returns whether a command had this number of arguments, which it has today. */
-    static boolean accepts(CommandSpec spec, int arguments) {
+    public static boolean accepts(CommandSpec spec, int arguments) {
         return arguments == 3 || !(spec.name().equals("zrank") || spec.name().equals("zrevrank"));
     }
 
     /** Returns the error of a command to which the user has no right. */
-    static String errorOf(MissingRight missing, String user) {
+    public static String errorOf(MissingRight missing, String user) {
         String refused = "ERR The user executing the script can't ";
         return switch (missing.reason()) {
             case COMMAND -> refused + "run this command or subcommand";
