@@ -35,6 +35,7 @@
     <module>testing</module>
     <module>spring-boot</module>
     <module>examples</module>
+    <module>system-tests</module>
   </modules>
 
   <properties>
@@ -71,6 +72,7 @@
     <!-- Tests with this tag are slow, or need another program. -->
     <excludedGroups>full</excludedGroups>
     <!-- Those share the cores with a dozen processes that they test. -->
+    <failsafe.forks>1</failsafe.forks>
     <failsafe.argLine>${tests.heap} -XX:TieredStopAtLevel=1 -Djdk.attach.allowAttachSelf=true</failsafe.argLine>
   </properties>
 
@@ -189,18 +191,32 @@
       <properties><excludedGroups/><surefire.compiler/><surefire.forks>2</surefire.forks></properties>
     </profile>
     <profile>
-      <!-- ./mvnw -Psimulations test: the long tests that run on virtual time. The classes have a folder of their own, so that another
-           build can run meanwhile. -->
+      <!-- ./mvnw -Pbuilt test: runs tests on the classes and jars of an earlier build, and changes none of them. So several such runs can
+           share a checkout, each with its own -DtempDir. -->
+      <id>built</id>
+      <properties>
+        <enforcer.skip>true</enforcer.skip>
+        <maven.main.skip>true</maven.main.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin><artifactId>maven-resources-plugin</artifactId><configuration><skip>true</skip></configuration></plugin>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions><execution><id>default-testCompile</id><configuration><skip>true</skip></configuration></execution></executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- ./mvnw -Psimulations test: the long tests that run on virtual time. -->
       <id>simulations</id>
       <properties>
         <groups>full &amp; simulation</groups>
         <excludedGroups/>
         <surefire.compiler/>
-        <surefire.forks>2</surefire.forks>
+        <surefire.forks>1</surefire.forks>
       </properties>
-      <build>
-        <directory>${project.basedir}/target/simulations</directory>
-      </build>
     </profile>
     <profile>
       <!-- ./mvnw -Dtest=NAME test: a test that is named runs, whatever its tag is. -->
@@ -332,6 +348,7 @@
         <plugin><artifactId>maven-failsafe-plugin</artifactId><version>3.5.4</version>
           <configuration>
             <argLine>${failsafe.argLine}</argLine>
+            <forkCount>${failsafe.forks}</forkCount>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>

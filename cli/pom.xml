@@ -15,7 +15,6 @@
     <raftkv.skipDistribution>false</raftkv.skipDistribution>
     <!-- Where bin/raftkv finds the jars, also after a build with the profile start. -->
     <raftkv.lib>${project.basedir}/target/lib</raftkv.lib>
-    <chaos.rounds>1</chaos.rounds>
   </properties>
 
   <dependencies>
@@ -30,19 +29,10 @@
     <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId><type>test-jar</type></dependency>
-    <dependency><groupId>redis.clients</groupId><artifactId>jedis</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>io.lettuce</groupId><artifactId>lettuce-core</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>com.github.siom79.japicmp</groupId><artifactId>japicmp</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>testkit</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <profiles>
-    <profile>
-      <!-- ./mvnw -Pchaos verify: kills and moves for some half an hour; -Dchaos.seed=N repeats the first round. -->
-      <id>chaos</id>
-      <properties><chaos.rounds>20</chaos.rounds><excludedGroups/></properties>
-    </profile>
     <profile>
       <id>start</id>
       <properties><raftkv.skipDistribution>true</raftkv.skipDistribution></properties>
@@ -158,39 +148,6 @@
             </configuration>
           </execution>
         </executions>
-      </plugin>
-      <plugin>
-        <!-- The class data archive, with which FastTest/start.sh runs too: a dozen processes that read and check each of
-             their classes take much of the CPU time that the tests need. -->
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>class-archive</id>
-            <phase>pre-integration-test</phase>
-            <goals><goal>exec</goal></goals>
-            <configuration>
-              <executable>${project.basedir}/../bin/raftkv</executable>
-              <arguments><argument>make-archive</argument></arguments>
-              <outputFile>${project.build.directory}/class-archive.log</outputFile>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <!-- A cluster of processes, started through bin/raftkv: needs the packaged launcher. -->
-        <artifactId>maven-failsafe-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals><goal>integration-test</goal><goal>verify</goal></goals>
-          </execution>
-        </executions>
-        <configuration>
-          <systemPropertyVariables>
-            <raftkv.launcher>${project.basedir}/../bin/raftkv</raftkv.launcher>
-            <chaos.rounds>${chaos.rounds}</chaos.rounds>
-          </systemPropertyVariables>
-        </configuration>
       </plugin>
     </plugins>
   </build>

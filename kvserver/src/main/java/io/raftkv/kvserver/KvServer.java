@@ -67,7 +67,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class KvServer implements AutoCloseable {
     /** The owner in the identity of a data folder. */
-    static final String PROGRAM = "KV server";
+    public static final String PROGRAM = "KV server";
 
     private static final Logger LOG = LoggerFactory.getLogger(KvServer.class);
 
@@ -320,7 +320,7 @@ public final class KvServer implements AutoCloseable {
     }
 
     /** Returns the replicas of this server, for tests. */
-    ShardTable table() {
+    public ShardTable table() {
         return table;
     }
 

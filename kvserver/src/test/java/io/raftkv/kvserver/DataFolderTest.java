@@ -8,6 +8,7 @@ import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.coordinator.Coordinator;
+import io.raftkv.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +26,7 @@ class DataFolderTest {
 
     private static ServerConfig server(Path data) {
         return ServerConfig.builder()
-                .set("ip", FreePorts.nextAddress())
+                .set("ip", new HostPort("127.0.0.1", FreePorts.next()))
                 .set("data", data)
                 .set("coordinator", List.of(new HostPort("127.0.0.1", 1)))
                 .build();

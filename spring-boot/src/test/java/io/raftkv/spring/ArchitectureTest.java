@@ -49,7 +49,7 @@ class ArchitectureTest {
     @Test
     void noOtherModuleDependsOnSpring() throws IOException {
         assertThat(Project.modules())
-                .filteredOn(module -> !module.endsWith("spring-boot"))
+                .filteredOn(module -> !module.endsWith("spring-boot") && !module.endsWith("system-tests"))
                 .isNotEmpty()
                 .allSatisfy(module ->
                         assertThat(module.resolve("pom.xml")).content().doesNotContain("spring"));

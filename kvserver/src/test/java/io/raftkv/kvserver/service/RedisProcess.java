@@ -1,6 +1,6 @@
 package io.raftkv.kvserver.service;
 
-import io.raftkv.kvserver.FreePorts;
+import io.raftkv.testkit.FreePorts;
 import io.raftkv.testkit.Peer;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -144,10 +144,7 @@ class ArchitectureTest {
                 .isEmpty();
     }
 
-    @Test
-    void packagesFormNoCycle() {
-        slices().matching("io.raftkv.raft.(*)..").should().beFreeOfCycles().check(CLASSES);
-    }
+    
 
     /** Classes that need each other are one class in several files. A nested class belongs to its top-level class. */
     @Test

@@ -1,0 +1,237 @@
+package io.raftkv.system.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftkv.system.harness.Build;
+import io.raftkv.system.harness.JavaOptions;
+import io.raftkv.system.harness.Processes;
+import io.raftkv.system.harness.Run;
+import io.raftkv.testkit.FreePorts;
+import io.raftkv.testkit.Peer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Runs {@code raftkv node} as a user would. */
+class NodeIT {
+    @TempDir
+    Path folder;
+
+    private final List<Node> all = new ArrayList<>();
+
+    private final class Node {
+        final int base = FreePorts.nextNode();
+        final int port = base + 10_000;
+        final String address = "127.0.0.1:" + base;
+        final Path dir = Files.createDirectories(folder.resolve("node-" + base));
+        final Path data = dir.resolve("raftkv-data");
+        private final Path log = dir.resolve("node.log");
+        private Process process;
+
+        Node() throws IOException {
+            all.add(this);
+        }
+
+        /** @param first a file and options */
+        Node launch(Object... first) throws IOException {
+            Files.deleteIfExists(log);
+            Stream<Object> own = Stream.of("--port", port, "--address", address, "--dir", dir, "--shards", 2);
+            String[] arguments = Stream.concat(Stream.of("node"), Stream.concat(Stream.of(first), own))
+                    .map(String::valueOf)
+                    .toArray(String[]::new);
+            process = Build.PRESENT.start(log, JavaOptions.ofThisTest(), arguments);
+            return this;
+        }
+
+        Node says(String text) {
+            Processes.patiently()
+                    .until(() -> !process.isAlive() || Files.readString(log).contains(text));
+            assertThat(log).content().contains(text);
+            return this;
+        }
+
+        Node start(Object... first) throws IOException {
+            return launch(first).says("dashboard at");
+        }
+
+        Object call(Object... command) {
+            try (Keys keys = new Keys(port)) {
+                return keys.call(command);
+            }
+        }
+
+        Run ctl(String line) {
+            return Run.with(
+                    line + "\n", "ctl", "--config", data.resolve("client.yaml").toString());
+        }
+
+        void kill() {
+            if (process != null) {
+                process.destroyForcibly().onExit().join();
+            }
+        }
+    }
+
+    @AfterEach
+    void stop() {
+        all.forEach(Node::kill);
+    }
+
+    @Test
+    void oneNodeServesAndHasUsers() throws IOException {
+        Node node = new Node().start();
+
+        assertThat(node.call("SET", "k", "v")).isEqualTo("OK");
+        assertThat(node.call("ACL", "SETUSER", "ada", "on", ">x", "+@all")).isEqualTo("OK");
+        assertThat(node.ctl("status").succeeded()).contains("2 shards");
+        assertThat(Files.readAllLines(node.log))
+                .satisfiesExactly(
+                        line -> assertThat(line).startsWith("listening on 127.0.0.1:" + node.port),
+                        line -> assertThat(line).contains(node.data.toString(), "no copy"),
+                        line -> assertThat(line)
+                                .isEqualTo("dashboard at http://127.0.0.1:" + (node.base + 2_000) + "/"));
+    }
+
+    @Test
+    @Tag("full")
+    void theUsersAndTheTlsPortOfAFileCountFromTheFirstClientOn() throws Exception {
+        Node node = new Node();
+        int tlsPort = FreePorts.next();
+        Path file = Files.writeString(
+                node.dir.resolve("redis.conf"),
+                "USER default off\r\nuser ada on >\"a b\" ~* +@all\r\ntls-port " + tlsPort + "\r\n");
+        node.start(file);
+        assertThatThrownBy(() -> node.call("GET", "k")).hasMessageStartingWith("NOAUTH");
+        assertThat(node.call("AUTH", "ada", "a b")).isEqualTo("OK");
+        assertThat(Processes.ask(tlsPort, "AUTH", "ada", "a b").errorMessage()).contains("TLS");
+
+        node.kill();
+        node.start("--requirepass", "x", "--user", "default", "on", "nopass", "+@all");
+        assertThatThrownBy(() -> node.call("AUTH", "ada", "a b")).hasMessageStartingWith("WRONGPASS");
+        assertThat(node.call("AUTH", "x")).isEqualTo("OK");
+    }
+
+    @ParameterizedTest
+    @Tag("full")
+    @EnumSource(names = {"REDIS_6", "REDIS_8", "VALKEY_9"})
+    void eachDirectiveIsKnown(Peer peer) throws IOException {
+        try (RedisServer redis = new RedisServer(peer, folder.resolve("redis"))) {
+            assertThat(Keys.pairs((List<?>) redis.keys.call("CONFIG", "GET", "*")))
+                    .hasSizeGreaterThan(100)
+                    .allSatisfy(
+                            (name, value) -> assertThat(Run.with("", "node", "heap", "--" + name, value.toString())
+                                            .err())
+                                    .doesNotContain("is unknown"));
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void theFilesOfPackagesStartUnchanged() throws IOException {
+        List<Path> files = List.of(
+                Path.of("/etc/redis/redis.conf"),
+                Path.of(Peer.REDIS_8.program()).resolve("../../etc/redis.conf").normalize());
+        for (Path file : files) {
+            Node node = new Node().start(file).says("without effect here: daemonize");
+            assertThat(node.call("PING")).isEqualTo("PONG");
+            node.kill();
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void anInterruptedImportServesNothingAndBeginsAgain() throws IOException {
+        int count = Integer.getInteger("node.keys", 100_000);
+        Node node = new Node();
+        try (RedisServer redis = new RedisServer(Peer.REDIS_8, node.dir, "--enable-debug-command", "yes")) {
+            redis.keys.call("DEBUG", "POPULATE", count, "key", 100);
+            redis.keys.call("SELECT", 3);
+            redis.keys.call("RPUSH", "list", "a", "b");
+            redis.keys.call("SAVE");
+        }
+        byte[] saved = Files.readAllBytes(node.dir.resolve("dump.rdb"));
+
+        node.launch("--loglevel", "verbose").says("decided to form group 1");
+        Processes.patiently().until(() -> Processes.ask(node.base + 2_000, "DBSIZE")
+                .errorMessage()
+                .startsWith("NOAUTH"));
+        assertThatThrownBy(() -> node.call("PING")).hasMessageContaining("Failed to connect");
+        node.kill();
+
+        node.start().says("importing");
+        assertThat(node.call("DBSIZE")).isEqualTo((long) count);
+        assertThat(node.call("INFO", "keyspace").toString()).contains("db3:keys=1");
+        assertThat(node.call("DEL", "key:0")).isEqualTo(1L);
+        node.kill();
+
+        assertThat(node.start().call("DBSIZE")).isEqualTo(count - 1L);
+        assertThat(node.dir.resolve("dump.rdb")).hasBinaryContent(saved);
+    }
+
+    @Test
+    @Tag("full")
+    void aNodeWithAClusterOfItsOwnJoinsNoOther() throws IOException {
+        Node first = new Node().start("--insecure");
+        Node second = new Node().start("--insecure");
+        second.kill();
+
+        second.launch("--insecure", "--join", first.address).says("name an empty folder");
+        assertThat(second.process.onExit().join().exitValue()).isEqualTo(2);
+        assertThat(second.log).content().doesNotContain("listening");
+
+        // As if it had been killed while it founded its cluster, before its first client.
+        Files.deleteIfExists(second.data.resolve("server/cluster"));
+        Files.writeString(second.data.resolve("node"), "node 1\nstage FOUNDER\naddress \ncoordinators \n");
+        assertThat(first.call("SET", "k", "v")).isEqualTo("OK");
+        assertThat(second.start("--insecure", "--join", first.address).call("GET", "k"))
+                .isEqualTo("v");
+        // Its coordinator node is no member.
+        Run.with("", "ctl", "--coordinators", "127.0.0.1:" + (second.base + 1_000), "wait")
+                .succeeded();
+    }
+
+    @Test
+    @Tag("full")
+    void threePeersSurviveALostFolder() throws IOException {
+        List<Node> nodes = List.of(new Node(), new Node(), new Node());
+        Path key = folder.resolve("cluster.key");
+        Run.with("", "node", "key", key.toString(), "--dir", folder.toString())
+                .succeeded();
+        Object[] line = {
+            "--key-file",
+            key,
+            "--peers",
+            nodes.stream().map(node -> node.address).collect(Collectors.joining(","))
+        };
+        Node first = nodes.get(0);
+        nodes.get(2).launch(line).says("waiting for " + first.address + " and " + nodes.get(1).address);
+        nodes.get(1).launch(line);
+        first.start(line).says("survives the loss of one node");
+        assertThat(first.call("SET", "k", "v")).isEqualTo("OK");
+        assertThat(first.ctl("retire " + first.address).failed(1)).contains("--force");
+
+        first.kill();
+        Files.move(first.data, first.dir.resolve("lost"));
+        Run.with("", "node", "init", "--dir", first.dir.toString()).succeeded();
+        first.launch(line).says("has a cluster already").kill();
+        first.start(line);
+        Processes.patiently()
+                .until(() -> first.ctl("wait --for 1s").code() == 0
+                        && first.ctl("can-stop " + nodes.get(1).address).code() == 0);
+
+        nodes.get(1).kill();
+        assertThat(first.call("GET", "k")).isEqualTo("v");
+        Processes.patiently().until(() -> first.call("ACL", "SETUSER", "ada").equals("OK"));
+    }
+}

@@ -1,0 +1,149 @@
+package io.raftkv.system.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftkv.system.harness.FixedShards;
+import io.raftkv.system.harness.RoutingClient;
+import io.raftkv.system.harness.TestCluster;
+import io.raftkv.config.HostPort;
+import io.raftkv.protocol.KeySlot;
+import io.raftkv.resp.RespValue;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Servers with two shards restart with a heap that is too small for their data. */
+@Timeout(180)
+class ClosedReplicaTest {
+    private static final long LARGE = 256 << 20;
+    private static final long SMALL = 16 << 20;
+    private static final String VALUE = "x".repeat(250_000);
+
+    private final RoutingClient client = new RoutingClient();
+
+    @TempDir
+    Path folder;
+
+    @AfterEach
+    void closeClient() {
+        client.close();
+    }
+
+    @Test
+    void aServerStartsWithoutAReplicaAndOpensItWhenThereIsRoom() throws Exception {
+        try (TestCluster cluster = FixedShards.cluster(folder, 1, 2)) {
+            HostPort server = cluster.address(0);
+            cluster.startWithHeap(0, LARGE);
+            fill(server, 0, 24);
+            fill(server, 1, 24);
+            client.ask(server, "BGSAVE");
+            await().until(() -> row(server, 0).get("snapshot").asLong() > 0
+                    && row(server, 1).get("snapshot").asLong() > 0);
+            cluster.stop(0);
+
+            cluster.startWithHeap(0, SMALL);
+
+            assertThat(state(server, 1)).matches("closed: the replica needs at least .* are free; raise -Xmx.*");
+            assertThat(client.ask(server, "GET", key(1, 0)).errorMessage()).startsWith("CLUSTERDOWN ");
+            assertThat(client.ask(server, "RKV.METRICS").asText()).contains("raftkv_replicas{state=\"closed\"} 1");
+            empty(server, 0, 24);
+            await().until(() -> state(server, 1).equals("serving"));
+            assertAllIsThere(server, 1, 24);
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void aReplicaThatCanNeverFitTakesTheSmallerStateOfItsLeader() throws Exception {
+        try (TestCluster cluster = filled()) {
+            restart(cluster, 2, SMALL);
+            awaitClosed(cluster.address(2));
+
+            empty(cluster.address(0), 0, 60);
+            fill(cluster.address(0), 0, 2);
+
+            await().until(() -> row(cluster.address(2), 0).get("keys").asLong() == 2
+                    && row(cluster.address(2), 0).get("recovering").asLong() == 0);
+            cluster.stop(0);
+            assertAllIsThere(cluster.address(1), 0, 2);
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void largerHeapsBringBackAShardThatTwoServersHaveClosed() throws Exception {
+        try (TestCluster cluster = filled()) {
+            restart(cluster, 1, SMALL);
+            restart(cluster, 2, SMALL);
+            awaitClosed(cluster.address(1));
+            awaitClosed(cluster.address(2));
+            cluster.stop(0);
+
+            restart(cluster, 1, LARGE);
+            restart(cluster, 2, LARGE);
+
+            assertAllIsThere(cluster.address(1), 0, 60);
+        }
+    }
+
+    private TestCluster filled() throws Exception {
+        TestCluster cluster = FixedShards.cluster(folder, 3, 2);
+        for (int server = 0; server < 3; server++) {
+            cluster.startWithHeap(server, LARGE);
+        }
+        fill(cluster.address(0), 0, 60);
+        for (int server = 0; server < 3; server++) {
+            HostPort address = cluster.address(server);
+            await().until(() -> row(address, 0).get("keys").asLong() == 60);
+        }
+        return cluster;
+    }
+
+    private static void restart(TestCluster cluster, int server, long heapBytes) throws Exception {
+        cluster.stop(server);
+        cluster.startWithHeap(server, heapBytes);
+    }
+
+    private void awaitClosed(HostPort server) {
+        await().until(() -> state(server, 0).startsWith("closed: "));
+    }
+
+    private void fill(HostPort server, int shard, int keys) throws Exception {
+        for (int i = 0; i < keys; i++) {
+            assertThat(client.call(server, "SET", key(shard, i), VALUE)).isEqualTo(RespValue.ok());
+        }
+    }
+
+    private void empty(HostPort server, int shard, int keys) throws Exception {
+        for (int i = 0; i < keys; i++) {
+            assertThat(client.call(server, "DEL", key(shard, i)).isError()).isFalse();
+        }
+    }
+
+    private void assertAllIsThere(HostPort server, int shard, int keys) throws Exception {
+        for (int i = 0; i < keys; i++) {
+            assertThat(client.call(server, "STRLEN", key(shard, i))).isEqualTo(RespValue.integer(VALUE.length()));
+        }
+    }
+
+    private static String key(int shard, int number) {
+        for (char tag = 'a'; ; tag++) {
+            if (KeySlot.shardOf(KeySlot.of(String.valueOf(tag)), 2) == shard) {
+                return "{" + tag + "}" + number;
+            }
+        }
+    }
+
+    private Map<String, RespValue> row(HostPort server, int shard) throws Exception {
+        return client.ask(server, "RKV.STATUS").asList().get(shard).asMap();
+    }
+
+    private String state(HostPort server, int shard) throws Exception {
+        return row(server, shard).get("state").asText();
+    }
+}

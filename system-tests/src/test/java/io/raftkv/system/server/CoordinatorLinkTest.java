@@ -1,0 +1,176 @@
+package io.raftkv.system.server;
+
+import io.raftkv.kvserver.KvServer;
+import io.raftkv.system.harness.RoutingClient;
+import io.raftkv.system.harness.TestCluster;
+import io.raftkv.testkit.FreePorts;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftkv.access.Users;
+import io.raftkv.callback.ClientConfig;
+import io.raftkv.callback.CoordinatorClient;
+import io.raftkv.config.CoordinatorConfig;
+import io.raftkv.config.HostPort;
+import io.raftkv.config.PlacementSettings;
+import io.raftkv.config.ServerConfig;
+import io.raftkv.coordinator.Coordinator;
+import io.raftkv.kvserver.cluster.ClusterFile;
+import io.raftkv.kvserver.cluster.ClusterSettings;
+import io.raftkv.kvserver.cluster.ClusterUsers;
+import io.raftkv.kvserver.cluster.CoordinatorLink;
+import io.raftkv.kvserver.cluster.RoutingSettings;
+import io.raftkv.kvserver.cluster.ServerReporter;
+import io.raftkv.kvserver.cluster.ShardOpener;
+import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.protocol.ClusterKey;
+import io.raftkv.protocol.Genesis;
+import io.raftkv.resp.RespValue;
+import io.raftkv.testkit.Patience;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Servers and a real coordinator. */
+@Timeout(180)
+class CoordinatorLinkTest {
+    private static final int SHARDS = 3;
+
+    @TempDir
+    static Path root;
+
+    private static TestCluster cluster;
+    private static CoordinatorClient client;
+
+    @BeforeAll
+    static void start() throws Exception {
+        cluster = new TestCluster(root, 2).startCoordinator(SHARDS).set("heartbeatMs", 50);
+client = cluster.control();
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    private static ServerConfig config(int server, String folder) {
+return cluster.config(server).toBuilder().set("data", root.resolve(folder)).build();
+    }
+
+    /** A program with the cluster key could pose as a server. */
+    private static void noReportShowsTheClusterKey(RoutingClient clients, HostPort server) throws Exception {
+        String key = client.bind(server, client.servers().get(server.toString()));
+        assertThat(client.info().clusterId()).isEqualTo(ClusterKey.idOf(key)).isNotEqualTo(key);
+        for (HostPort node : List.of(server, cluster.coordinator().address())) {
+            assertThat(clients.ask(node, "INFO").asText())
+                    .contains(ClusterKey.idOf(key))
+                    .doesNotContain(key);
+        }
+    }
+
+    /** One test, because each step needs the state of the previous one. */
+    @Test
+    void opensItsShardsWhenItsGroupIsKnownRegistersThemAndRefusesOthersAtItsAddress() throws Exception {
+        HostPort first = cluster.address(0);
+        HostPort second = cluster.address(1);
+        try (RoutingClient clients = new RoutingClient();
+                KvServer one = KvServer.start(config(0, "one"))) {
+            assertThat(clients.ask(first, "GET", "a").errorMessage()).startsWith("CLUSTERDOWN");
+            client.join(new TreeMap<>(Map.of(1, List.of("LocalHost:" + first.port(), ":" + second.port()))));
+            await().untilAsserted(() -> assertThat(states(clients, first))
+                    .hasSize(SHARDS)
+                    .allSatisfy(
+                            state -> assertThat(state).startsWith("waiting for").contains("" + second.port())));
+
+            try (KvServer two = KvServer.start(config(1, "two"))) {
+                await().untilAsserted(() ->
+                        assertThat(client.slots("kv")).hasSize(SHARDS).isSubsetOf(first.toString(), second.toString()));
+                assertThat(clients.call(first, "SET", "a", "1")).isEqualTo(RespValue.ok());
+                assertThat(clients.call(second, "GET", "a")).isEqualTo(RespValue.bulk("1"));
+                await().untilAsserted(() ->
+                        assertThat(client.alive("kv")).containsExactlyInAnyOrder(first.toString(), second.toString()));
+                // The coordinator informs the servers later.
+                await().untilAsserted(() -> assertThat(
+                                clients.ask(first, "CLUSTER", "INFO").asText())
+                        .startsWith("cluster_state:ok\r\n")
+                        .contains("cluster_known_nodes:2\r\n"));
+                noReportShowsTheClusterKey(clients, first);
+                assertThat(one.failure()).isNotDone();
+                assertThat(two.address()).isEqualTo(second);
+            }
+            await().untilAsserted(() -> assertThat(client.alive("kv")).containsExactly(first.toString()));
+            try (KvServer impostor = KvServer.start(config(1, "impostor"))) {
+                Throwable why = Patience.get(impostor.failure());
+                assertThat(why).hasMessageContaining(second.toString()).hasMessageContaining("belongs to server");
+            }
+            try (KvServer again = KvServer.start(config(1, "two"))) {
+                assertThat(clients.call(second, "GET", "a")).isEqualTo(RespValue.bulk("1"));
+                assertThat(again.failure()).isNotDone();
+            }
+        }
+    }
+
+    /** A server stops only if its disk fails, or if its address or its data belong to others. */
+    @Test
+    @Tag("full")
+    void retriesARoundThatThrows() throws Exception {
+        HostPort address = TestCluster.freeAddress();
+        ShardTable table = new ShardTable(address.port(), address);
+        AtomicInteger attempts = new AtomicInteger();
+        List<Exception> fatal = new CopyOnWriteArrayList<>();
+        ShardOpener opener = new ShardOpener() {
+            @Override
+            public void start(String clusterKey) {
+                if (attempts.incrementAndGet() < 3) {
+                    throw new IllegalStateException("planted");
+                }
+            }
+
+            @Override
+            public void open(List<Genesis> shards) {}
+        };
+        Path folder = Files.createDirectory(root.resolve("retries"));
+        ClientConfig config = cluster.clientConfig().withService("kv");
+        ScheduledExecutorService control = Executors.newSingleThreadScheduledExecutor();
+        ClusterFile file = new ClusterFile(folder);
+        ClusterUsers users = new ClusterUsers(new Users(), table, file, client, fatal::add);
+        ClusterSettings settings = new ClusterSettings(table, file, client, fatal::add);
+        try (CoordinatorLink link = new CoordinatorLink(
+                config,
+                table,
+                new RoutingSettings(),
+                file,
+                users,
+                settings,
+                new ServerReporter(table, PlacementSettings.NONE, false, client),
+                opener,
+                (server, command) -> new CompletableFuture<>(),
+                control,
+                fatal::add)) {
+            link.start();
+            await().until(() -> attempts.get() >= 4);
+            assertThat(fatal).isEmpty();
+        } finally {
+            control.shutdownNow();
+        }
+    }
+
+    private static List<String> states(RoutingClient clients, HostPort server) throws Exception {
+        return clients.ask(server, "RKV.STATUS").asList().stream()
+                .map(row -> row.asMap().get("state").asText())
+                .toList();
+    }
+}
