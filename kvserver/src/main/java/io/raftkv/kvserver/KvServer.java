@@ -210,8 +210,7 @@ public final class KvServer implements AutoCloseable {
         selectEvents(handler);
         HostPort operators = config.admin().listen();
         if (operators != null) { // First, because it takes a while to open many shards.
-            Map<String, Page> all =
-                    new HashMap<>(pages.byPath(loops, PageGate.of(security)));
+            Map<String, Page> all = new HashMap<>(pages.byPath(loops, PageGate.of(security)));
             all.putAll(inNode == null ? Map.of() : inNode.pages(security, loops));
             admin = AdminServer.start(operators.host(), operators.port(), all);
         }

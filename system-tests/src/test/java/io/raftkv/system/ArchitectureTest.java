@@ -1,22 +1,22 @@
 package io.raftkv.system;
 
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
 import io.raftkv.testkit.Project;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.List;
-import java.util.stream.Stream;
 import java.util.regex.Pattern;
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-
-import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Checks rules about all modules, because this module depends on all others. */
@@ -26,7 +26,8 @@ class ArchitectureTest {
             .withImportOption(location -> !location.contains("-tests.jar"))
             .importPackages("io.raftkv");
 
-    private static final Pattern OWN_DEPENDENCY = Pattern.compile("<dependency>\\s*<groupId>io.raftkv</groupId>\\s*<artifactId>([^<]+)");
+    private static final Pattern OWN_DEPENDENCY =
+            Pattern.compile("<dependency>\\s*<groupId>io.raftkv</groupId>\\s*<artifactId>([^<]+)");
 
     @Test
     void noPackagesFormACycle() {
@@ -39,16 +40,20 @@ class ArchitectureTest {
         Map<String, Path> moduleOf = new TreeMap<>();
         for (Path module : Project.modules()) {
             for (String name : packagesOf(module)) {
-                assertThat(moduleOf.put(name, module)).as("another module with %s", name).isNull();
+                assertThat(moduleOf.put(name, module))
+                        .as("another module with %s", name)
+                        .isNull();
             }
         }
-        assertThat(ALL.stream().map(JavaClass::getPackageName).distinct()).containsExactlyInAnyOrderElementsOf(moduleOf.keySet());
+        assertThat(ALL.stream().map(JavaClass::getPackageName).distinct())
+                .containsExactlyInAnyOrderElementsOf(moduleOf.keySet());
     }
 
     private static List<String> packagesOf(Path module) throws IOException {
         Path sources = module.resolve("src/main/java");
         try (Stream<Path> files = Files.walk(module.resolve("src"))) {
-            return files.filter(file -> file.startsWith(sources) && file.toString().endsWith(".java"))
+            return files.filter(
+                            file -> file.startsWith(sources) && file.toString().endsWith(".java"))
                     .map(file -> sources.relativize(file.getParent()).toString().replace('/', '.'))
                     .distinct()
                     .toList();
@@ -60,9 +65,14 @@ class ArchitectureTest {
         Path lib = Project.ROOT.resolve("lib");
         assertThat(Project.modules())
                 .filteredOn(module -> module.startsWith(lib))
-                .flatMap(module -> OWN_DEPENDENCY.matcher(Files.readString(module.resolve("pom.xml"))).results().map(found -> found.group(1)).toList())
+                .flatMap(module -> OWN_DEPENDENCY
+                        .matcher(Files.readString(module.resolve("pom.xml")))
+                        .results()
+                        .map(found -> found.group(1))
+                        .toList())
                 .isNotEmpty()
-                .allSatisfy(artifact -> assertThat(lib.resolve(artifact).resolve("pom.xml")).exists());
+                .allSatisfy(artifact ->
+                        assertThat(lib.resolve(artifact).resolve("pom.xml")).exists());
     }
 
     @Test

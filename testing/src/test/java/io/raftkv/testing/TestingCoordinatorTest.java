@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -58,6 +59,7 @@ class TestingCoordinatorTest {
     }
 
     @Test
+    @Tag("full")
     void anInterruptedJobStartsAgainIfItsSessionSurvives(TestingCoordinator coordinator) {
         List<Long> tokens = new CopyOnWriteArrayList<>();
         try (ServiceClient service = ServiceClient.connect(coordinator.clientConfig())) {

@@ -1,10 +1,10 @@
 package io.raftkv.cli.combined;
 
-import io.raftkv.admin.PageGate;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.access.ProcessSecurity;
 import io.raftkv.admin.Page;
+import io.raftkv.admin.PageGate;
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.config.NodeAddress;
 import io.raftkv.coordinator.DashboardGuard;

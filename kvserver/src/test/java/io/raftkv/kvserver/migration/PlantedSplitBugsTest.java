@@ -44,13 +44,13 @@ class PlantedSplitBugsTest {
         "read-checks-its-slot-on-arrival, 25",
         "session-forgets-a-refusal, 8",
         "each-copy-has-its-own-guest, 4",
-        "transaction-without-gate, 16",
+        "transaction-without-gate, 44",
         "late-attach-restores-old-values, 4",
         "keys-expire-on-their-way, 4",
-        "old-migration-detaches-again, 208",
-        "new-route-overtakes, 144",
-        "flush-misses-a-batch, 4",
-        "keys-misses-a-batch, 56"
+        "old-migration-detaches-again, 364",
+        "new-route-overtakes, 256",
+        "flush-misses-a-batch, 24",
+        "keys-misses-a-batch, 60"
     })
     void theSimulationFinds(String bug, long firstSeed) throws Exception {
         search(bug, SeedRun.class, firstSeed);

@@ -1,7 +1,7 @@
 package io.raftkv.admin;
 
-import io.raftkv.access.ProcessSecurity;
 import io.raftkv.access.AccessControl;
+import io.raftkv.access.ProcessSecurity;
 import io.raftkv.access.User;
 import io.raftkv.access.Users;
 import io.raftkv.resp.CommandSpec;

@@ -144,8 +144,6 @@ class ArchitectureTest {
                 .isEmpty();
     }
 
-    
-
     /** Classes that need each other are one class in several files. A nested class belongs to its top-level class. */
     @Test
     void classesOfAPackageFormNoCycle() {

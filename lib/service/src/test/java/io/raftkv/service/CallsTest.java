@@ -29,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -231,6 +232,7 @@ class CallsTest {
     }
 
     @Test
+    @Tag("full")
     void aPeerKeyKeepsOthersOut() throws IOException {
         Path key = folder.resolve("peers.pem");
         IssuedCertificate certificate = CertificateBuilder.named("members").selfSigned();
@@ -247,6 +249,7 @@ class CallsTest {
     }
 
     @Test
+    @Tag("full")
     void aCodecChangesWhileTheServiceRuns() throws IOException {
         Codec<String> reversed = Codec.of(
                 text -> Codec.TEXT.encode(new StringBuilder(text).reverse().toString()),

@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,6 +45,7 @@ class MembersTest {
     }
 
     @Test
+    @Tag("full")
     void anIdleClientFollowsTheReplacementOfAllMembers() throws Exception {
         var idle = members.found(1, 2, 3);
         IntStream.range(0, 1000)
@@ -67,6 +69,7 @@ class MembersTest {
     }
 
     @Test
+    @Tag("full")
     void aMemberThatWasDownLearnsTheNewAddresses() throws IOException {
         var client = members.found(1, 2, 3);
         members.stop(3);
@@ -82,6 +85,7 @@ class MembersTest {
     }
 
     @Test
+    @Tag("full")
     void emptyFoldersNeverBeginASecondHistory() throws IOException {
         var client = members.found(1, 2, 3);
         client.submit("a").join();
@@ -136,6 +140,7 @@ class MembersTest {
     }
 
     @Test
+    @Tag("full")
     void aReadOnlyMemberServesQueriesAndNeverCounts() throws IOException {
         var client = members.found(1);
         members.start(2, 3);
@@ -179,6 +184,7 @@ class MembersTest {
     }
 
     @Test
+    @Tag("full")
     void anExportFoundsAnotherService() throws IOException {
         var client = members.found(1);
         String large = "x".repeat(3 * Wire.PART_BYTES);

@@ -2,9 +2,9 @@ package io.raftkv.cli.changes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.system.tools.OneServerCluster;
-import io.raftkv.system.harness.Run;
 import io.raftkv.cli.console.ExitCode;
+import io.raftkv.system.harness.Run;
+import io.raftkv.system.tools.OneServerCluster;
 import io.raftkv.transfer.ServerLink;
 import java.io.IOException;
 import java.nio.file.Files;

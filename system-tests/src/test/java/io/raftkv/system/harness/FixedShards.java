@@ -1,16 +1,10 @@
 package io.raftkv.system.harness;
 
-import io.raftkv.kvserver.KvServer;
-import io.raftkv.testkit.FreePorts;
-import static org.awaitility.Awaitility.await;
-
 import io.raftkv.config.DatabaseLayout;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.ReadPolicy;
-import io.raftkv.config.ServerConfig;
-import io.raftkv.config.StorageEngine;
+import io.raftkv.kvserver.KvServer;
 import io.raftkv.kvserver.cluster.ClusterFiles;
-import io.raftkv.ledger.Ledger;
 import io.raftkv.protocol.Genesis;
 import io.raftkv.protocol.ShardMap;
 import io.raftkv.raft.server.ServerFolder;
@@ -20,7 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /** Prepares servers that run without a coordinator. Their data folders get the state that they would have received from it. */
 public final class FixedShards {
@@ -36,12 +29,14 @@ public final class FixedShards {
         return cluster(root, size, 0, shards, reads);
     }
 
-    public static TestCluster cluster(Path root, int size, int others, int shards, ReadPolicy reads) throws IOException {
+    public static TestCluster cluster(Path root, int size, int others, int shards, ReadPolicy reads)
+            throws IOException {
         return cluster(root, size, others, shards, reads, DatabaseLayout.TOGETHER);
     }
 
     /** @param others the number of further servers, which have no shards */
-    public static TestCluster cluster(Path root, int size, int others, int shards, ReadPolicy reads, DatabaseLayout databases)
+    public static TestCluster cluster(
+            Path root, int size, int others, int shards, ReadPolicy reads, DatabaseLayout databases)
             throws IOException {
         TestCluster cluster = new TestCluster(root, size + others)
                 .set("coordinator", List.of(NO_COORDINATOR))
@@ -59,7 +54,9 @@ public final class FixedShards {
             }
         }
         TreeMap<Integer, List<String>> groups = new TreeMap<>();
-        groups.put(1, cluster.addresses().stream().limit(size).map(HostPort::toString).toList());
+        groups.put(
+                1,
+                cluster.addresses().stream().limit(size).map(HostPort::toString).toList());
         ShardMap map =
                 new ShardMap(1, IntStream.range(0, shards).mapToObj(shard -> 1).toList(), groups);
         List<Genesis> genesis = IntStream.range(0, shards)
@@ -68,6 +65,6 @@ public final class FixedShards {
         for (int i = 0; i < size + others; i++) {
             ClusterFiles.write(cluster.folder(i), "test-cluster", map, ids, genesis, databases);
         }
-    return cluster;
-}
+        return cluster;
+    }
 }

@@ -1,28 +1,22 @@
 package io.raftkv.system.harness;
 
-import java.util.Locale;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.raftkv.cli.Main;
 import io.raftkv.net.SocketIo;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import io.raftkv.testkit.FreePorts;
 import io.raftkv.testkit.Patience;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.PrintStream;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -37,7 +31,6 @@ import org.awaitility.core.ConditionFactory;
  * in a folder of the test. Ends exactly the processes that it has started.
  */
 public final class Processes implements AutoCloseable {
-    
 
     /** Untouched memory is slow on some virtual machines, and a server whose heap grows would stall. */
     private static final String TOUCHED_HEAP = "-Xms160m -Xmx160m -XX:+AlwaysPreTouch";
@@ -275,8 +268,9 @@ public final class Processes implements AutoCloseable {
     /** Waits until the coordinator replies. */
     public void awaitCoordinator() {
         patiently()
-                .until(() ->
-                        Run.with("query\n", "ctl", "--coordinators", coordinators()).code() == 0);
+                .until(() -> Run.with("query\n", "ctl", "--coordinators", coordinators())
+                                .code()
+                        == 0);
     }
 
     /** Waits until each slot contains the address of a running server. */

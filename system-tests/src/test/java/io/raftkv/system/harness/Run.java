@@ -1,49 +1,27 @@
 package io.raftkv.system.harness;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import io.netty.channel.EventLoopGroup;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.cli.Main;
-import io.raftkv.net.SocketIo;
-import io.raftkv.resp.RespClient;
-import io.raftkv.resp.RespValue;
-import io.raftkv.testkit.FreePorts;
-import io.raftkv.testkit.Patience;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.List;
-import java.util.Map;
-import java.util.SplittableRandom;
-import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
-import org.awaitility.core.ConditionFactory;
 
-    /** The result of {@code raftkv <arguments>} in this process. */
-    public record Run(int code, String out, String err) {
-        /** Returns the standard output of a command that must have succeeded. */
-public String succeeded() {
-            assertThat(code).as(out + err).isZero();
-            return out;
-        }
+/** The result of {@code raftkv <arguments>} in this process. */
+public record Run(int code, String out, String err) {
+    /** Returns the standard output of a command that must have succeeded. */
+    public String succeeded() {
+        assertThat(code).as(out + err).isZero();
+        return out;
+    }
 
-        /** Returns the messages of a command that must have failed with this code. */
-public String failed(int expected) {
-            assertThat(code).as(out + err).isEqualTo(expected);
-            return err;
-        }
+    /** Returns the messages of a command that must have failed with this code. */
+    public String failed(int expected) {
+        assertThat(code).as(out + err).isEqualTo(expected);
+        return err;
+    }
 
     /** Runs the command with this standard input. */
     public static Run with(String in, String... arguments) {
@@ -57,5 +35,4 @@ public String failed(int expected) {
         }
         return new Run(code, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
     }
-
 }

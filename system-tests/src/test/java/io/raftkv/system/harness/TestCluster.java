@@ -1,37 +1,29 @@
 package io.raftkv.system.harness;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import io.raftkv.kvserver.KvServer;
-import io.raftkv.testkit.Patience;
+import static org.awaitility.Awaitility.await;
+
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.config.ConfigBuilder;
 import io.raftkv.config.CoordinatorConfig;
-import io.raftkv.coordinator.Coordinator;
-import java.util.Map;
-import java.util.LinkedHashMap;
-import java.util.stream.Stream;
-import java.util.concurrent.CompletableFuture;
-import io.raftkv.testkit.FreePorts;
-import static org.awaitility.Awaitility.await;
-
-import io.raftkv.config.DatabaseLayout;
 import io.raftkv.config.HostPort;
-import io.raftkv.config.ReadPolicy;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.config.StorageEngine;
-import io.raftkv.kvserver.cluster.ClusterFiles;
+import io.raftkv.coordinator.Coordinator;
+import io.raftkv.kvserver.KvServer;
 import io.raftkv.ledger.Ledger;
-import io.raftkv.protocol.Genesis;
-import io.raftkv.protocol.ShardMap;
-import io.raftkv.raft.server.ServerFolder;
+import io.raftkv.testkit.FreePorts;
+import io.raftkv.testkit.Patience;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /**
  * Runs KV servers and a coordinator node in the process of a test. Each keeps its address and its folder when it starts again. Unlike
@@ -111,22 +103,24 @@ public final class TestCluster implements AutoCloseable {
     public TestCluster joinInGroupsOf(int size) {
         TreeMap<Integer, List<String>> groups = new TreeMap<>();
         for (int i = 0; i < addresses.size(); i++) {
-            groups.computeIfAbsent(1 + i / size, gid -> new ArrayList<>()).add(address(i).toString());
+            groups.computeIfAbsent(1 + i / size, gid -> new ArrayList<>())
+                    .add(address(i).toString());
         }
         control.join(groups);
         int shards = control.query().shards();
-        await().untilAsserted(() -> assertThat(control.slots("kv")).hasSize(shards).doesNotContainNull());
+        await().untilAsserted(
+                        () -> assertThat(control.slots("kv")).hasSize(shards).doesNotContainNull());
         return this;
     }
 
-/** Runs a line such as {@code ctl status} as a command of {@code raftkv} for this cluster. */
-public Run run(String line) {
-List<String> words = new ArrayList<>(List.of(line.split(" ")));
-words.addAll(1, List.of("--coordinators", coordinator.address().toString(), "--timeout", "60s"));
-return Run.with("", words.toArray(String[]::new));
-}
+    /** Runs a line such as {@code ctl status} as a command of {@code raftkv} for this cluster. */
+    public Run run(String line) {
+        List<String> words = new ArrayList<>(List.of(line.split(" ")));
+        words.addAll(1, List.of("--coordinators", coordinator.address().toString(), "--timeout", "60s"));
+        return Run.with("", words.toArray(String[]::new));
+    }
 
-public Path folder(int server) {
+    public Path folder(int server) {
         return root.resolve("server" + server);
     }
 

@@ -1,8 +1,8 @@
 package io.raftkv.system.partition;
 
-import io.raftkv.system.harness.JavaOptions;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftkv.system.harness.JavaOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>Needs Linux, root, iproute2 and nftables, and fails without them.
  */
 @Tag("full")
+@Tag("alone")
 class PartitionIT {
     @TempDir
     Path folder;
@@ -32,7 +33,7 @@ class PartitionIT {
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
                 "-Xmx512m",
-"-D" + JavaOptions.CORES + "=" + JavaOptions.cores(),
+                "-D" + JavaOptions.CORES + "=" + JavaOptions.cores(),
                 "-cp",
                 System.getProperty("java.class.path"),
                 PartitionRun.class.getName(),

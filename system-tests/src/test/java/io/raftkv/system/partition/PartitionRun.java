@@ -1,16 +1,16 @@
 package io.raftkv.system.partition;
 
-import io.raftkv.system.harness.JavaOptions;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
-import io.raftkv.system.partition.VirtualHosts.Cut;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.kvclient.KvException;
 import io.raftkv.net.SocketIo;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.JavaOptions;
+import io.raftkv.system.partition.VirtualHosts.Cut;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;

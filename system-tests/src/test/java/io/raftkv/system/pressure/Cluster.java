@@ -1,17 +1,17 @@
 package io.raftkv.system.pressure;
 
-import io.raftkv.system.harness.JavaOptions;
-import io.raftkv.system.harness.Run;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
-import io.raftkv.system.harness.Build;
-import io.raftkv.system.harness.Processes;
 import io.raftkv.config.NodeAddress;
 import io.raftkv.protocol.Member;
 import io.raftkv.protocol.ShardRouting;
+import io.raftkv.system.harness.Build;
+import io.raftkv.system.harness.JavaOptions;
+import io.raftkv.system.harness.Processes;
+import io.raftkv.system.harness.Run;
 import io.raftkv.testkit.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -108,7 +108,8 @@ final class Cluster implements AutoCloseable {
         arguments.addAll(List.of("--data", folder.resolve("data-" + port).toString()));
         running.put(
                 port,
-                BUILD.start(log(port), JavaOptions.QUICK_COMPILER + " " + javaOptions, arguments.toArray(String[]::new)));
+                BUILD.start(
+                        log(port), JavaOptions.QUICK_COMPILER + " " + javaOptions, arguments.toArray(String[]::new)));
     }
 
     /** Returns whether the servers run another build, which may have no ledger. */
@@ -283,7 +284,8 @@ final class Cluster implements AutoCloseable {
     String jcmd(int port, String command) throws IOException, InterruptedException {
         String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
         String pid = String.valueOf(running.get(port).pid());
-        return Build.output(folder, List.of(jcmd, "-J" + JavaOptions.QUICK_COMPILER, "-J-XX:+UseSerialGC", pid, command));
+        return Build.output(
+                folder, List.of(jcmd, "-J" + JavaOptions.QUICK_COMPILER, "-J-XX:+UseSerialGC", pid, command));
     }
 
     /** Returns the fields of a section of {@code INFO}. */

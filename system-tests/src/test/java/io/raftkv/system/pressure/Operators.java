@@ -1,9 +1,8 @@
 package io.raftkv.system.pressure;
 
-import io.raftkv.system.harness.Run;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.system.harness.Processes;
+import io.raftkv.system.harness.Run;
 import java.time.Duration;
 
 /** The {@linkplain User users} that stand for the work of an operator, and for faults. */

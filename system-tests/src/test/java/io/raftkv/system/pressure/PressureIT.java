@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * </ul>
  */
 @Tag("full")
+@Tag("alone")
 class PressureIT {
     private static final String SEEDS = System.getProperty("pressure.seeds", Series.SEEDS);
     private static final String NODE_SEEDS = System.getProperty("pressure.nodeSeeds", Series.NODE_SEEDS);

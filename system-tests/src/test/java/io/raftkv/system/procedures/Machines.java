@@ -1,9 +1,8 @@
 package io.raftkv.system.procedures;
 
-import io.raftkv.system.harness.JavaOptions;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.system.harness.Processes;
+import io.raftkv.system.harness.JavaOptions;
 import io.raftkv.system.harness.Run;
 import io.raftkv.system.partition.VirtualHosts;
 import io.raftkv.testkit.Project;
@@ -31,7 +30,9 @@ final class Machines implements AutoCloseable {
         this.folder = folder;
         this.disks = Files.createDirectory(folder.resolve("disks"));
         List<String> boot = new ArrayList<>(List.of(
-                Project.ROOT.resolve("system-tests/src/test/resources/machines/boot").toString(),
+                Project.ROOT
+                        .resolve("system-tests/src/test/resources/machines/boot")
+                        .toString(),
                 disks.toString(),
                 buildPackage().toString()));
         boot.addAll(addresses);

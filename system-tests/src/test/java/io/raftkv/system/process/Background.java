@@ -2,8 +2,8 @@ package io.raftkv.system.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.system.harness.Processes;
 import io.raftkv.cli.Main;
+import io.raftkv.system.harness.Processes;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;

@@ -3,11 +3,11 @@ package io.raftkv.system.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.Processes;
-import io.raftkv.system.harness.Run;
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.Processes;
+import io.raftkv.system.harness.Run;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -98,8 +98,7 @@ class BackupIT {
                 after = load.acknowledged;
             }
         }
-        assertThat(Run.with("", "backup", "verify", backup.toString()).out())
-                .startsWith("sound: ");
+        assertThat(Run.with("", "backup", "verify", backup.toString()).out()).startsWith("sound: ");
         try (Processes cluster = start(Files.createDirectory(folder.resolve("new")), 2, 7)) {
             assertThat(raftkv(cluster, "restore", backup.toString())).contains("cluster keys: imported ");
             assertThat(raftkv(cluster, "restore", backup.toString())).contains("imported 0 keys; kept ");

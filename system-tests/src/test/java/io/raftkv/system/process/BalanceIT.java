@@ -3,13 +3,13 @@ package io.raftkv.system.process;
 import static io.raftkv.system.harness.Processes.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.system.harness.Processes;
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.config.HostPort;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.protocol.Migration;
 import io.raftkv.protocol.Plan;
+import io.raftkv.system.harness.Processes;
 import io.raftkv.testkit.Patience;
 import java.nio.file.Path;
 import java.time.Duration;

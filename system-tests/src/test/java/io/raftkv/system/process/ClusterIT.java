@@ -2,8 +2,6 @@ package io.raftkv.system.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.system.harness.Processes;
-import io.raftkv.system.harness.Run;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.cluster.RedisClusterClient;
 import io.lettuce.core.cluster.api.StatefulRedisClusterConnection;
@@ -16,6 +14,8 @@ import io.raftkv.net.SocketIo;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.Processes;
+import io.raftkv.system.harness.Run;
 import io.raftkv.testkit.Patience;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -3,10 +3,10 @@ package io.raftkv.system.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftkv.protocol.KeySlot;
 import io.raftkv.system.harness.Build;
 import io.raftkv.system.harness.Processes;
 import io.raftkv.system.harness.Run;
-import io.raftkv.protocol.KeySlot;
 import io.raftkv.testkit.FreePorts;
 import io.raftkv.testkit.Peer;
 import java.io.IOException;

@@ -3,14 +3,14 @@ package io.raftkv.system.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.Processes;
-import io.raftkv.system.harness.Run;
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.callback.CoordinatorException;
 import io.raftkv.callback.RaftCallBack;
 import io.raftkv.callback.RaftClient;
 import io.raftkv.callback.RaftClientImp;
+import io.raftkv.system.harness.Processes;
+import io.raftkv.system.harness.Run;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;

@@ -3,10 +3,10 @@ package io.raftkv.system.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.Processes;
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.kvclient.KvException;
+import io.raftkv.system.harness.Processes;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.List;

@@ -2,10 +2,10 @@ package io.raftkv.system.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftkv.cli.Main;
 import io.raftkv.system.harness.Build;
 import io.raftkv.system.harness.Processes;
 import io.raftkv.system.harness.Run;
-import io.raftkv.cli.Main;
 import io.raftkv.testkit.FreePorts;
 import io.raftkv.testkit.Peer;
 import io.raftkv.testkit.Tools;

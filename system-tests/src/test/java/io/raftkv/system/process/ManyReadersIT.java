@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.Processes;
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
+import io.raftkv.system.harness.Processes;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;

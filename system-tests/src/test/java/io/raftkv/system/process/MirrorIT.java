@@ -2,12 +2,12 @@ package io.raftkv.system.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftkv.protocol.KeySlot;
 import io.raftkv.system.harness.Build;
 import io.raftkv.system.harness.JavaOptions;
 import io.raftkv.system.harness.Processes;
 import io.raftkv.system.harness.Run;
 import io.raftkv.system.procedures.Manual;
-import io.raftkv.protocol.KeySlot;
 import io.raftkv.testkit.FreePorts;
 import io.raftkv.testkit.Peer;
 import io.raftkv.testkit.Project;

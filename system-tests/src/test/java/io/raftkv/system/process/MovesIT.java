@@ -2,9 +2,9 @@ package io.raftkv.system.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.system.harness.Processes;
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.kvclient.KvClient;
+import io.raftkv.system.harness.Processes;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Timeout(1_800)
 @Tag("full")
+@Tag("alone")
 class MovesIT {
     private static final int SHARDS = 10;
     private static final int KEYS = 100_000;

@@ -129,10 +129,9 @@ class NodeIT {
         try (RedisServer redis = new RedisServer(peer, folder.resolve("redis"))) {
             assertThat(Keys.pairs((List<?>) redis.keys.call("CONFIG", "GET", "*")))
                     .hasSizeGreaterThan(100)
-                    .allSatisfy(
-                            (name, value) -> assertThat(Run.with("", "node", "heap", "--" + name, value.toString())
-                                            .err())
-                                    .doesNotContain("is unknown"));
+                    .allSatisfy((name, value) -> assertThat(Run.with("", "node", "heap", "--" + name, value.toString())
+                                    .err())
+                            .doesNotContain("is unknown"));
         }
     }
 
@@ -206,8 +205,7 @@ class NodeIT {
     void threePeersSurviveALostFolder() throws IOException {
         List<Node> nodes = List.of(new Node(), new Node(), new Node());
         Path key = folder.resolve("cluster.key");
-        Run.with("", "node", "key", key.toString(), "--dir", folder.toString())
-                .succeeded();
+        Run.with("", "node", "key", key.toString(), "--dir", folder.toString()).succeeded();
         Object[] line = {
             "--key-file",
             key,

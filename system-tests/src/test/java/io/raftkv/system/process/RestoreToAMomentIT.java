@@ -2,15 +2,15 @@ package io.raftkv.system.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.system.harness.Build;
-import io.raftkv.system.harness.JavaOptions;
-import io.raftkv.system.harness.Processes;
-import io.raftkv.system.harness.Run;
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.kvclient.KvException;
 import io.raftkv.overview.Json;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.Build;
+import io.raftkv.system.harness.JavaOptions;
+import io.raftkv.system.harness.Processes;
+import io.raftkv.system.harness.Run;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,9 +78,8 @@ class RestoreToAMomentIT {
 
     private void awaitArchive(long timeMs) {
         Processes.patiently().until(() -> {
-            List<?> spans =
-                    (List<?>) Json.parse(Run.with("", "backup", "list", "--output", "json", archive.toString())
-                            .out());
+            List<?> spans = (List<?>) Json.parse(Run.with("", "backup", "list", "--output", "json", archive.toString())
+                    .out());
             return Instant.parse((String) ((Map<?, ?>) spans.get(spans.size() - 1)).get("to"))
                             .toEpochMilli()
                     >= timeMs;

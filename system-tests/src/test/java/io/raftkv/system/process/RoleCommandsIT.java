@@ -3,10 +3,10 @@ package io.raftkv.system.process;
 import static io.raftkv.system.harness.Processes.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.system.harness.Build;
-import io.raftkv.system.harness.Processes;
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.ServiceClient;
+import io.raftkv.system.harness.Build;
+import io.raftkv.system.harness.Processes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

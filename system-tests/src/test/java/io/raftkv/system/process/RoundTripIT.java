@@ -248,8 +248,7 @@ class RoundTripIT {
 
         assertThat(disk.cluster.raftkv("restore", files).failed(1))
                 .contains("keys-2.rdb has changed since the backup; its checksum is wrong");
-        assertThat(Run.with("", "backup", "verify", files.toString()).failed(1))
-                .contains("keys-2.rdb has changed");
+        assertThat(Run.with("", "backup", "verify", files.toString()).failed(1)).contains("keys-2.rdb has changed");
         assertThat(disk.contents()).allMatch(Map::isEmpty);
     }
 

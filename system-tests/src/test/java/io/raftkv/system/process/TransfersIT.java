@@ -3,8 +3,8 @@ package io.raftkv.system.process;
 import static io.raftkv.system.harness.Processes.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.system.harness.Processes;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.Processes;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

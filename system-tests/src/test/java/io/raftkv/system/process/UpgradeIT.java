@@ -3,14 +3,14 @@ package io.raftkv.system.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.Build;
-import io.raftkv.system.harness.Processes;
-import io.raftkv.system.harness.Run;
 import io.raftkv.callback.ClientConfig;
-import io.raftkv.system.released.NodeProcess;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.Build;
+import io.raftkv.system.harness.Processes;
+import io.raftkv.system.harness.Run;
+import io.raftkv.system.released.NodeProcess;
 import io.raftkv.testkit.Releases;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -159,8 +159,7 @@ class UpgradeIT {
             }
             assertThat(Run.with("", "ctl", first.config(), "upgrade").succeeded())
                     .startsWith("the cluster has feature level " + FeatureLevel.NEWEST + ";");
-            assertThat(Run.with("", "shell", first.config(), "GET", "{b}calls")
-                            .succeeded())
+            assertThat(Run.with("", "shell", first.config(), "GET", "{b}calls").succeeded())
                     .as("a key of the shared database")
                     .contains(Integer.toString(calls));
             for (NodeProcess node : nodes) {
@@ -170,8 +169,8 @@ class UpgradeIT {
     }
 
     private static void awaitCtl(NodeProcess node, String line) {
-        Processes.patiently().untilAsserted(() -> Run.with(line + "\n", "ctl", node.config())
-                .succeeded());
+        Processes.patiently()
+                .untilAsserted(() -> Run.with(line + "\n", "ctl", node.config()).succeeded());
     }
 
     private void incrementInBothShards(NodeProcess node) {

@@ -45,6 +45,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -146,6 +147,7 @@ class FirstFormatTest {
     @ParameterizedTest
     @CsvSource({"library, server-2, identity", "start-script, coordinator-0, node", "start-script, server-0, server-id"
     })
+    @Tag("full")
     void aCrashAtAnyChangeLosesNothing(String record, String server, String idFile) throws IOException {
         Path old = unpack(record).resolve(server);
         Path whole = copy(old, "whole");

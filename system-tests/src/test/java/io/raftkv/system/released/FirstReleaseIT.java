@@ -1,14 +1,13 @@
 package io.raftkv.system.released;
 
-import io.raftkv.system.harness.Run;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.Build;
-import io.raftkv.system.harness.Processes;
-import io.raftkv.system.released.SmallCluster.Kind;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.Build;
+import io.raftkv.system.harness.Run;
+import io.raftkv.system.released.SmallCluster.Kind;
 import io.raftkv.testkit.FreePorts;
 import io.raftkv.testkit.Releases;
 import java.io.ByteArrayOutputStream;
@@ -122,8 +121,7 @@ class FirstReleaseIT {
     }
 
     private static Run setUp(SmallCluster cluster, String shards, String gid, String server) {
-        return Run.with(
-                "", "ctl", "--coordinators", cluster.coordinator(), "setup", "--shards", shards, gid, server);
+        return Run.with("", "ctl", "--coordinators", cluster.coordinator(), "setup", "--shards", shards, gid, server);
     }
 
     @Test
@@ -171,8 +169,7 @@ class FirstReleaseIT {
         Path data = unpack("start-script");
         String coordinator = "--coordinator-port=" + FreePorts.next();
 
-        Run result =
-                Run.with("", "dev", "-n1", "--data=" + data, coordinator, "--server-port=" + FreePorts.next());
+        Run result = Run.with("", "dev", "-n1", "--data=" + data, coordinator, "--server-port=" + FreePorts.next());
 
         assertThat(result.code()).isNotZero();
         assertThat(result.err()).contains("or an empty folder");

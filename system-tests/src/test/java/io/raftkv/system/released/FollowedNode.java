@@ -1,17 +1,17 @@
 package io.raftkv.system.released;
 
-import io.raftkv.system.harness.JavaOptions;
-import io.raftkv.system.harness.Run;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.raftkv.system.harness.Build;
-import io.raftkv.system.harness.Processes;
 import io.raftkv.net.SocketIo;
 import io.raftkv.net.tls.PeerKey;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.Build;
+import io.raftkv.system.harness.JavaOptions;
+import io.raftkv.system.harness.Processes;
+import io.raftkv.system.harness.Run;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package io.raftkv.system.released;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.system.harness.Build;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.Build;
 import io.raftkv.testkit.Patience;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,9 +1,9 @@
 package io.raftkv.system.released;
 
-import io.raftkv.system.harness.JavaOptions;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.system.harness.Build;
+import io.raftkv.system.harness.JavaOptions;
 import io.raftkv.system.harness.Processes;
 import io.raftkv.testkit.FreePorts;
 import java.io.IOException;

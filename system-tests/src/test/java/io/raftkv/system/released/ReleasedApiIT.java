@@ -2,8 +2,8 @@ package io.raftkv.system.released;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.system.harness.Build;
 import io.raftkv.config.Internal;
+import io.raftkv.system.harness.Build;
 import io.raftkv.testkit.Releases;
 import japicmp.cmp.JApiCmpArchive;
 import japicmp.cmp.JarArchiveComparator;

@@ -1,6 +1,5 @@
 package io.raftkv.system.released;
 
-import io.raftkv.system.harness.Run;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -9,14 +8,14 @@ import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorException;
 import io.raftkv.callback.Registration;
 import io.raftkv.callback.ServiceClient;
-import io.raftkv.system.harness.Build;
-import io.raftkv.system.harness.Processes;
-import io.raftkv.system.released.SmallCluster.Kind;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.Plan;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.session.SessionReply;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.Build;
+import io.raftkv.system.harness.Run;
+import io.raftkv.system.released.SmallCluster.Kind;
 import io.raftkv.testkit.FreePorts;
 import io.raftkv.testkit.Releases;
 import java.io.IOException;
@@ -30,6 +29,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -41,31 +41,22 @@ class ReleasedDataIT {
     @TempDir
     Path folder;
 
-    /** Each engine and each layout of the databases. */
-    private static final List<Kind> QUICK = List.of(new Kind("memory", "spread"), new Kind("rocksdb", "together"));
-
-    static Stream<Arguments> clusters() {
-        return ofEachRelease(QUICK);
-    }
+    private static final Kind QUICK = new Kind("rocksdb", "together");
 
     static Stream<Arguments> otherClusters() {
-        return ofEachRelease(
-                Kind.ALL.stream().filter(kind -> !QUICK.contains(kind)).toList());
+        return Releases.commits().stream().flatMap(commit -> Kind.ALL.stream()
+                .filter(kind -> !(kind.equals(QUICK) && commit.equals(Releases.newest())))
+                .map(kind -> Arguments.of(commit, kind)));
     }
 
-    private static Stream<Arguments> ofEachRelease(List<Kind> kinds) {
-        return Releases.commits().stream().flatMap(commit -> kinds.stream().map(kind -> Arguments.of(commit, kind)));
+    @Test
+    void theDataFoldersOfTheNewestReleaseOpen() throws Exception {
+        dataFoldersOpenWholeAndAcceptWrites(Releases.newest(), QUICK);
     }
 
     @ParameterizedTest
     @MethodSource("otherClusters")
     @Tag("full")
-    void theOtherDataFoldersOpenToo(String commit, Kind kind) throws Exception {
-        dataFoldersOpenWholeAndAcceptWrites(commit, kind);
-    }
-
-    @ParameterizedTest
-    @MethodSource("clusters")
     void dataFoldersOpenWholeAndAcceptWrites(String commit, Kind kind) throws Exception {
         Path released = unpack(commit, kind.toString());
         try (SmallCluster cluster = new SmallCluster(Build.PRESENT, released, kind)) {
@@ -146,6 +137,7 @@ class ReleasedDataIT {
 
     @ParameterizedTest
     @MethodSource(Releases.EACH)
+    @Tag("full")
     void aBackupIsRestoredWhole(String commit) throws Exception {
         String backup = unpack(commit, "backup").toString();
         Path expected = unpack(commit, Kind.DEFAULT.toString()).resolve("data.txt");

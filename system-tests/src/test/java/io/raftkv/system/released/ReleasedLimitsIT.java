@@ -2,9 +2,9 @@ package io.raftkv.system.released;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftkv.resp.RespValue;
 import io.raftkv.system.harness.Build;
 import io.raftkv.system.released.SmallCluster.Kind;
-import io.raftkv.resp.RespValue;
 import io.raftkv.testkit.Releases;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,13 +1,12 @@
 package io.raftkv.system.released;
 
-import io.raftkv.system.harness.Run;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.system.harness.Build;
-import io.raftkv.system.harness.Processes;
 import io.raftkv.overview.Json;
 import io.raftkv.protocol.FeedSettings;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.Build;
+import io.raftkv.system.harness.Run;
 import io.raftkv.testkit.Releases;
 import java.io.IOException;
 import java.nio.file.Files;

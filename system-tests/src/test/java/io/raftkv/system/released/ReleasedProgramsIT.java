@@ -1,11 +1,10 @@
 package io.raftkv.system.released;
 
-import io.raftkv.system.harness.Run;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftkv.system.harness.Build;
-import io.raftkv.system.harness.Processes;
+import io.raftkv.system.harness.Run;
 import io.raftkv.testkit.Releases;
 import java.io.IOException;
 import java.nio.file.Files;

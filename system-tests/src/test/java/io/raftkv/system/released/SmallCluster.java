@@ -1,17 +1,16 @@
 package io.raftkv.system.released;
 
-import io.raftkv.system.harness.JavaOptions;
-import io.raftkv.system.harness.Run;
 import static io.raftkv.system.harness.Processes.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.raftkv.system.harness.Build;
-import io.raftkv.system.harness.Processes;
 import io.raftkv.net.SocketIo;
 import io.raftkv.protocol.ShardMap;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.Build;
+import io.raftkv.system.harness.JavaOptions;
+import io.raftkv.system.harness.Run;
 import io.raftkv.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;

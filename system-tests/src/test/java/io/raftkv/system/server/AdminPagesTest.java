@@ -3,9 +3,9 @@ package io.raftkv.system.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftkv.config.HostPort;
 import io.raftkv.system.harness.FixedShards;
 import io.raftkv.system.harness.TestCluster;
-import io.raftkv.config.HostPort;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -3,8 +3,6 @@ package io.raftkv.system.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.FixedShards;
-import io.raftkv.system.harness.TestCluster;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.config.HostPort;
@@ -15,6 +13,8 @@ import io.raftkv.rdb.RdbValue;
 import io.raftkv.rdb.RdbWriter;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.FixedShards;
+import io.raftkv.system.harness.TestCluster;
 import io.raftkv.testkit.Patience;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

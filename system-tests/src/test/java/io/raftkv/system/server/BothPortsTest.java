@@ -3,25 +3,19 @@ package io.raftkv.system.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.RoutingClient;
-import io.raftkv.system.harness.TestCluster;
-import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
-import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
-import io.raftkv.config.ServerConfig;
-import io.raftkv.coordinator.Coordinator;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.RoutingClient;
+import io.raftkv.system.harness.TestCluster;
 import io.raftkv.testkit.Patience;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -45,23 +39,28 @@ import org.junit.jupiter.params.provider.CsvSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class BothPortsTest {
     private final RoutingClient client = new RoutingClient();
-private TestCluster servers;
-private List<HostPort> cluster;
-private List<HostPort> plain;
+    private TestCluster servers;
+    private List<HostPort> cluster;
+    private List<HostPort> plain;
 
-@BeforeAll
-void start(@TempDir Path folder) throws Exception {
-servers = new TestCluster(folder, 2).startCoordinator(1).set("engine", "memory").set("timeout", "1h").set("acllog-max-len", 55).startAll();
-cluster = servers.addresses();
-plain = List.of(servers.plain(0), servers.plain(1));
-CoordinatorClient operator = servers.control();
-operator.join(new TreeMap<>(Map.of(1, List.of(cluster.get(0).toString()))));
-await().until(() -> operator.slots("kv").contains(cluster.get(0).toString()));
-operator.join(new TreeMap<>(Map.of(2, List.of(cluster.get(1).toString()))));
-for (HostPort port : cluster) {
-await().untilAsserted(() -> assertThat(text(port, "CLUSTER NODES")).hasLineCount(2));
-}
-await().until(() -> ask(plain.get(1), "SET ready 1").equals(RespValue.ok()));
+    @BeforeAll
+    void start(@TempDir Path folder) throws Exception {
+        servers = new TestCluster(folder, 2)
+                .startCoordinator(1)
+                .set("engine", "memory")
+                .set("timeout", "1h")
+                .set("acllog-max-len", 55)
+                .startAll();
+        cluster = servers.addresses();
+        plain = List.of(servers.plain(0), servers.plain(1));
+        CoordinatorClient operator = servers.control();
+        operator.join(new TreeMap<>(Map.of(1, List.of(cluster.get(0).toString()))));
+        await().until(() -> operator.slots("kv").contains(cluster.get(0).toString()));
+        operator.join(new TreeMap<>(Map.of(2, List.of(cluster.get(1).toString()))));
+        for (HostPort port : cluster) {
+            await().untilAsserted(() -> assertThat(text(port, "CLUSTER NODES")).hasLineCount(2));
+        }
+        await().until(() -> ask(plain.get(1), "SET ready 1").equals(RespValue.ok()));
     }
 
     @AfterAll

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.FixedShards;
-import io.raftkv.system.harness.TestCluster;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.config.HostPort;
@@ -20,6 +18,8 @@ import io.raftkv.protocol.Change;
 import io.raftkv.protocol.ChangePage;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.FixedShards;
+import io.raftkv.system.harness.TestCluster;
 import io.raftkv.testkit.Patience;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.FixedShards;
-import io.raftkv.system.harness.TestCluster;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.kvclient.KvClientConfig;
 import io.raftkv.kvclient.KvException;
 import io.raftkv.protocol.AcrossSlots;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.FixedShards;
+import io.raftkv.system.harness.TestCluster;
 import io.raftkv.testkit.Patience;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,20 +1,15 @@
 package io.raftkv.system.server;
 
-import io.raftkv.kvserver.KvServer;
-import io.raftkv.system.harness.RoutingClient;
-import io.raftkv.system.harness.TestCluster;
-import io.raftkv.testkit.FreePorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftkv.access.Users;
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
-import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.PlacementSettings;
 import io.raftkv.config.ServerConfig;
-import io.raftkv.coordinator.Coordinator;
+import io.raftkv.kvserver.KvServer;
 import io.raftkv.kvserver.cluster.ClusterFile;
 import io.raftkv.kvserver.cluster.ClusterSettings;
 import io.raftkv.kvserver.cluster.ClusterUsers;
@@ -26,6 +21,8 @@ import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.protocol.ClusterKey;
 import io.raftkv.protocol.Genesis;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.RoutingClient;
+import io.raftkv.system.harness.TestCluster;
 import io.raftkv.testkit.Patience;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,7 +55,7 @@ class CoordinatorLinkTest {
     @BeforeAll
     static void start() throws Exception {
         cluster = new TestCluster(root, 2).startCoordinator(SHARDS).set("heartbeatMs", 50);
-client = cluster.control();
+        client = cluster.control();
     }
 
     @AfterAll
@@ -67,7 +64,9 @@ client = cluster.control();
     }
 
     private static ServerConfig config(int server, String folder) {
-return cluster.config(server).toBuilder().set("data", root.resolve(folder)).build();
+        return cluster.config(server).toBuilder()
+                .set("data", root.resolve(folder))
+                .build();
     }
 
     /** A program with the cluster key could pose as a server. */

@@ -2,8 +2,6 @@ package io.raftkv.system.server;
 
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.FixedShards;
-import io.raftkv.system.harness.TestCluster;
 import com.sun.management.ThreadMXBean;
 import io.netty.util.ResourceLeakDetector;
 import io.raftkv.config.HostPort;
@@ -11,6 +9,8 @@ import io.raftkv.config.StorageEngine;
 import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.raft.RaftGroup;
+import io.raftkv.system.harness.FixedShards;
+import io.raftkv.system.harness.TestCluster;
 import io.raftkv.testkit.Patience;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;

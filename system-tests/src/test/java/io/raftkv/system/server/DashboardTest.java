@@ -3,16 +3,13 @@ package io.raftkv.system.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.RoutingClient;
-import io.raftkv.system.harness.TestCluster;
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.callback.ServiceClient;
-import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
-import io.raftkv.config.ServerConfig;
-import io.raftkv.coordinator.Coordinator;
 import io.raftkv.protocol.KeySlot;
+import io.raftkv.system.harness.RoutingClient;
+import io.raftkv.system.harness.TestCluster;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -20,9 +17,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -42,22 +37,26 @@ class DashboardTest {
     Path folder;
 
     private final HostPort admin = TestCluster.freeAddress();
-private TestCluster cluster;
-private HostPort one;
-private HostPort two;
-private CoordinatorClient client;
+    private TestCluster cluster;
+    private HostPort one;
+    private HostPort two;
+    private CoordinatorClient client;
 
-@BeforeEach
-void start() throws Exception {
-cluster = new TestCluster(folder, 2).startCoordinator(2, Map.of("admin", admin, "dashboardKeys", true)).set("engine", "memory").startAll().joinInGroupsOf(1);
-one = cluster.address(0);
-two = cluster.address(1);
-client = cluster.control();
-}
+    @BeforeEach
+    void start() throws Exception {
+        cluster = new TestCluster(folder, 2)
+                .startCoordinator(2, Map.of("admin", admin, "dashboardKeys", true))
+                .set("engine", "memory")
+                .startAll()
+                .joinInGroupsOf(1);
+        one = cluster.address(0);
+        two = cluster.address(1);
+        client = cluster.control();
+    }
 
-@AfterEach
-void stop() {
-cluster.close();
+    @AfterEach
+    void stop() {
+        cluster.close();
     }
 
     private HttpResponse<String> send(String page, HttpRequest.Builder request) throws Exception {

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.FixedShards;
-import io.raftkv.system.harness.RoutingClient;
-import io.raftkv.system.harness.TestCluster;
-import io.raftkv.system.harness.TestEngine;
 import io.raftkv.config.EvictionPolicy;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.StorageEngine;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.FixedShards;
+import io.raftkv.system.harness.RoutingClient;
+import io.raftkv.system.harness.TestCluster;
+import io.raftkv.system.harness.TestEngine;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -133,6 +133,7 @@ class EvictionTest {
 
     @ParameterizedTest
     @EnumSource(value = EvictionPolicy.class, names = "NOEVICTION", mode = EnumSource.Mode.EXCLUDE)
+    @Tag("full")
     void eachPolicyKeepsWhatItValues(EvictionPolicy policy) {
         configure(cache, policy.toString(), "none");
         long before = info(cache, "evicted_keys");
@@ -156,6 +157,7 @@ class EvictionTest {
 
     @ParameterizedTest
     @EnumSource(names = {"ALLKEYS_LRU", "ALLKEYS_LFU", "VOLATILE_TTL"})
+    @Tag("full")
     void hotKeysStayWhileAnotherDatabaseHasColdOnes(EvictionPolicy policy) throws Exception {
         configure(cache, policy.toString(), "none");
         try (Jedis sessions = connect(one, 0, 0)) {
@@ -165,6 +167,7 @@ class EvictionTest {
     }
 
     @Test
+    @Tag("full")
     @Tag("full")
     void hotKeysStayWhileAShardOfAnotherLeaderHasColdOnes(@TempDir Path root) throws Exception {
         try (TestCluster three = FixedShards.cluster(root, 3, 4).startAll();
@@ -194,6 +197,7 @@ class EvictionTest {
     }
 
     @Test
+    @Tag("full")
     void aVolatilePolicyFindsItsKeysAmongManyHashesWithFieldDeadlines() {
         int hashes = 5_000;
         cache.eval(
@@ -221,6 +225,7 @@ class EvictionTest {
     }
 
     @Test
+    @Tag("full")
     void aCacheTakesWritesWhileItsDeletedValuesAreFreed() {
         cache.configSet("maxmemory", "0");
         cache.eval("for i = 1, 200000 do redis.call('SET', i, ARGV[1]) end", 0, "x".repeat(200));

@@ -2,12 +2,12 @@ package io.raftkv.system.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.system.harness.FixedShards;
-import io.raftkv.system.harness.TestCluster;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.kvclient.KvClientConfig;
+import io.raftkv.system.harness.FixedShards;
+import io.raftkv.system.harness.TestCluster;
 import io.raftkv.testkit.Patience;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ class ExactlyOnceTest {
 
     @Test
     void everyWriteCountsOnceThoughAnswersAndServersAreLost() throws Exception {
-        
+
         LossyProxy[] proxies = new LossyProxy[3];
         try (TestCluster cluster = FixedShards.cluster(folder, 3, SHARDS)) {
             ServerConfig[] configs = new ServerConfig[3];
@@ -59,7 +59,7 @@ class ExactlyOnceTest {
             }
         } finally {
             for (int i = 0; i < 3; i++) {
-                
+
                 if (proxies[i] != null) {
                     proxies[i].close();
                 }

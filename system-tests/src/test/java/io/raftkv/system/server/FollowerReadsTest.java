@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.InstanceOfAssertFactories.LIST;
 import static org.awaitility.Awaitility.await;
 
+import io.raftkv.config.HostPort;
 import io.raftkv.system.harness.FixedShards;
 import io.raftkv.system.harness.RoutingClient;
 import io.raftkv.system.harness.TestCluster;
-import io.raftkv.config.HostPort;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

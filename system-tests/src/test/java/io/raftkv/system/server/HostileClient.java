@@ -3,10 +3,10 @@ package io.raftkv.system.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.RoutingClient;
 import io.raftkv.config.HostPort;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.RoutingClient;
 import io.raftkv.testkit.Patience;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

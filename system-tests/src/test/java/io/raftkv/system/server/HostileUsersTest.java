@@ -1,8 +1,5 @@
 package io.raftkv.system.server;
 
-import io.raftkv.kvserver.KvServer;
-import io.raftkv.system.harness.RoutingClient;
-import io.raftkv.testkit.FreePorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -12,7 +9,10 @@ import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.coordinator.Coordinator;
+import io.raftkv.kvserver.KvServer;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.RoutingClient;
+import io.raftkv.testkit.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

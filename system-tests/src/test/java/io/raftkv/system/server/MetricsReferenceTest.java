@@ -1,24 +1,21 @@
 package io.raftkv.system.server;
 
-import io.raftkv.system.harness.FixedShards;
-import io.raftkv.system.harness.RoutingClient;
-import io.raftkv.system.harness.TestCluster;
-import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
-import io.raftkv.coordinator.Coordinator;
 import io.raftkv.net.tls.CertificateBuilder;
+import io.raftkv.system.harness.FixedShards;
+import io.raftkv.system.harness.RoutingClient;
+import io.raftkv.system.harness.TestCluster;
 import io.raftkv.testkit.GeneratedPage;
 import io.raftkv.testkit.Project;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -62,17 +59,17 @@ class MetricsReferenceTest {
         Path certificate = Files.writeString(
                 folder.resolve("server.pem"),
                 CertificateBuilder.named("server").selfSigned().pem());
-        
+
         try (TestCluster cluster = FixedShards.cluster(folder, 1, 1);
                 TestCluster node = new TestCluster(folder, 0)) {
-node.startCoordinator(1, Map.of("admin", coordinator, "tls-cert-file", certificate));
+            node.startCoordinator(1, Map.of("admin", coordinator, "tls-cert-file", certificate));
             cluster.start(
                     0,
                     cluster.config(0).toBuilder()
                             .set("admin", server)
                             .set("tls-cert-file", certificate)
                             .build());
-            
+
             try (RoutingClient client = new RoutingClient()) {
                 client.ask(cluster.address(0), "PING");
                 client.ask(cluster.address(0), "NOCOMMAND"); // Errors are listed by code.
@@ -102,8 +99,9 @@ node.startCoordinator(1, Map.of("admin", coordinator, "tls-cert-file", certifica
         Set<String> inCode = new TreeSet<>();
         for (Path module : Project.modules()) {
             try (Stream<Path> files = Files.walk(module.resolve("src"))) {
-                for (Path file :
-                        files.filter(path -> path.startsWith(module.resolve("src/main/java")) && Files.isRegularFile(path)).toList()) {
+                for (Path file : files.filter(
+                                path -> path.startsWith(module.resolve("src/main/java")) && Files.isRegularFile(path))
+                        .toList()) {
                     inCode.addAll(
                             find("\\.(?:gauge|counter|histogram)\\(\\s*\"(raftkv_\\w+)\"", Files.readString(file)));
                 }

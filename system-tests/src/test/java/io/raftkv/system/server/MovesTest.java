@@ -1,26 +1,20 @@
 package io.raftkv.system.server;
 
-import io.raftkv.system.harness.RoutingClient;
-import io.raftkv.system.harness.TestCluster;
-import io.raftkv.testkit.FreePorts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
-import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
-import io.raftkv.config.ServerConfig;
-import io.raftkv.coordinator.Coordinator;
 import io.raftkv.protocol.Placement;
 import io.raftkv.protocol.ShardMap;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.RoutingClient;
+import io.raftkv.system.harness.TestCluster;
 import io.raftkv.testkit.Patience;
 import java.io.FilenameFilter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -51,18 +45,20 @@ class MovesTest {
     @TempDir
     Path root;
 
-
     private final RoutingClient clients = new RoutingClient();
     private TestCluster cluster;
     private CoordinatorClient control;
 
     @BeforeEach
     void start() throws Exception {
-        cluster = new TestCluster(root, 9).startCoordinator(SHARDS).set("ioThreads", 1).set("heartbeatMs", 50);
-control = cluster.control();
-}
+        cluster = new TestCluster(root, 9)
+                .startCoordinator(SHARDS)
+                .set("ioThreads", 1)
+                .set("heartbeatMs", 50);
+        control = cluster.control();
+    }
 
-@AfterEach
+    @AfterEach
     void stop() {
         clients.close();
         cluster.close();
@@ -75,7 +71,11 @@ control = cluster.control();
     }
 
     private void startServer(int number, String folder) throws IOException {
-        cluster.start(number, cluster.config(number).toBuilder().set("data", root.resolve(folder)).build());
+        cluster.start(
+                number,
+                cluster.config(number).toBuilder()
+                        .set("data", root.resolve(folder))
+                        .build());
     }
 
     private void stopServer(int number) {

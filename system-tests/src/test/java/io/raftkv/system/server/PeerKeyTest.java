@@ -2,8 +2,6 @@ package io.raftkv.system.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.system.harness.FixedShards;
-import io.raftkv.system.harness.TestCluster;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.config.HostPort;
@@ -14,6 +12,8 @@ import io.raftkv.net.tls.ClientTls;
 import io.raftkv.net.tls.IssuedCertificate;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.FixedShards;
+import io.raftkv.system.harness.TestCluster;
 import io.raftkv.testkit.Patience;
 import java.io.IOException;
 import java.io.InputStream;

@@ -3,9 +3,6 @@ package io.raftkv.system.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.FixedShards;
-import io.raftkv.system.harness.RoutingClient;
-import io.raftkv.system.harness.TestCluster;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.config.DatabaseLayout;
@@ -14,6 +11,9 @@ import io.raftkv.config.ReadPolicy;
 import io.raftkv.net.SocketIo;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.FixedShards;
+import io.raftkv.system.harness.RoutingClient;
+import io.raftkv.system.harness.TestCluster;
 import io.raftkv.testkit.Patience;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -126,8 +126,8 @@ class PlainEndpointTest {
     @Test
     @Tag("full")
     void databasesCanBeSpreadOverTheShards() throws Exception {
-        try (TestCluster cluster =
-                        FixedShards.cluster(folder, 3, 0, 4, ReadPolicy.STRICT, DatabaseLayout.SPREAD).startAll();
+        try (TestCluster cluster = FixedShards.cluster(folder, 3, 0, 4, ReadPolicy.STRICT, DatabaseLayout.SPREAD)
+                        .startAll();
                 RespClient first = connect(cluster.plain(0));
                 RespClient second = connect(cluster.plain(1))) {
             List<CompletableFuture<RespValue>> replies = new ArrayList<>();
@@ -195,8 +195,8 @@ class PlainEndpointTest {
 
     @Test
     void aServerWithoutReplicasDescribesTheDatabases() throws Exception {
-        try (TestCluster cluster =
-                        FixedShards.cluster(folder, 1, 1, 2, ReadPolicy.STRICT, DatabaseLayout.SPREAD).startAll();
+        try (TestCluster cluster = FixedShards.cluster(folder, 1, 1, 2, ReadPolicy.STRICT, DatabaseLayout.SPREAD)
+                        .startAll();
                 RespClient client = connect(cluster.plain(1))) {
             call(client, "SETEX a 100 b");
             call(client, "SELECT 3");
@@ -238,7 +238,8 @@ class PlainEndpointTest {
     /** The client pipelines from a follower. It sees a pause, and each command is executed once. */
     @Test
     void theLossOfTheLeaderIsAPause() throws Exception {
-        try (TestCluster cluster = FixedShards.cluster(folder, 3, 1, 1, ReadPolicy.STRICT).startAll();
+        try (TestCluster cluster =
+                        FixedShards.cluster(folder, 3, 1, 1, ReadPolicy.STRICT).startAll();
                 RoutingClient routing = new RoutingClient()) {
             for (int round = 0; round < 2; round++) {
                 int leader = cluster.leader(routing, "x");

@@ -3,9 +3,6 @@ package io.raftkv.system.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.FixedShards;
-import io.raftkv.system.harness.RoutingClient;
-import io.raftkv.system.harness.TestCluster;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.config.EventClasses;
@@ -14,6 +11,9 @@ import io.raftkv.config.ReadPolicy;
 import io.raftkv.net.SocketIo;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.FixedShards;
+import io.raftkv.system.harness.RoutingClient;
+import io.raftkv.system.harness.TestCluster;
 import io.raftkv.testkit.Patience;
 import java.nio.file.Path;
 import java.util.List;
@@ -214,7 +214,8 @@ class PubSubClusterTest {
     /** One client gets invalidations for what it has read, the other one for all keys. */
     @Test
     void theLossOfTheLeaderEmptiesCachesAtOtherServers() throws Exception {
-        try (TestCluster cluster = FixedShards.cluster(folder, 3, 1, 1, ReadPolicy.STRICT).startAll();
+        try (TestCluster cluster =
+                        FixedShards.cluster(folder, 3, 1, 1, ReadPolicy.STRICT).startAll();
                 RoutingClient client = new RoutingClient()) {
             write(client, cluster.address(0));
             int leader = cluster.leader(client, "k");

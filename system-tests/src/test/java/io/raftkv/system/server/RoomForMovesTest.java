@@ -4,16 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftkv.callback.CoordinatorClient;
+import io.raftkv.config.HostPort;
+import io.raftkv.config.StorageEngine;
+import io.raftkv.resp.RespValue;
 import io.raftkv.system.harness.RoutingClient;
 import io.raftkv.system.harness.TestCluster;
-import io.raftkv.callback.ClientConfig;
-import io.raftkv.callback.CoordinatorClient;
-import io.raftkv.config.CoordinatorConfig;
-import io.raftkv.config.HostPort;
-import io.raftkv.config.ServerConfig;
-import io.raftkv.config.StorageEngine;
-import io.raftkv.coordinator.Coordinator;
-import io.raftkv.resp.RespValue;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -47,9 +43,14 @@ class RoomForMovesTest {
 
     @BeforeEach
     void start() throws IOException {
-        cluster = new TestCluster(root, 2).startCoordinator(TAGS.size()).set("engine", StorageEngine.MEMORY).set("ioThreads", 1).startAll().joinInGroupsOf(1);
-control = cluster.control();
-await().ignoreExceptions()
+        cluster = new TestCluster(root, 2)
+                .startCoordinator(TAGS.size())
+                .set("engine", StorageEngine.MEMORY)
+                .set("ioThreads", 1)
+                .startAll()
+                .joinInGroupsOf(1);
+        control = cluster.control();
+        await().ignoreExceptions()
                 .until(() -> shardsOn(1).size() == 2 && shardsOn(2).size() == 2);
     }
 

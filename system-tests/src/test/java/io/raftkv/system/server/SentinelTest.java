@@ -4,15 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.FixedShards;
-import io.raftkv.system.harness.RoutingClient;
-import io.raftkv.system.harness.TestCluster;
 import io.raftkv.config.DatabaseLayout;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.ReadPolicy;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.FixedShards;
+import io.raftkv.system.harness.RoutingClient;
+import io.raftkv.system.harness.TestCluster;
 import io.raftkv.testkit.Patience;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -53,7 +53,8 @@ class SentinelTest {
     /** The last server has no replica, and there is no coordinator. */
     @Test
     void allServersAgreeOnAMasterThatWorks() throws Exception {
-        try (TestCluster cluster = FixedShards.cluster(folder, 3, 1, 1, ReadPolicy.STRICT).startAll();
+        try (TestCluster cluster =
+                        FixedShards.cluster(folder, 3, 1, 1, ReadPolicy.STRICT).startAll();
                 RoutingClient clients = new RoutingClient()) {
             await().untilAsserted(() -> assertThat(clients.ask(cluster.plain(3), "SENTINEL", "SENTINELS", "any")
                             .asList())
@@ -108,8 +109,8 @@ class SentinelTest {
 
     @Test
     void serversAlsoAgreeIfTheDatabasesHaveDifferentLeaders() throws Exception {
-        try (TestCluster cluster =
-                        FixedShards.cluster(folder, 3, 1, 2, ReadPolicy.STRICT, DatabaseLayout.SPREAD).startAll();
+        try (TestCluster cluster = FixedShards.cluster(folder, 3, 1, 2, ReadPolicy.STRICT, DatabaseLayout.SPREAD)
+                        .startAll();
                 RoutingClient clients = new RoutingClient()) {
             int first = await().until(() -> master(cluster, 3), server -> server >= 0 && server < 3);
             cluster.stop(first);

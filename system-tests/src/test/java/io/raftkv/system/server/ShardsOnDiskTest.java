@@ -3,13 +3,13 @@ package io.raftkv.system.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.FixedShards;
-import io.raftkv.system.harness.RoutingClient;
-import io.raftkv.system.harness.TestCluster;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.config.StorageEngine;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.FixedShards;
+import io.raftkv.system.harness.RoutingClient;
+import io.raftkv.system.harness.TestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

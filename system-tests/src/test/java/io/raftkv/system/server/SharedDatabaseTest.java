@@ -4,9 +4,6 @@ import static io.raftkv.testkit.Patience.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.FixedShards;
-import io.raftkv.system.harness.RoutingClient;
-import io.raftkv.system.harness.TestCluster;
 import io.netty.channel.EventLoopGroup;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.ReadPolicy;
@@ -14,6 +11,9 @@ import io.raftkv.net.SocketIo;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.FixedShards;
+import io.raftkv.system.harness.RoutingClient;
+import io.raftkv.system.harness.TestCluster;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -33,6 +33,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -135,6 +136,7 @@ class SharedDatabaseTest {
     }
 
     @Test
+    @Tag("full")
     void repliesEqualThoseOfAWholeDatabase() throws Exception {
         RespClient whole = plain(0, 1);
         for (int seed = 0; seed < 30; seed++) {
@@ -314,6 +316,7 @@ class SharedDatabaseTest {
     }
 
     @Test
+    @Tag("full")
     void largeValuesAndManyKeysSpanShards() throws Exception {
         String large = "v".repeat(3 << 20);
         assertThat(get(shared.send("MSET", "a", large, "b", large))).isEqualTo(RespValue.ok());

@@ -4,14 +4,13 @@ import static io.raftkv.testkit.Patience.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.RoutingClient;
 import io.netty.channel.EventLoopGroup;
 import io.raftkv.config.HostPort;
-import io.raftkv.config.ServerConfig;
 import io.raftkv.net.SocketIo;
 import io.raftkv.protocol.AcrossSlots;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.RoutingClient;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -124,30 +123,29 @@ class SharedSplitTest {
         assertThat(get(writer.send(forAllKeys("MSET", "0")))).isEqualTo(RespValue.ok());
         CompletableFuture<RespValue> popped = connect().send("BLPOP", "a", "0");
         HostPort other = cluster.startFourthServer();
-            CompletableFuture<Void> operator = CompletableFuture.runAsync(() -> {
-                cluster.splitAt("d");
-                cluster.mergeBack();
-                cluster.splitAt("d");
-                cluster.awaitMigrations();
-                cluster.control.join(
-                        new TreeMap<>(Map.of(2, List.of(other.toString()))), true);
-                await().until(() -> cluster.control.slots("kv").contains(other.toString()));
-            });
-            int round = 0;
-            while (!operator.isDone()) {
-                CompletableFuture<RespValue> written = writer.send(forAllKeys("MSET", Integer.toString(++round)));
-                CompletableFuture<RespValue> counted = writer.send("INCR", "d");
-                assertThat(Set.copyOf(get(reader.send(forAllKeys("MGET"))).asList()))
-                        .hasSize(1);
-                assertThat(get(written)).isEqualTo(RespValue.ok());
-                assertThat(get(counted).asLong()).isEqualTo(round);
-                assertThat(get(reader.send("DBSIZE")).asLong()).isEqualTo(KEYS + 1);
-            }
-            operator.get();
-
-            get(writer.send("RPUSH", "a", "job"));
-            assertThat(get(popped).asList(RespValue::asText)).containsExactly("a", "job");
-            assertThat(get(writer.send("FLUSHDB"))).isEqualTo(RespValue.ok());
-            assertThat(get(reader.send("DBSIZE")).asLong()).isZero();
+        CompletableFuture<Void> operator = CompletableFuture.runAsync(() -> {
+            cluster.splitAt("d");
+            cluster.mergeBack();
+            cluster.splitAt("d");
+            cluster.awaitMigrations();
+            cluster.control.join(new TreeMap<>(Map.of(2, List.of(other.toString()))), true);
+            await().until(() -> cluster.control.slots("kv").contains(other.toString()));
+        });
+        int round = 0;
+        while (!operator.isDone()) {
+            CompletableFuture<RespValue> written = writer.send(forAllKeys("MSET", Integer.toString(++round)));
+            CompletableFuture<RespValue> counted = writer.send("INCR", "d");
+            assertThat(Set.copyOf(get(reader.send(forAllKeys("MGET"))).asList()))
+                    .hasSize(1);
+            assertThat(get(written)).isEqualTo(RespValue.ok());
+            assertThat(get(counted).asLong()).isEqualTo(round);
+            assertThat(get(reader.send("DBSIZE")).asLong()).isEqualTo(KEYS + 1);
         }
+        operator.get();
+
+        get(writer.send("RPUSH", "a", "job"));
+        assertThat(get(popped).asList(RespValue::asText)).containsExactly("a", "job");
+        assertThat(get(writer.send("FLUSHDB"))).isEqualTo(RespValue.ok());
+        assertThat(get(reader.send("DBSIZE")).asLong()).isZero();
     }
+}

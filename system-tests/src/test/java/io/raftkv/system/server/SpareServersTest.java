@@ -4,22 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.RoutingClient;
-import io.raftkv.system.harness.TestCluster;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
-import io.raftkv.config.CoordinatorConfig;
-import io.raftkv.config.HostPort;
-import io.raftkv.config.ServerConfig;
-import io.raftkv.coordinator.Coordinator;
 import io.raftkv.net.SocketIo;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.ReplicaReader;
 import io.raftkv.protocol.Plan;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.RoutingClient;
+import io.raftkv.system.harness.TestCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -56,7 +51,12 @@ class SpareServersTest {
 
     /** The last server has the zone of the first one. */
     private void start(int server, String folder) throws IOException {
-        cluster.start(server, cluster.config(server).toBuilder().set("data", root.resolve(folder)).set("zone", "zone-" + server % 3).build());
+        cluster.start(
+                server,
+                cluster.config(server).toBuilder()
+                        .set("data", root.resolve(folder))
+                        .set("zone", "zone-" + server % 3)
+                        .build());
     }
 
     private SortedMap<Integer, List<String>> group(Integer... servers) {
@@ -108,7 +108,8 @@ class SpareServersTest {
             cluster.stop(0);
             awaitVoters(client, 3, 1, 2);
 
-            assertThat(serversOfStatus(client)).doesNotContain(cluster.address(0).toString());
+            assertThat(serversOfStatus(client))
+                    .doesNotContain(cluster.address(0).toString());
 
             start(0, "folder-0");
             await().until(() -> client.plan().servers().stream().anyMatch(Plan.Server::isSpare));

@@ -3,7 +3,6 @@ package io.raftkv.system.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.RoutingClient;
 import io.raftkv.config.HostPort;
 import io.raftkv.kvclient.KvAsync;
 import io.raftkv.kvclient.KvClient;
@@ -11,6 +10,7 @@ import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.SlotOwners;
 import io.raftkv.resp.Fields;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.RoutingClient;
 import io.raftkv.testkit.Patience;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,26 +1,21 @@
 package io.raftkv.system.server;
 
-import io.raftkv.system.harness.RoutingClient;
-import io.raftkv.system.harness.TestCluster;
-import java.io.IOException;
 import static org.awaitility.Awaitility.await;
 
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorClient;
-import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.DatabaseLayout;
 import io.raftkv.config.HostPort;
-import io.raftkv.config.ServerConfig;
-import io.raftkv.coordinator.Coordinator;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.SlotRange;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.RoutingClient;
+import io.raftkv.system.harness.TestCluster;
+import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /**
  * A real coordinator and three servers with mixed engines in this process. It is created with two shards and spread databases.
@@ -28,22 +23,22 @@ import java.util.stream.Stream;
  */
 final class SplittingCluster implements AutoCloseable {
     final CoordinatorClient control;
-final List<HostPort> servers;
-final HostPort plain;
-private final TestCluster cluster;
+    final List<HostPort> servers;
+    final HostPort plain;
+    private final TestCluster cluster;
 
-SplittingCluster(Path root) throws Exception {
-cluster = new TestCluster(root, 4)
-.startCoordinator(2, Map.of("databases", DatabaseLayout.SPREAD))
-.set("electionMinMs", 1_500) // Clients would get errors if a slow machine caused an election.
-.set("electionMaxMs", 2_000);
-control = cluster.control();
-servers = cluster.addresses().subList(0, 3);
-plain = cluster.plain(2);
-for (int i = 0; i < servers.size(); i++) {
-cluster.start(i);
-}
-await().until(() -> control.servers().size() == servers.size());
+    SplittingCluster(Path root) throws Exception {
+        cluster = new TestCluster(root, 4)
+                .startCoordinator(2, Map.of("databases", DatabaseLayout.SPREAD))
+                .set("electionMinMs", 1_500) // Clients would get errors if a slow machine caused an election.
+                .set("electionMaxMs", 2_000);
+        control = cluster.control();
+        servers = cluster.addresses().subList(0, 3);
+        plain = cluster.plain(2);
+        for (int i = 0; i < servers.size(); i++) {
+            cluster.start(i);
+        }
+        await().until(() -> control.servers().size() == servers.size());
         try (RoutingClient client = new RoutingClient()) {
             // A server that has yet to learn the feature level changes the setting only for itself.
             await().until(() -> client.ask(servers.get(0), "CONFIG", "SET", "leaders", "together")
@@ -58,12 +53,12 @@ await().until(() -> control.servers().size() == servers.size());
 
     ClientConfig clientConfig() {
         return cluster.clientConfig();
-}
+    }
 
-/** Starts a server that belongs to no group, and returns its address. */
-HostPort startFourthServer() throws IOException {
-cluster.start(3);
-return cluster.address(3);
+    /** Starts a server that belongs to no group, and returns its address. */
+    HostPort startFourthServer() throws IOException {
+        cluster.start(3);
+        return cluster.address(3);
     }
 
     int shardOf(String key) {

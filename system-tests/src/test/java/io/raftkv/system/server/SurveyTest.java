@@ -3,20 +3,12 @@ package io.raftkv.system.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.TestCluster;
-import io.raftkv.callback.ClientConfig;
-import io.raftkv.callback.CoordinatorClient;
-import io.raftkv.config.CoordinatorConfig;
-import io.raftkv.config.HostPort;
 import io.raftkv.config.MemoryLimit;
-import io.raftkv.config.ServerConfig;
-import io.raftkv.coordinator.Coordinator;
 import io.raftkv.protocol.Plan;
+import io.raftkv.system.harness.TestCluster;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,9 +22,15 @@ import redis.clients.jedis.util.SafeEncoder;
 class SurveyTest {
     @Test
     void reportsTheUseOfAGroupAndTheMiddleOfAShard(@TempDir Path root) throws Exception {
-        try (TestCluster cluster = new TestCluster(root, 1).startCoordinator(1).set("engine", "memory").set("maxmemory", MemoryLimit.parse("10mb")).startAll().joinInGroupsOf(1);
-Jedis jedis = new Jedis(cluster.address(0).host(), cluster.address(0).port(), 30_000)) {
-await().ignoreExceptions().until(() -> jedis.set("first", "").equals("OK"));
+        try (TestCluster cluster = new TestCluster(root, 1)
+                        .startCoordinator(1)
+                        .set("engine", "memory")
+                        .set("maxmemory", MemoryLimit.parse("10mb"))
+                        .startAll()
+                        .joinInGroupsOf(1);
+                Jedis jedis =
+                        new Jedis(cluster.address(0).host(), cluster.address(0).port(), 30_000)) {
+            await().ignoreExceptions().until(() -> jedis.set("first", "").equals("OK"));
             try (Pipeline pipeline = jedis.pipelined()) {
                 IntStream.range(0, 2_000).forEach(i -> pipeline.set("key" + i, "x".repeat(1_000)));
             }

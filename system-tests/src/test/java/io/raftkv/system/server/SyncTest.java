@@ -3,15 +3,15 @@ package io.raftkv.system.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.FixedShards;
-import io.raftkv.system.harness.RoutingClient;
-import io.raftkv.system.harness.TestCluster;
 import io.raftkv.config.DatabaseLayout;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.ReadPolicy;
 import io.raftkv.rdb.RdbReader;
 import io.raftkv.rdb.RdbRecord;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.FixedShards;
+import io.raftkv.system.harness.RoutingClient;
+import io.raftkv.system.harness.TestCluster;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.Socket;
@@ -61,8 +61,8 @@ class SyncTest {
     /** The last server has no replica. */
     @Test
     void eachServerSendsAllDatabasesAndItsOwnShards() throws Exception {
-        try (TestCluster cluster =
-                        FixedShards.cluster(folder, 3, 1, 4, ReadPolicy.STRICT, DatabaseLayout.SPREAD).startAll();
+        try (TestCluster cluster = FixedShards.cluster(folder, 3, 1, 4, ReadPolicy.STRICT, DatabaseLayout.SPREAD)
+                        .startAll();
                 RoutingClient clients = new RoutingClient()) {
             List<String> ofDatabases = new ArrayList<>(List.of("library"));
             List<String> ofCluster = new ArrayList<>();

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftkv.config.HostPort;
+import io.raftkv.config.ReadPolicy;
 import io.raftkv.kvserver.KvServer;
+import io.raftkv.resp.RespClient;
+import io.raftkv.resp.RespValue;
 import io.raftkv.system.harness.FixedShards;
 import io.raftkv.system.harness.RoutingClient;
 import io.raftkv.system.harness.TestCluster;
-import io.raftkv.config.HostPort;
-import io.raftkv.config.ReadPolicy;
-import io.raftkv.resp.RespClient;
-import io.raftkv.resp.RespValue;
 import io.raftkv.testkit.Patience;
 import java.net.BindException;
 import java.nio.file.Path;

@@ -2,11 +2,11 @@ package io.raftkv.system.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.system.harness.Run;
 import io.raftkv.cli.console.ExitCode;
-import io.raftkv.system.tools.LocalServers.Client;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.Run;
+import io.raftkv.system.tools.LocalServers.Client;
 import io.raftkv.transfer.ServerLink;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,21 +1,14 @@
 package io.raftkv.system.tools;
 
-import io.raftkv.system.harness.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.cli.Main;
-import io.raftkv.system.harness.Run;
 import io.raftkv.cli.console.Console;
-import io.raftkv.cli.console.ExitCode;
-import io.raftkv.config.ConfigBuilder;
-import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
-import io.raftkv.config.ServerConfig;
-import io.raftkv.coordinator.Coordinator;
-import io.raftkv.kvserver.KvServer;
 import io.raftkv.resp.RespValue;
-import io.raftkv.testkit.FreePorts;
+import io.raftkv.system.harness.Run;
+import io.raftkv.system.harness.TestCluster;
 import io.raftkv.transfer.ClusterServers;
 import io.raftkv.transfer.ServerLink;
 import io.raftkv.transfer.text.ArgumentSplitter;
@@ -26,10 +19,7 @@ import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.stream.Stream;
 
 /** A coordinator, and two groups of one server each with four shards, in the process of the test. */
@@ -39,9 +29,11 @@ final class LocalServers implements AutoCloseable {
 
     /** @param layout the setting {@code databases} of the coordinator */
     LocalServers(Path data, String layout, Map<String, Object> settings) throws Exception {
-        servers = new TestCluster(data, 2).startCoordinator(4, Map.of("databases", layout)).set("engine", "memory");
-settings.forEach(servers::set);
-servers.startAll().joinInGroupsOf(1);
+        servers = new TestCluster(data, 2)
+                .startCoordinator(4, Map.of("databases", layout))
+                .set("engine", "memory");
+        settings.forEach(servers::set);
+        servers.startAll().joinInGroupsOf(1);
         ok("wait");
         cluster = new ClusterServers(config());
     }
@@ -119,7 +111,12 @@ servers.startAll().joinInGroupsOf(1);
             }
         };
         String[] args = Stream.concat(
-                        Stream.of("ctl", "--coordinators", servers.coordinator().address().toString(), "--timeout", "60s"),
+                        Stream.of(
+                                "ctl",
+                                "--coordinators",
+                                servers.coordinator().address().toString(),
+                                "--timeout",
+                                "60s"),
                         Stream.of(line.split(" ")))
                 .toArray(String[]::new);
         int code = Main.run(

@@ -1,25 +1,12 @@
 package io.raftkv.system.tools;
 
-import io.raftkv.system.harness.TestCluster;
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.raftkv.system.harness.Run;
-import io.raftkv.callback.ClientConfig;
-import io.raftkv.cli.console.ExitCode;
-import io.raftkv.config.CoordinatorConfig;
-import io.raftkv.config.HostPort;
-import io.raftkv.config.ServerConfig;
-import io.raftkv.coordinator.Coordinator;
-import io.raftkv.kvserver.KvServer;
-import io.raftkv.testkit.FreePorts;
+import io.raftkv.system.harness.TestCluster;
 import io.raftkv.transfer.ClusterServers;
 import io.raftkv.transfer.Keyspace;
 import io.raftkv.transfer.Uploader;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.UUID;
 
 /** A coordinator and one server with a plain port, within the test. */
 public final class OneServerCluster implements AutoCloseable {
@@ -29,7 +16,12 @@ public final class OneServerCluster implements AutoCloseable {
 
     /** @param shared the setting {@code shared-database} */
     public OneServerCluster(Path data, int shards, int shared) throws Exception {
-        cluster = new TestCluster(data, 1).startCoordinator(shards).set("engine", "memory").set("shared-database", shared).startAll().joinInGroupsOf(1);
+        cluster = new TestCluster(data, 1)
+                .startCoordinator(shards)
+                .set("engine", "memory")
+                .set("shared-database", shared)
+                .startAll()
+                .joinInGroupsOf(1);
         ok("ctl wait");
         servers = new ClusterServers(cluster.clientConfig());
         plain = new Keyspace(servers, true, null).uploader();

@@ -1,12 +1,9 @@
 package io.raftkv.system.tools;
 
-import io.raftkv.system.harness.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.system.harness.Run;
-import io.raftkv.config.CoordinatorConfig;
-import io.raftkv.config.HostPort;
-import io.raftkv.coordinator.Coordinator;
+import io.raftkv.system.harness.TestCluster;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -22,8 +19,8 @@ class ShardSessionTest {
     @Test
     void balancesShardsOverGroups() throws Exception {
         try (TestCluster cluster = new TestCluster(folder, 0).startCoordinator(10)) {
-            Run run =
-                    Run.with("""
+            Run run = Run.with(
+                    """
                     query
                     join 1 :8088,:8089,:8090
                     query
@@ -38,7 +35,12 @@ class ShardSessionTest {
                     query 1
                     leave 9
                     exit
-                    """, "ctl", "--coordinators", cluster.coordinator().address().toString(), "--timeout", "20s");
+                    """,
+                    "ctl",
+                    "--coordinators",
+                    cluster.coordinator().address().toString(),
+                    "--timeout",
+                    "20s");
             assertThat(run.out().lines().toList())
                     .isEqualTo(List.of(
                             "{0 [0 0 0 0 0 0 0 0 0 0] map[]}",

@@ -3,11 +3,11 @@ package io.raftkv.system.tools;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.Run;
 import io.raftkv.cli.console.Console;
 import io.raftkv.cli.console.ExitCode;
-import io.raftkv.system.tools.LocalServers.Client;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.Run;
+import io.raftkv.system.tools.LocalServers.Client;
 import io.raftkv.transfer.Comparison;
 import io.raftkv.transfer.DatabaseCopy;
 import io.raftkv.transfer.Keyspace;

@@ -1,28 +1,19 @@
 package io.raftkv.system.tools;
 
-import io.raftkv.system.harness.TestCluster;
 import static io.raftkv.system.harness.Processes.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import io.raftkv.callback.ClientConfig;
-import io.raftkv.system.harness.Run;
 import io.raftkv.cli.console.ExitCode;
-import io.raftkv.config.CoordinatorConfig;
 import io.raftkv.config.HostPort;
-import io.raftkv.config.ServerConfig;
-import io.raftkv.coordinator.Coordinator;
 import io.raftkv.kvclient.KvClient;
-import io.raftkv.kvserver.KvServer;
+import io.raftkv.system.harness.TestCluster;
 import io.raftkv.testkit.FreePorts;
 import io.raftkv.transfer.ClusterServers;
 import io.raftkv.transfer.ServerLink;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -46,7 +37,7 @@ class SplitTest {
     @BeforeAll
     static void start(@TempDir Path data) throws Exception {
         cluster = new TestCluster(data, 1).startCoordinator(2).startAll().joinInGroupsOf(1);
-address = cluster.address(0);
+        address = cluster.address(0);
         ok("ctl wait");
         try (KvClient client = KvClient.connect(cluster.clientConfig())) {
             client.command("FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f', function() return 7 end)");
@@ -159,10 +150,10 @@ address = cluster.address(0);
     }
 
     private static void assertFails(String line, String reason) {
-assertThat(cluster.run(line).failed(ExitCode.FAILED)).contains(reason);
-}
+        assertThat(cluster.run(line).failed(ExitCode.FAILED)).contains(reason);
+    }
 
-private static String ok(String line) {
-return cluster.run(line).succeeded();
+    private static String ok(String line) {
+        return cluster.run(line).succeeded();
     }
 }

@@ -1,23 +1,13 @@
 package io.raftkv.system.tools;
 
-import io.raftkv.system.harness.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.callback.ClientConfig;
-import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.system.harness.Run;
-import io.raftkv.config.CoordinatorConfig;
-import io.raftkv.config.HostPort;
-import io.raftkv.config.ServerConfig;
-import io.raftkv.coordinator.Coordinator;
-import io.raftkv.kvserver.KvServer;
-import io.raftkv.testkit.FreePorts;
+import io.raftkv.system.harness.TestCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeMap;
-import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -170,6 +160,12 @@ class WholeClusterTest {
     }
 
     private static Run shell(String lines) {
-        return Run.with(lines, "shell", "--coordinators", cluster.coordinator().address().toString(), "--timeout", "60s");
+        return Run.with(
+                lines,
+                "shell",
+                "--coordinators",
+                cluster.coordinator().address().toString(),
+                "--timeout",
+                "60s");
     }
 }

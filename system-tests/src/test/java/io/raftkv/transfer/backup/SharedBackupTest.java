@@ -2,8 +2,8 @@ package io.raftkv.transfer.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.system.tools.OneServerCluster;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.tools.OneServerCluster;
 import io.raftkv.transfer.ClusterServers;
 import io.raftkv.transfer.ServerLink;
 import java.io.IOException;

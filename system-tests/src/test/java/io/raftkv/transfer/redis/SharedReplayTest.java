@@ -2,8 +2,8 @@ package io.raftkv.transfer.redis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.system.tools.OneServerCluster;
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.tools.OneServerCluster;
 import io.raftkv.transfer.Capacity;
 import io.raftkv.transfer.Keyspace;
 import io.raftkv.transfer.ServerLink;
