@@ -146,8 +146,8 @@ final class ConnectionRegistry implements OpenConnections {
                     "-OOM there is no memory for a further client: " + connections.refusal(heapBytes) + "\r\n");
             return;
         }
-        connections.add(heapBytes);
         SocketIo.keepAlive(channel, keepAliveSeconds);
+        connections.add(heapBytes);
         FlushList ofLoop = flushes.computeIfAbsent(channel.eventLoop(), FlushList::new);
         ServerConnection connection = new ServerConnection(
                 lastId.incrementAndGet(),

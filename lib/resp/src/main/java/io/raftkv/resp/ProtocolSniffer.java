@@ -47,7 +47,8 @@ final class ProtocolSniffer extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         ByteBuf bytes = (ByteBuf) message;
-        if (!bytes.isReadable()) {
+        // TLS still delivers what it has decrypted when a failed write has closed the channel.
+        if (!bytes.isReadable() || !ctx.channel().isOpen()) {
             bytes.release();
             return;
         }
