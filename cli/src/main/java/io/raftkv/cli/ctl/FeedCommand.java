@@ -1,5 +1,6 @@
 package io.raftkv.cli.ctl;
 
+import java.time.Duration;
 import io.raftkv.cli.console.ExitCode;
 import io.raftkv.cli.options.ClusterOptions;
 import io.raftkv.cli.options.FormatOption;
@@ -26,6 +27,8 @@ import picocli.CommandLine.Parameters;
             "The feed has each change of the keys, for raftkv changes, raftkv mirror and RKV.CHANGES."
         })
 final class FeedCommand implements Callable<Integer> {
+
+    private static final Duration LONGEST_AGE = Duration.ofDays(36_500);
 
     private final CtlSession session;
 
@@ -88,7 +91,7 @@ final class FeedCommand implements Callable<Integer> {
                 args.addAll(List.of("MAXBYTES", Long.toString(Sizes.parse(maxBytes))));
             }
             if (maxAge != null) {
-                long ms = ClusterOptions.duration("--max-age", maxAge).toMillis();
+                long ms = ClusterOptions.duration("--max-age", maxAge, Duration.ofMillis(1), LONGEST_AGE).toMillis();
                 args.addAll(List.of("MAXAGE", Long.toString(ms)));
             }
             if (restarts) {

@@ -131,14 +131,19 @@ public final class ClusterOptions {
 
     /** Reads a time from {@code least} to one day. */
     public static Duration duration(String option, String text, Duration least) {
-        String allowed = "; allowed: 500ms, 10s, 2m or a number of seconds, " + least.toMillis() + "ms to 1440m";
+        return duration(option, text, least, Duration.ofDays(1));
+    }
+
+    /** Reads a time from {@code least} to {@code most}, which is a number of days. */
+    public static Duration duration(String option, String text, Duration least, Duration most) {
+        String allowed = "; allowed: 500ms, 10s, 2m or a number of seconds, " + least.toMillis() + "ms to " + most.toDays() + "d";
         Duration time;
         try {
             time = Times.parse(text);
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(option + ": " + e.getMessage() + allowed, e);
         }
-        if (time.compareTo(least) < 0 || time.compareTo(Duration.ofDays(1)) > 0) {
+        if (time.compareTo(least) < 0 || time.compareTo(most) > 0) {
             throw new IllegalArgumentException(option + ": '" + text + "' is out of range" + allowed);
         }
         return time.truncatedTo(ChronoUnit.MILLIS);

@@ -53,6 +53,11 @@ class ChangesCommandTest {
     }
 
     @Test
+    void theFeedKeepsChangesForDays() {
+        assertThat(cluster.ok("ctl feed on --max-age 30d --output json")).contains(":2592000000");
+    }
+
+    @Test
     void eachChangeIsOneLineOfJson() throws IOException {
         cluster.plain().call(0, "SET", "text", "a \"line\"\nä", "EX", "100");
         cluster.plain().ask(0, ServerLink.word("RPUSH"), ServerLink.word("bin"), new byte[] {(byte) 0xff});
