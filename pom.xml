@@ -65,14 +65,14 @@
     <leaks.uses>0</leaks.uses>
     <!-- Extra JVM flags for forked tests; a module may add to it. -->
     <surefire.argLine>${tests.heap} -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=${leaks.uses} -Djdk.attach.allowAttachSelf=true</surefire.argLine>
-    <!-- The quick tests end before the optimizing compiler has paid for its CPU time. -->
+    <!-- Most tests end before the optimizing compiler has paid for its CPU time. -->
     <surefire.compiler>-XX:TieredStopAtLevel=1</surefire.compiler>
-    <!-- Modules whose tests wait little set 1: each JVM needs some seconds to warm up. -->
-    <surefire.forks>3</surefire.forks>
+    <!-- Each JVM needs some seconds to warm up. Modules with many tests, or with tests that mostly wait, set more. -->
+    <surefire.forks>1</surefire.forks>
     <!-- Tests with this tag are slow, or need another program. -->
     <excludedGroups>full</excludedGroups>
     <!-- Those share the cores with a dozen processes that they test. -->
-    <failsafe.forks>1</failsafe.forks>
+    <failsafe.forks>2</failsafe.forks>
     <failsafe.argLine>${tests.heap} -XX:TieredStopAtLevel=1 -Djdk.attach.allowAttachSelf=true</failsafe.argLine>
   </properties>
 
@@ -188,7 +188,7 @@
       <!-- ./mvnw -Pfull verify: all tests. With -Dgroups=full, only those that ./mvnw verify leaves out. -->
       <id>full</id>
       <modules><module>examples/kotlin</module></modules>
-      <properties><excludedGroups/><surefire.compiler/><surefire.forks>2</surefire.forks></properties>
+      <properties><excludedGroups/><surefire.forks>2</surefire.forks><failsafe.forks>1</failsafe.forks></properties>
     </profile>
     <profile>
       <!-- ./mvnw -Pbuilt test: runs tests on the classes and jars of an earlier build, and changes none of them. So several such runs can
@@ -215,7 +215,6 @@
         <groups>full &amp; simulation</groups>
         <excludedGroups/>
         <surefire.compiler/>
-        <surefire.forks>1</surefire.forks>
       </properties>
     </profile>
     <profile>

@@ -15,6 +15,7 @@
     <raftkv.skipDistribution>false</raftkv.skipDistribution>
     <!-- Where bin/raftkv finds the jars, also after a build with the profile start. -->
     <raftkv.lib>${project.basedir}/target/lib</raftkv.lib>
+    <surefire.forks>2</surefire.forks>
   </properties>
 
   <dependencies>

@@ -11,7 +11,7 @@
   <description>Slots, members, epochs and the shard map; Raft over JGroups</description>
 
   <!-- Most of these tests wait for several nodes. -->
-  <properties><surefire.forks>4</surefire.forks></properties>
+  <properties><surefire.forks>3</surefire.forks></properties>
 
   <dependencies>
     <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId></dependency>

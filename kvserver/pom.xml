@@ -10,6 +10,8 @@
   <name>RaftKV :: kvserver</name>
   <description>The KV server: its ports, and the replicas of its shards</description>
 
+  <properties><surefire.forks>2</surefire.forks></properties>
+
   <dependencies>
     <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>resp</artifactId></dependency>

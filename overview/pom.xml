@@ -10,8 +10,6 @@
   <name>RaftKV :: overview</name>
   <description>The state of the cluster as operators see it, for ctl and the dashboard</description>
 
-  <properties><surefire.forks>1</surefire.forks></properties>
-
   <dependencies>
     <dependency><groupId>io.raftkv</groupId><artifactId>callback-api</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>resp</artifactId></dependency>

@@ -16,7 +16,6 @@
     <spring-boot.version>4.2.0</spring-boot.version>
     <spring-boot3.version>3.5.7</spring-boot3.version>
     <shedlock.version>7.7.0</shedlock.version>
-    <surefire.forks>1</surefire.forks>
   </properties>
 
   <dependencies>

@@ -12,7 +12,6 @@
 
   <properties>
     <aws.version>2.59.7</aws.version>
-    <surefire.forks>1</surefire.forks>
   </properties>
 
   <dependencies>

@@ -11,8 +11,6 @@
   <name>RaftKV :: access</name>
   <description>Users, their rights, and the check of each command</description>
 
-  <properties><surefire.forks>1</surefire.forks></properties>
-
   <dependencies>
     <dependency><groupId>io.raftkv</groupId><artifactId>protocol</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>resp</artifactId></dependency>

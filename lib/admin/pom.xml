@@ -11,8 +11,6 @@
   <name>RaftKV :: admin</name>
   <description>The HTTP port for operators: metrics, health and further pages</description>
 
-  <properties><surefire.forks>1</surefire.forks></properties>
-
   <dependencies>
     <dependency><groupId>io.raftkv</groupId><artifactId>access</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>ledger</artifactId></dependency>

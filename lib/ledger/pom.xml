@@ -12,7 +12,6 @@
   <description>Accounts for the memory of a process</description>
 
   <properties>
-    <surefire.forks>1</surefire.forks>
     <!-- For commands such as ./mvnw -pl lib/resp -am test -Dtest=MessagesTest, which build this module first. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
   </properties>

@@ -12,7 +12,6 @@
   <description>Event loops and sockets by epoll, or by NIO where epoll is missing; TLS; host names</description>
 
   <properties>
-    <surefire.forks>1</surefire.forks>
     <!-- For commands such as ./mvnw -pl lib/raft -am test -Dtest=SimulationTest, which build this module first. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
   </properties>

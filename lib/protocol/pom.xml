@@ -11,8 +11,6 @@
   <name>RaftKV :: protocol</name>
   <description>What servers and clients share: command tables, records, settings and the request engine</description>
 
-  <properties><surefire.forks>1</surefire.forks></properties>
-
   <dependencies>
     <dependency><groupId>io.raftkv</groupId><artifactId>resp</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>

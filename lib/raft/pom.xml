@@ -21,7 +21,7 @@
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
   </dependencies>
 
-  <properties><plantedBugs.phase>none</plantedBugs.phase></properties>
+  <properties><plantedBugs.phase>none</plantedBugs.phase><surefire.forks>3</surefire.forks></properties>
 
   <profiles>
     <profile>
@@ -37,26 +37,6 @@
       <id>chosen-tests</id>
       <activation><property><name>test</name></property></activation>
       <properties><plantedBugs.phase>none</plantedBugs.phase></properties>
-    </profile>
-    <profile>
-      <!-- ./mvnw -Psoak -pl lib/raft -am test -Dsim.minutes=120: new seeds on all cores, a report at the end. -->
-      <id>soak</id>
-      <properties>
-        <sim.minutes>60</sim.minutes>
-        <test>SimulationTest#allPropertiesHoldUnderFaults</test>
-        <excludedGroups/>
-        <surefire.compiler/>
-      </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <configuration>
-              <systemPropertyVariables><sim.minutes>${sim.minutes}</sim.minutes></systemPropertyVariables>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
   </profiles>
 

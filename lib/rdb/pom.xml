@@ -11,8 +11,6 @@
   <name>RaftKV :: rdb</name>
   <description>Reads and writes values and files in the RDB format of Redis</description>
 
-  <properties><surefire.forks>1</surefire.forks></properties>
-
   <dependencies>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>testkit</artifactId><scope>test</scope></dependency>

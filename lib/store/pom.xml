@@ -11,6 +11,8 @@
   <name>RaftKV :: store</name>
   <description>The data model that each replica of a shard replays: storage engine, Redis commands, log entries</description>
 
+  <properties><surefire.forks>2</surefire.forks></properties>
+
   <dependencies>
     <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>protocol</artifactId></dependency>

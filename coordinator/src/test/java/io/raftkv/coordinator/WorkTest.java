@@ -18,6 +18,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -44,6 +45,7 @@ class WorkTest extends WithServiceClients {
 
     @ParameterizedTest
     @ValueSource(strings = {"resign", "close", "close the client"})
+    @Tag("full")
     void theSuccessorWaitsUntilTheWorkHasReturnedHoweverLongThatTakes(String end) throws Exception {
         ServiceClient client = connect(config().withRequestTimeoutMs(1_000));
         SlowToStop work = new SlowToStop();

@@ -13,8 +13,10 @@ import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import io.raftkv.testkit.ReplayedCode;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("full")
 class ArchitectureTest {
     private static JavaClasses classes;
 
@@ -22,6 +24,7 @@ class ArchitectureTest {
     static void read() {
         classes = new ClassFileImporter()
                 .withImportOption(new ImportOption.DoNotIncludeTests())
+                .withImportOption(location -> !location.contains("-tests.jar"))
                 .importPackages("io.raftkv.kvserver");
     }
 

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import net.javacrumbs.shedlock.core.LockProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -127,6 +128,7 @@ class RaftKvAutoConfigurationTest {
     }
 
     @Test
+    @Tag("full")
     void theHealthFollowsTheCoordinatorAndTheServers(TestingCluster cluster) {
         application
                 .withPropertyValues(

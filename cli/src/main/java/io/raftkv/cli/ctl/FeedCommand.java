@@ -1,6 +1,5 @@
 package io.raftkv.cli.ctl;
 
-import java.time.Duration;
 import io.raftkv.cli.console.ExitCode;
 import io.raftkv.cli.options.ClusterOptions;
 import io.raftkv.cli.options.FormatOption;
@@ -10,6 +9,7 @@ import io.raftkv.protocol.Bookmark;
 import io.raftkv.protocol.FeedStatus;
 import io.raftkv.transfer.ClusterServers;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -91,7 +91,8 @@ final class FeedCommand implements Callable<Integer> {
                 args.addAll(List.of("MAXBYTES", Long.toString(Sizes.parse(maxBytes))));
             }
             if (maxAge != null) {
-                long ms = ClusterOptions.duration("--max-age", maxAge, Duration.ofMillis(1), LONGEST_AGE).toMillis();
+                long ms = ClusterOptions.duration("--max-age", maxAge, Duration.ofMillis(1), LONGEST_AGE)
+                        .toMillis();
                 args.addAll(List.of("MAXAGE", Long.toString(ms)));
             }
             if (restarts) {

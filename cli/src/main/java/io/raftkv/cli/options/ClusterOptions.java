@@ -136,7 +136,8 @@ public final class ClusterOptions {
 
     /** Reads a time from {@code least} to {@code most}, which is a number of days. */
     public static Duration duration(String option, String text, Duration least, Duration most) {
-        String allowed = "; allowed: 500ms, 10s, 2m or a number of seconds, " + least.toMillis() + "ms to " + most.toDays() + "d";
+        String allowed = "; allowed: 500ms, 10s, 2m or a number of seconds, " + least.toMillis() + "ms to "
+                + most.toDays() + "d";
         Duration time;
         try {
             time = Times.parse(text);

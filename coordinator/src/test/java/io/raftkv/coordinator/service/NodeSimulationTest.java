@@ -11,10 +11,13 @@ import io.raftkv.protocol.ClusterNode.Stage;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Starts, kills, empties and retires nodes at random. */
+@Tag("full")
+@Tag("simulation")
 class NodeSimulationTest {
     private static final int SEEDS = Integer.getInteger("nodes.seeds", 5);
     private static final int MACHINES = 7;

@@ -45,6 +45,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -144,6 +145,7 @@ class ReplicasAndModelTest {
     }
 
     @Test
+    @Tag("full")
     void replicasBehaveAsTheModel() throws Exception {
         Long repeated = Long.getLong("model.seed");
         Long seconds = Long.getLong("model.seconds");

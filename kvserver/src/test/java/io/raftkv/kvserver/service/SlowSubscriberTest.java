@@ -9,9 +9,11 @@ import io.raftkv.resp.RespValue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A client that does not read its messages costs a limited amount of memory, and slows nobody down. */
+@Tag("full")
 class SlowSubscriberTest {
     private static final int MESSAGES = 60;
     private static final String MEGABYTE = "x".repeat(1 << 20);

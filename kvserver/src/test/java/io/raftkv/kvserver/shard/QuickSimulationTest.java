@@ -34,6 +34,7 @@ class QuickSimulationTest {
     }
 
     @Test
+    @Tag("full")
     void transactionsAndScripts() {
         run(Simulator.of(TransferWorkload::new, TransferSimulationTest.class));
     }

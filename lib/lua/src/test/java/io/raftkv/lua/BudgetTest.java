@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -114,6 +115,7 @@ class BudgetTest {
                 "local s = (' '):rep(1e6) while not tonumber(s, 16) do end",
                 "return ('x'):rep(1e6):upper():lower():reverse():rep(100)",
             })
+    @Tag("full")
     void endsWhatDoesNotEnd(String script) {
         assertThat(run(script)).as(script).isInstanceOf(LuaLimitExceeded.class);
     }

@@ -38,6 +38,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -254,6 +255,7 @@ class SamplesTest {
     }
 
     @Test
+    @Tag("full")
     void serversInMemoryHaveAPartition() throws IOException {
         RaftOptions betweenCities = new RaftOptions().with(o -> {
             o.electionMinMs = 2000;

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -147,6 +148,7 @@ class RdbReaderTest {
     }
 
     @Test
+    @Tag("full")
     void refusesDamagedFilesWithoutAnotherException() throws Exception {
         byte[] file = file(RdbReaderTest::someValues);
         Random random = new Random(1);

@@ -253,6 +253,7 @@ class MembersTest {
     }
 
     @Test
+    @Tag("full")
     void aClientStaysOutOfAServiceThatIsFoundedAnewAtItsAddress() throws IOException {
         members.found(1);
         var old = members.client(builder -> builder.timeout(Duration.ofSeconds(2)), 1);

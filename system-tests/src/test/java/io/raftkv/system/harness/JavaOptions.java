@@ -27,7 +27,7 @@ public final class JavaOptions implements TestExecutionListener {
 
     /** Returns the number of cores that the processes of the running test count. */
     public static int cores() {
-        return Integer.getInteger(CORES, testClass.hashCode() % 2 == 0 ? 8 : 2);
+        return Integer.getInteger(CORES, testClass.hashCode() % 2 == 0 ? 2 : 8);
     }
 
     @Override

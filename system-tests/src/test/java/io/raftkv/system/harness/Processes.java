@@ -347,15 +347,7 @@ public final class Processes implements AutoCloseable {
 
     @Override
     public void close() {
-        running.values().forEach(Process::destroy);
-        running.values().forEach(process -> {
-            try {
-                if (!process.waitFor(10, TimeUnit.SECONDS)) {
-                    process.destroyForcibly().waitFor();
-                }
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-        });
+        running.values().forEach(Process::destroyForcibly);
+        running.values().forEach(process -> process.onExit().join());
     }
 }

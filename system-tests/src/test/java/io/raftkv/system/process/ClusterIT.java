@@ -49,6 +49,7 @@ import redis.clients.jedis.csc.CacheConfig;
 
 /** Three coordinators and two groups of three KV servers as processes; one cluster for all tests, in their order. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("full")
 class ClusterIT {
     private static final int SHARDS = 16;
 
@@ -186,7 +187,6 @@ class ClusterIT {
 
     @Test
     @Order(5)
-    @Tag("full")
     void losesNothingWhenEverythingIsKilledUnderLoad() throws Exception {
         try (KvClient client = client()) {
             write(client, "killed:");
@@ -209,7 +209,6 @@ class ClusterIT {
 
     @Test
     @Order(6)
-    @Tag("full")
     void servesWithoutTheCoordinator() {
         try (KvClient client = client()) {
             client.put("before", "x");
@@ -279,7 +278,6 @@ class ClusterIT {
     /** Executes the steps of docs/operations.md, with a server that does not return. */
     @Test
     @Order(8)
-    @Tag("full")
     void aRestartOfAllServersStopsBeforeAMajorityIsLost() {
         List<Integer> ports = cluster.serverPorts();
         assertThat(ctl("wait").code()).isZero();

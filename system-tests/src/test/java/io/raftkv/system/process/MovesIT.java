@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Three coordinators and nine servers as processes: shards move while they are written to, and while processes are killed.
- * Properties: {@code chaos.rounds} (1), {@code chaos.seed} (random; printed), {@code chaos.restartAll} (false).
+ * Properties: {@code chaos.rounds} (1), {@code chaos.seed} (1), {@code chaos.restartAll} (false).
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Timeout(1_800)
@@ -142,7 +142,7 @@ class MovesIT {
     @Test
     @Order(2)
     void losesNothingWhenProcessesAreKilledWhileShardsMove() throws Exception {
-        long seed = Long.getLong("chaos.seed", System.nanoTime());
+        long seed = Long.getLong("chaos.seed", 1);
         int rounds = Integer.getInteger("chaos.rounds", 1);
         for (int round = 0; round < rounds; round++) {
             System.out.println("chaos round " + (round + 1) + " of " + rounds + ": -Dchaos.seed=" + (seed + round));

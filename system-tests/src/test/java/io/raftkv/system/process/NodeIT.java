@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftkv.system.harness.Build;
-import io.raftkv.system.harness.JavaOptions;
+import io.raftkv.system.harness.NodeProcess;
 import io.raftkv.system.harness.Processes;
 import io.raftkv.system.harness.Run;
 import io.raftkv.testkit.FreePorts;
@@ -15,7 +15,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,27 +29,17 @@ class NodeIT {
 
     private final List<Node> all = new ArrayList<>();
 
-    private final class Node {
-        final int base = FreePorts.nextNode();
-        final int port = base + 10_000;
-        final String address = "127.0.0.1:" + base;
-        final Path dir = Files.createDirectories(folder.resolve("node-" + base));
-        final Path data = dir.resolve("raftkv-data");
-        private final Path log = dir.resolve("node.log");
-        private Process process;
+    private final class Node extends NodeProcess {
+        final Path dir = data.getParent();
 
         Node() throws IOException {
+            super(Files.createTempDirectory(folder, "node").resolve(DEFAULT_FOLDER));
             all.add(this);
         }
 
         /** @param first a file and options */
-        Node launch(Object... first) throws IOException {
-            Files.deleteIfExists(log);
-            Stream<Object> own = Stream.of("--port", port, "--address", address, "--dir", dir, "--shards", 2);
-            String[] arguments = Stream.concat(Stream.of("node"), Stream.concat(Stream.of(first), own))
-                    .map(String::valueOf)
-                    .toArray(String[]::new);
-            process = Build.PRESENT.start(log, JavaOptions.ofThisTest(), arguments);
+        Node begin(Object... first) throws IOException {
+            launch(Build.PRESENT, first);
             return this;
         }
 
@@ -62,30 +51,23 @@ class NodeIT {
         }
 
         Node start(Object... first) throws IOException {
-            return launch(first).says("dashboard at");
+            return begin(first).says("dashboard at");
         }
 
         Object call(Object... command) {
-            try (Keys keys = new Keys(port)) {
+            try (Keys keys = new Keys(plainPort)) {
                 return keys.call(command);
             }
         }
 
         Run ctl(String line) {
-            return Run.with(
-                    line + "\n", "ctl", "--config", data.resolve("client.yaml").toString());
-        }
-
-        void kill() {
-            if (process != null) {
-                process.destroyForcibly().onExit().join();
-            }
+            return Run.with(line + "\n", "ctl", config());
         }
     }
 
     @AfterEach
     void stop() {
-        all.forEach(Node::kill);
+        all.forEach(Node::close);
     }
 
     @Test
@@ -97,10 +79,10 @@ class NodeIT {
         assertThat(node.ctl("status").succeeded()).contains("2 shards");
         assertThat(Files.readAllLines(node.log))
                 .satisfiesExactly(
-                        line -> assertThat(line).startsWith("listening on 127.0.0.1:" + node.port),
+                        line -> assertThat(line).startsWith("listening on 127.0.0.1:" + node.plainPort),
                         line -> assertThat(line).contains(node.data.toString(), "no copy"),
                         line -> assertThat(line)
-                                .isEqualTo("dashboard at http://127.0.0.1:" + (node.base + 2_000) + "/"));
+                                .isEqualTo("dashboard at http://127.0.0.1:" + (node.clusterPort + 2_000) + "/"));
     }
 
     @Test
@@ -116,7 +98,7 @@ class NodeIT {
         assertThat(node.call("AUTH", "ada", "a b")).isEqualTo("OK");
         assertThat(Processes.ask(tlsPort, "AUTH", "ada", "a b").errorMessage()).contains("TLS");
 
-        node.kill();
+        node.close();
         node.start("--requirepass", "x", "--user", "default", "on", "nopass", "+@all");
         assertThatThrownBy(() -> node.call("AUTH", "ada", "a b")).hasMessageStartingWith("WRONGPASS");
         assertThat(node.call("AUTH", "x")).isEqualTo("OK");
@@ -144,7 +126,7 @@ class NodeIT {
         for (Path file : files) {
             Node node = new Node().start(file).says("without effect here: daemonize");
             assertThat(node.call("PING")).isEqualTo("PONG");
-            node.kill();
+            node.close();
         }
     }
 
@@ -161,18 +143,18 @@ class NodeIT {
         }
         byte[] saved = Files.readAllBytes(node.dir.resolve("dump.rdb"));
 
-        node.launch("--loglevel", "verbose").says("decided to form group 1");
-        Processes.patiently().until(() -> Processes.ask(node.base + 2_000, "DBSIZE")
+        node.begin("--loglevel", "verbose").says("decided to form group 1");
+        Processes.patiently().until(() -> Processes.ask(node.clusterPort + 2_000, "DBSIZE")
                 .errorMessage()
                 .startsWith("NOAUTH"));
         assertThatThrownBy(() -> node.call("PING")).hasMessageContaining("Failed to connect");
-        node.kill();
+        node.close();
 
         node.start().says("importing");
         assertThat(node.call("DBSIZE")).isEqualTo((long) count);
         assertThat(node.call("INFO", "keyspace").toString()).contains("db3:keys=1");
         assertThat(node.call("DEL", "key:0")).isEqualTo(1L);
-        node.kill();
+        node.close();
 
         assertThat(node.start().call("DBSIZE")).isEqualTo(count - 1L);
         assertThat(node.dir.resolve("dump.rdb")).hasBinaryContent(saved);
@@ -183,9 +165,9 @@ class NodeIT {
     void aNodeWithAClusterOfItsOwnJoinsNoOther() throws IOException {
         Node first = new Node().start("--insecure");
         Node second = new Node().start("--insecure");
-        second.kill();
+        second.close();
 
-        second.launch("--insecure", "--join", first.address).says("name an empty folder");
+        second.begin("--insecure", "--join", first.address()).says("name an empty folder");
         assertThat(second.process.onExit().join().exitValue()).isEqualTo(2);
         assertThat(second.log).content().doesNotContain("listening");
 
@@ -193,10 +175,10 @@ class NodeIT {
         Files.deleteIfExists(second.data.resolve("server/cluster"));
         Files.writeString(second.data.resolve("node"), "node 1\nstage FOUNDER\naddress \ncoordinators \n");
         assertThat(first.call("SET", "k", "v")).isEqualTo("OK");
-        assertThat(second.start("--insecure", "--join", first.address).call("GET", "k"))
+        assertThat(second.start("--insecure", "--join", first.address()).call("GET", "k"))
                 .isEqualTo("v");
         // Its coordinator node is no member.
-        Run.with("", "ctl", "--coordinators", "127.0.0.1:" + (second.base + 1_000), "wait")
+        Run.with("", "ctl", "--coordinators", "127.0.0.1:" + (second.clusterPort + 1_000), "wait")
                 .succeeded();
     }
 
@@ -210,25 +192,27 @@ class NodeIT {
             "--key-file",
             key,
             "--peers",
-            nodes.stream().map(node -> node.address).collect(Collectors.joining(","))
+            nodes.stream().map(node -> node.address()).collect(Collectors.joining(","))
         };
         Node first = nodes.get(0);
-        nodes.get(2).launch(line).says("waiting for " + first.address + " and " + nodes.get(1).address);
-        nodes.get(1).launch(line);
+        nodes.get(2)
+                .begin(line)
+                .says("waiting for " + first.address() + " and " + nodes.get(1).address());
+        nodes.get(1).begin(line);
         first.start(line).says("survives the loss of one node");
         assertThat(first.call("SET", "k", "v")).isEqualTo("OK");
-        assertThat(first.ctl("retire " + first.address).failed(1)).contains("--force");
+        assertThat(first.ctl("retire " + first.address()).failed(1)).contains("--force");
 
-        first.kill();
+        first.close();
         Files.move(first.data, first.dir.resolve("lost"));
         Run.with("", "node", "init", "--dir", first.dir.toString()).succeeded();
-        first.launch(line).says("has a cluster already").kill();
+        first.begin(line).says("has a cluster already").close();
         first.start(line);
         Processes.patiently()
                 .until(() -> first.ctl("wait --for 1s").code() == 0
-                        && first.ctl("can-stop " + nodes.get(1).address).code() == 0);
+                        && first.ctl("can-stop " + nodes.get(1).address()).code() == 0);
 
-        nodes.get(1).kill();
+        nodes.get(1).close();
         assertThat(first.call("GET", "k")).isEqualTo("v");
         Processes.patiently().until(() -> first.call("ACL", "SETUSER", "ada").equals("OK"));
     }

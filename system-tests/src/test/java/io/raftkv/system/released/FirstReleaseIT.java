@@ -29,6 +29,7 @@ class FirstReleaseIT {
     Path folder;
 
     @Test
+    @Tag("full")
     void aClusterOpensWholeAndCanBeUpgraded() throws Exception {
         try (SmallCluster cluster = new SmallCluster(Build.PRESENT, unpack("one-replica"), Kind.DEFAULT)) {
             cluster.start();

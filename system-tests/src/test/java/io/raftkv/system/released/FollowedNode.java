@@ -10,6 +10,7 @@ import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import io.raftkv.system.harness.Build;
 import io.raftkv.system.harness.JavaOptions;
+import io.raftkv.system.harness.NodeProcess;
 import io.raftkv.system.harness.Processes;
 import io.raftkv.system.harness.Run;
 import java.io.IOException;

@@ -155,6 +155,7 @@ class ReleasedDataIT {
     @ParameterizedTest
     @MethodSource(Releases.EACH)
     @ValueSource(strings = Releases.FIRST)
+    @Tag("full")
     void foldersOfTheLibraryOpenWhole(String commit) throws Exception {
         int last = JournalProgram.COMMANDS;
         String text =

@@ -35,6 +35,7 @@ class ClosedReplicaTest {
     }
 
     @Test
+    @Tag("full")
     void aServerStartsWithoutAReplicaAndOpensItWhenThereIsRoom() throws Exception {
         try (TestCluster cluster = FixedShards.cluster(folder, 1, 2)) {
             HostPort server = cluster.address(0);

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * <p>If a change lowers a count, lower its limit too. The bytes are those without escape analysis, so a server with the optimizing compiler
  * allocates less.
  */
+@Tag("full")
 class OperationCountsTest {
     private static final int PIPELINE = 500;
     private static final int SINGLE_COMMANDS = 100;

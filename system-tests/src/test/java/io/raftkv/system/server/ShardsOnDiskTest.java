@@ -45,6 +45,7 @@ class ShardsOnDiskTest {
     }
 
     @Test
+    @Tag("full")
     void aServerMayChangeItsEngine() throws Exception {
         try (TestCluster cluster = FixedShards.cluster(root, 1, 2);
                 RoutingClient client = new RoutingClient()) {

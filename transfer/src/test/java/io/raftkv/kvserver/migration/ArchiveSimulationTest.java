@@ -19,6 +19,7 @@ class ArchiveSimulationTest {
     Path folder;
 
     @Test
+    @Tag("full")
     void aRestoreToARandomTimeEqualsTheModel() {
         Long traced = Long.getLong("sim.seed");
         if (traced != null) {

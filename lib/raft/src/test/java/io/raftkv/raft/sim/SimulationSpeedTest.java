@@ -8,6 +8,7 @@ import io.raftkv.raft.sim.faults.Fault;
 import io.raftkv.raft.sim.world.SimWorld;
 import java.lang.management.ManagementFactory;
 import java.util.EnumSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -20,6 +21,7 @@ class SimulationSpeedTest {
     private static final long MAX_EVENTS_PER_SECOND = 700;
 
     @Test
+    @Tag("full")
     void aSimulatedSecondHasFewEvents() {
         Logging.silence();
         // The first half only warms up the compiler.

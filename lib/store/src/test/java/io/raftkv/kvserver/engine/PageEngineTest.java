@@ -149,6 +149,7 @@ class PageEngineTest {
     /** Commands change the trees between the steps of the passes, and read the pages that have moved. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2})
+    @Tag("full")
     void aCompactionKeepsAllData(long seed) {
         PageEngine engine = new PageEngine();
         RandomCommands commands = new RandomCommands(engine, new Random(seed), 2_000);
@@ -179,6 +180,7 @@ class PageEngineTest {
     }
 
     @Test
+    @Tag("full")
     void aCommandThatHasChangedNothingEndsAfterTheLimitOfSteps() {
         PageEngine engine = withMillionRows();
         Rows.Cursor read = engine.read(0, 0).rows(LARGE, Type.HASH).at(0);

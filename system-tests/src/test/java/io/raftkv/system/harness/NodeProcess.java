@@ -1,24 +1,24 @@
-package io.raftkv.system.released;
+package io.raftkv.system.harness;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.system.harness.Build;
-import io.raftkv.system.harness.JavaOptions;
-import io.raftkv.system.harness.Processes;
 import io.raftkv.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.stream.Stream;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Runs {@code raftkv node} of any build on one data folder, at free ports. A new cluster has two shards. */
-public final class NodeProcess implements AutoCloseable {
+public class NodeProcess implements AutoCloseable {
+    public static final String DEFAULT_FOLDER = "raftkv-data";
+
     public final int clusterPort = FreePorts.nextNode();
     public final int plainPort = FreePorts.next();
 
-    private final Path data;
-    private final Path log;
-    private Process process;
+    public final Path data;
+    public final Path log;
+    public Process process;
     private boolean isRelease;
 
     public NodeProcess(Path data) {
@@ -39,23 +39,16 @@ public final class NodeProcess implements AutoCloseable {
         return "--config=" + data.resolve("client.yaml");
     }
 
-    /** Starts the process, and does not wait. */
+    /** Starts the process, and does not wait. The options may begin with a file. */
     public void launch(Build build, Object... options) throws IOException {
         Files.deleteIfExists(log);
-        Stream<Object> own = Stream.of(
-                "node",
-                "--port",
-                plainPort,
-                "--address",
-                address(),
-                "--dir",
-                data.getParent(),
-                "--data",
-                data,
-                "--shards",
-                2);
-        String[] arguments =
-                Stream.concat(own, Stream.of(options)).map(String::valueOf).toArray(String[]::new);
+        List<Object> words = new ArrayList<>(List.of("node"));
+        words.addAll(List.of(options));
+        words.addAll(List.of("--port", plainPort, "--address", address(), "--dir", data.getParent(), "--shards", 2));
+        if (!data.endsWith(DEFAULT_FOLDER)) {
+            words.addAll(List.of("--data", data));
+        }
+        String[] arguments = words.stream().map(String::valueOf).toArray(String[]::new);
         isRelease = !build.equals(Build.PRESENT);
         process = build.start(log, JavaOptions.ofThisTest(), arguments);
     }
