@@ -1,6 +1,7 @@
 package io.raftkv.kvclient;
 
 import io.raftkv.protocol.AcrossSlots;
+import io.raftkv.protocol.ErrorCode;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.CommandSpec;
 import java.nio.charset.StandardCharsets;
@@ -55,6 +56,18 @@ record CommandInfo(int keyIndex, boolean readOnly, boolean isNumbered, long wait
                 spec.group().equals("raftkv") && !readOnly,
                 spec.flags().contains("blocking") ? waitMs(spec, args) : NEVER,
                 AcrossSlots.spansSlots(spec, args));
+    }
+
+    /**
+     * Returns whether a write may have changed data before this error. A script can reply with any error. After TRYAGAIN, a write for all
+     * shards may have reached some of them.
+     */
+    static boolean mayWriteBefore(ErrorCode error, byte[][] args) {
+        CommandSpec spec = KvCommands.find(text(args[0]));
+        if (spec == null) {
+            return false;
+        }
+        return spec.group().equals("scripting") || error == ErrorCode.TRYAGAIN && spec.keys(args).length == 0;
     }
 
     private static long waitMs(CommandSpec spec, byte[][] args) {

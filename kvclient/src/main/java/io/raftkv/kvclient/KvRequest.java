@@ -214,6 +214,9 @@ final class KvRequest extends ClientRequest implements SlotOrder.Entrant {
         ErrorCode code = ErrorCode.of(error);
         String reason = from + ": " + error.message();
         SlotRange owner = WrongShard.parse(error);
+        if (isWrite && CommandInfo.mayWriteBefore(code, args)) {
+            notePossibleEffect();
+        }
         if (code == ErrorCode.MOVED) {
             moved(error, from);
         } else if (session != null && owner != null && dispatcher.routing().canSplit()) {

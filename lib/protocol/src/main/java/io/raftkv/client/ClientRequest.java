@@ -38,6 +38,8 @@ public abstract class ClientRequest implements Runnable {
     private boolean inFlight;
     /** Whether the outcome of an earlier attempt is unknown. */
     private boolean outcomeUnknown;
+    /** Whether an attempt may have changed data before its error reply. */
+    private boolean mayHaveEffect;
 
     private int failures;
     private @Nullable String lastFailure;
@@ -148,6 +150,11 @@ public abstract class ClientRequest implements Runnable {
         }
     }
 
+    /** Notes that the last attempt may have changed data before its error reply. A later failure of this request states that. */
+    protected final void notePossibleEffect() {
+        mayHaveEffect = true;
+    }
+
     /** Starts another attempt after a pause. The last attempt was not executed, or may be repeated. */
     protected void retryLater(String reason) {
         lastFailure = reason;
@@ -192,7 +199,7 @@ public abstract class ClientRequest implements Runnable {
 
     /** Ends this request with an error text that also says whether the write may take effect. */
     protected final void fail(String code, String text) {
-        boolean mayHaveHappened = mayHaveHappened();
+        boolean mayHaveHappened = mayHaveHappened() || mayHaveEffect;
         String effect =
                 !isWrite ? "" : mayHaveHappened ? "; the write may still take effect" : "; the write was not executed";
         fail(exception(code, text + effect, mayHaveHappened));
