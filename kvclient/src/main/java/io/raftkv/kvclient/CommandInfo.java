@@ -64,10 +64,12 @@ record CommandInfo(int keyIndex, boolean readOnly, boolean isNumbered, long wait
      */
     static boolean mayWriteBefore(ErrorCode error, byte[][] args) {
         CommandSpec spec = KvCommands.find(text(args[0]));
-        if (spec == null) {
-            return false;
-        }
-        return spec.group().equals("scripting") || error == ErrorCode.TRYAGAIN && spec.keys(args).length == 0;
+        return isScript(args) || error == ErrorCode.TRYAGAIN && spec != null && spec.keys(args).length == 0;
+    }
+
+    static boolean isScript(byte[][] args) {
+        CommandSpec spec = KvCommands.find(text(args[0]));
+        return spec != null && spec.group().equals("scripting");
     }
 
     private static long waitMs(CommandSpec spec, byte[][] args) {

@@ -211,7 +211,7 @@ final class KvRequest extends ClientRequest implements SlotOrder.Entrant {
 
     @Override
     protected void refused(RespValue.Error error, HostPort from) {
-        ErrorCode code = ErrorCode.of(error);
+        ErrorCode code = CommandInfo.isScript(args) ? ErrorCode.ofScript(error) : ErrorCode.of(error);
         String reason = from + ": " + error.message();
         SlotRange owner = WrongShard.parse(error);
         if (isWrite && CommandInfo.mayWriteBefore(code, args)) {

@@ -15,6 +15,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests writes in sessions. */
 @Timeout(180)
@@ -83,6 +85,19 @@ class ExactlyOnceTest {
                 : null;
         assertThat(client.append("k", "x")).isEqualTo(1);
         assertThat(asked).hasValue(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"SESSIONEXPIRED please log in again", "BUSY another worker has the job"})
+    void sendsAScriptOnceWhoseOwnErrorHasACodeOfTheSessions(String error) {
+        AtomicInteger asked = new AtomicInteger();
+        cluster.script = (server, command) -> {
+            asked.incrementAndGet();
+            return FakeCluster.Action.answer(error);
+        };
+
+        assertThat(client.command("EVAL", "script", "1", "k").errorMessage()).isEqualTo(error);
+        assertThat(asked).hasValue(1);
     }
 
     @Test

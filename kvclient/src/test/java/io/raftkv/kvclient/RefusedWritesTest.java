@@ -17,9 +17,9 @@ class RefusedWritesTest {
         "FLUSHALL, TRYAGAIN, true",
         "FLUSHDB, TRYAGAIN, true",
         "FLUSHALL, CLUSTERDOWN, false",
-        "EVAL script 1 k, BUSY, true",
+        "EVAL script 1 k, TRYAGAIN, true",
         "FCALL function 1 k, LOADING, true",
-        "EVAL_RO script 1 k, BUSY, false",
+        "EVAL_RO script 1 k, TRYAGAIN, false",
         "SET k v, TRYAGAIN, false"
     })
     void anErrorMayFollowAnEffect(String command, String code, boolean mayHaveHappened) throws Exception {

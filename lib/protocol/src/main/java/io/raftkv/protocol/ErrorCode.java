@@ -4,6 +4,7 @@ import io.raftkv.config.Internal;
 import io.raftkv.resp.RespValue;
 import java.util.EnumSet;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +43,8 @@ public enum ErrorCode {
     private static final Map<String, ErrorCode> BY_NAME = EnumSet.complementOf(EnumSet.of(OTHER, NONE)).stream()
             .collect(Collectors.toUnmodifiableMap(ErrorCode::name, code -> code));
 
+    private static final Pattern NOT_EXECUTED = Pattern.compile("; (nothing was|the command was not) executed");
+
     private final boolean isTemporary;
     private final boolean isPerhapsExecuted;
 
@@ -53,6 +56,16 @@ public enum ErrorCode {
     /** Returns the code of an error, or {@link #NONE} for any other reply and for null. */
     public static ErrorCode of(@Nullable RespValue reply) {
         return reply instanceof RespValue.Error error ? named(error.code()) : NONE;
+    }
+
+    /**
+     * Like {@link #of}, for the reply to a script. Redis has no sessions, so applications may use their codes for other errors. A session of
+     * any release states in its text that it has not executed the command.
+     */
+    public static ErrorCode ofScript(RespValue.Error error) {
+        ErrorCode code = of(error);
+        boolean isOfSessions = code == BUSY || code == SESSIONEXPIRED;
+        return isOfSessions && !NOT_EXECUTED.matcher(error.message()).find() ? OTHER : code;
     }
 
     /** Returns the code with this name, or {@link #OTHER}. */

@@ -152,8 +152,6 @@ public interface RespConnection {
      * Sends bytes outside of the protocol, within {@link Reply#inOrder}. The caller must not change them. The default fails, because
      * implementations for earlier releases lack this method.
      *
-     * <p>The default fails. It exists so that implementations for earlier releases still compile.
-     *
      * @return completes on the loop when the socket has accepted them, or the connection is closed
      */
     default CompletableFuture<Void> sendRaw(byte[] bytes) {
