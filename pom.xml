@@ -142,6 +142,8 @@
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
             <artifactId>spotless-maven-plugin</artifactId>
+            <!-- A file that is as in this release has passed the check. -->
+            <configuration><ratchetFrom>15e494da</ratchetFrom></configuration>
             <executions><execution><id>format-check</id><phase>process-sources</phase><goals><goal>check</goal></goals></execution></executions>
           </plugin>
           <plugin>

@@ -33,6 +33,7 @@ await_lane() { # name
 end() {
     for lane in "${lanes[@]}"; do kill -- "-$lane" 2> /dev/null || true; done
     wait
+    for name in "${!lanes[@]}"; do echo "== the end of target/$name.log" && tail -n 30 "target/$name.log"; done
     .ci/times
     echo "$0 took $SECONDS s"
 }

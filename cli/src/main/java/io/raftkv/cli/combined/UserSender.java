@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  */
 record UserSender(FileUsers users, Path file, CoordinatorClient client, boolean isAlone) {
     private static final Logger LOG = LoggerFactory.getLogger(UserSender.class);
-    private static final Duration RETRY_PAUSE = Duration.ofMillis(1_000);
+    private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
 
     /** Returns the version of the cluster's users that has the changes; 0 if there are none. Waits for a majority of the coordinator. */
     long send() throws IOException, InterruptedException {

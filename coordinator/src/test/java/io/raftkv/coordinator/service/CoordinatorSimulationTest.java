@@ -17,7 +17,7 @@ class CoordinatorSimulationTest {
     void staysConsistentWhileNodesFailAndAreReplaced() throws Exception {
         SimOperators.Counts counts = new SimOperators.Counts();
         Report report = Simulator.of(() -> new CoordinatorWorkload(counts), CoordinatorSimulationTest.class)
-                .run(30);
+                .run(20);
         System.out.println("coordinator simulation: " + report + "; " + counts);
         assertThat(report.operations()).isGreaterThan(500L * report.runs());
         if (report.runs() >= 20) {

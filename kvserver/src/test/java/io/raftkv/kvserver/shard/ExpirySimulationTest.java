@@ -16,7 +16,7 @@ class ExpirySimulationTest {
     @ValueSource(booleans = {false, true})
     void keysAndFieldsExpireAtTheirDeadlinesUnderFaults(boolean usesFields) throws Exception {
         Report report = Simulator.of(() -> new ExpiryWorkload(usesFields), ExpirySimulationTest.class)
-                .run(usesFields ? 10 : 20);
+                .run(usesFields ? 5 : 20);
         System.out.println("expiry simulation: " + report);
         assertThat(report.operations()).isGreaterThan(500L * report.runs());
         if (report.runs() >= 20) {

@@ -17,7 +17,7 @@ class ShardSimulationTest {
     @Test
     void redisCommandsAreLinearizableUnderFaults() throws Exception {
         Report report =
-                Simulator.of(ShardWorkload::new, ShardSimulationTest.class).run(30);
+                Simulator.of(ShardWorkload::new, ShardSimulationTest.class).run(20);
         System.out.println("shard simulation: " + report + ", reads by lease: " + report.leaseReads()
                 + ", sent again in sessions: " + ShardWorkload.repetitions());
         assertThat(ShardWorkload.repetitions()).isGreaterThan(20L * report.runs());

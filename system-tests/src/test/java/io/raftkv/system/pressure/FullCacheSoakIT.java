@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
  * default. {@code -Dsoak.minutes=30} repeats the rounds for that time.
  */
 @Tag("full")
-@Tag("alone")
+@Tag("soak")
 class FullCacheSoakIT {
     private static final Duration TIME = Duration.ofMinutes(Integer.getInteger("soak.minutes", 0));
 

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("soak")
 class ProceduresIT {
     private static final String FIRST = "10.0.0.1";
     private static final List<String> ADDRESSES = List.of(FIRST, "10.0.0.2", "10.0.0.3");

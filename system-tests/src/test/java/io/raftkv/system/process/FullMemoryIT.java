@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Fills three servers until they refuse writes. {@code -Draftkv.it.heap=96m} names another heap. */
 @Tag("full")
+@Tag("soak")
 class FullMemoryIT {
     private static final String HEAP = System.getProperty("raftkv.it.heap", "192m");
     private static final int SHARDS = 4;

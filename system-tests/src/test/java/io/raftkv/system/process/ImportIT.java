@@ -426,6 +426,7 @@ class ImportIT {
     /** {@code -Dtransfer.seed} chooses other data. */
     @ParameterizedTest
     @EnumSource(names = {"REDIS_7", "REDIS_8", "VALKEY_9"})
+    @Tag("soak")
     void extremeValuesComeBackToRedisUnchanged(Peer peer) throws Exception {
         try (RedisServer redis = new RedisServer(
                 peer, folder.resolve("redis"), "--appendonly", "yes", "--enable-debug-command", "yes")) {

@@ -437,6 +437,7 @@ class MirrorIT {
     }
 
     @Test
+    @Tag("soak")
     void feedsBothPortsOfASecondRaftKvAndFollowsItsSharing() throws Exception {
         Processes second = open(new Processes(folder, 1, 2, 2));
         int port = second.serverPorts().get(0);

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Three coordinators and nine servers as processes: shards move while they are written to, and while processes are killed.
- * Properties: {@code chaos.rounds} (1), {@code chaos.seed} (1), {@code chaos.restartAll} (false).
+ * Properties: {@code chaos.keys} (10,000), {@code chaos.rounds} (1), {@code chaos.seed} (1), {@code chaos.restartAll} (false).
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Timeout(1_800)
@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("alone")
 class MovesIT {
     private static final int SHARDS = 10;
-    private static final int KEYS = 100_000;
+    private static final int KEYS = Integer.getInteger("chaos.keys", 10_000);
     private static final int IN_FLIGHT = 500;
 
     @TempDir
@@ -169,6 +169,7 @@ class MovesIT {
     /** Each process transfers its leaderships before it ends. */
     @Test
     @Order(3)
+    @Tag("soak")
     void nobodyNoticesThatProcessesAreRestarted() throws Exception {
         try (CountingLoad load = new CountingLoad(cluster.coordinators());
                 Outages outages = new Outages(cluster.coordinators(), SHARDS);

@@ -317,6 +317,7 @@ class S3BackupIT {
 
     /** {@code -Ds3.runs} sets the number of backups. */
     @Test
+    @Tag("soak")
     void eachBackupThroughABadNetworkEndsCompleteOrWithAClearError() throws Exception {
         try (Processes cluster = new Processes(folder, 1, 1, 1).startAll();
                 Keys keys = new Keys(cluster.serverPorts().get(0));

@@ -117,6 +117,7 @@ class StartScriptIT {
     }
 
     @Test
+    @Tag("soak")
     void aCoordinatorRejoinsWhenAConnectionReleasesItsPort() throws Exception {
         end(start("--groups=0", "--coordinator-port=" + port));
         Socket connection = HeldPort.open(port);
@@ -148,6 +149,7 @@ class StartScriptIT {
 
     /** The server needs longer than the patience of the script to listen, but works all the time. */
     @Test
+    @Tag("soak")
     void waitsWhileASlowServerStarts() throws Exception {
         slowDownServers("end=$(($(date +%s) + 25)); while [ \"$(date +%s)\" -lt $end ]; do i=0; "
                 + "while [ $i -lt 50000 ]; do i=$((i + 1)); done; done");

@@ -53,6 +53,7 @@ class UpgradeIT {
     }
 
     @Test
+    @Tag("soak")
     void losesNothingAndCanGoBackUntilTheEnd() throws Exception {
         cluster.setLevel(FeatureLevel.FIRST);
         start();

@@ -111,6 +111,7 @@ class ReleasedDataIT {
     @ParameterizedTest
     @ValueSource(strings = {"memory", "rocksdb"})
     @Tag("full")
+    @Tag("soak")
     void anUpgradedClusterSplitsAndMerges(String engine) throws Exception {
         String commit = Releases.commits().get(0); // Its level has no splits.
         Kind kind = new Kind(engine, "spread");

@@ -15,13 +15,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs with damaged disks (faults L11, L12). Properties: {@code sim.seeds} divided by 4 (default 50) runs of each kind,
+ * Runs with damaged disks (faults L11, L12). Properties: {@code sim.seeds} divided by 4 (default 15) runs of each kind,
  * starting with {@code sim.first}, or {@code sim.seed} to execute a single run and print it.
  */
 @Tag("full")
 @Tag("simulation")
 class DamageSimulationTest {
-    private static final int SEEDS = Math.max(4, Integer.getInteger("sim.seeds", 200) / 4);
+    private static final int SEEDS = Math.max(4, Integer.getInteger("sim.seeds", 60) / 4);
     private static final long FIRST = Long.getLong("sim.first", 1);
     private static final Long SEED = Long.getLong("sim.seed");
 

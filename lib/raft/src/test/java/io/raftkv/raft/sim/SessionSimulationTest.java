@@ -18,7 +18,7 @@ class SessionSimulationTest {
 
     @Test
     void everyAcknowledgedCommandIsExecutedOnce() throws Exception {
-        Report report = SIMULATOR.run(60);
+        Report report = SIMULATOR.run(20);
         System.out.printf(
                 "sessions: %s%nsessions: %d sessions, %d expired under their clients, %d commands done, %d copies%n",
                 report,

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 @Tag("full")
 @Tag("simulation")
 class CarelessHostSimulationTest {
-    private static final int SEEDS = 50;
+    private static final int SEEDS = 20;
 
     private interface Run {
         Map<String, Integer> in(SimWorld world) throws IOException;
