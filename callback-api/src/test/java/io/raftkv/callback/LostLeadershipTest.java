@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftkv.callback.FakeCluster.Fate;
 import io.raftkv.protocol.Fence;
 import io.raftkv.resp.RespValue;
+import io.raftkv.testkit.OwnThread;
 import io.raftkv.testkit.Patience;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -140,7 +141,8 @@ class LostLeadershipTest {
     @Test
     void closingEndsAConnectThatWaits() throws Exception {
         cluster.script(command -> command.equals("SESSION.RESUME") ? Fate.IGNORE : Fate.ANSWER);
-        CompletableFuture<Void> connecting = CompletableFuture.runAsync(() -> client.connect(cluster.config()));
+        CompletableFuture<Void> connecting =
+                CompletableFuture.runAsync(() -> client.connect(cluster.config()), OwnThread::start);
         await().until(() -> cluster.log().stream().anyMatch(command -> command.startsWith("SESSION.RESUME")));
         client.close();
         assertThatThrownBy(() -> Patience.get(connecting)).hasMessageContaining("CLOSED");

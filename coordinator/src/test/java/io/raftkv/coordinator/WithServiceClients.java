@@ -7,6 +7,7 @@ import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorException;
 import io.raftkv.callback.ServiceClient;
 import io.raftkv.callback.ServiceSummary;
+import io.raftkv.testkit.OwnThread;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -68,7 +69,8 @@ abstract class WithServiceClients {
         long lost = client.sessionId();
         client.coordinator().call("SESSION.CLOSE", Long.toString(lost)).join();
         // A request of the session finds the loss before the next heartbeat would.
-        CompletableFuture.runAsync(() -> client.elect("probe", "").close()).join();
+        CompletableFuture.runAsync(() -> client.elect("probe", "").close(), OwnThread::start)
+                .join();
         assertThat(client.sessionId()).isNotIn(0L, lost);
     }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
 import io.raftkv.resp.RespValue;
+import io.raftkv.testkit.OwnThread;
 import io.raftkv.testkit.Patience;
 import java.util.ArrayList;
 import java.util.List;
@@ -165,7 +166,7 @@ class CarelessProgramTest {
         CompletableFuture<Void> asked = new CompletableFuture<>();
         cluster.coordinatorScript = (server, command) -> (connection, reply) -> asked.complete(null);
         CompletableFuture<Boolean> scan =
-                CompletableFuture.supplyAsync(() -> patient.scan("*").hasNext());
+                CompletableFuture.supplyAsync(() -> patient.scan("*").hasNext(), OwnThread::start);
         Patience.get(asked);
         patient.close();
         assertThat(codeOf(scan)).isEqualTo(KvException.CLOSED);

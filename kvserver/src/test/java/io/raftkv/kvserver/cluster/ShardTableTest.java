@@ -15,6 +15,7 @@ import io.raftkv.raft.session.SessionExpiry;
 import io.raftkv.raft.session.SessionMachine;
 import io.raftkv.raft.sim.world.DirectEventLoop;
 import io.raftkv.resp.RespValue;
+import io.raftkv.testkit.OwnThread;
 import io.raftkv.testkit.Patience;
 import java.util.List;
 import java.util.TreeMap;
@@ -93,11 +94,13 @@ class ShardTableTest {
         for (int i = 0; i < 2_000; i++) {
             ShardTable fresh = new ShardTable(FakeGroup.SELF.server(), HostPort.parse(SELF));
             assertThat(fresh.redirect(5).errorMessage()).startsWith("CLUSTERDOWN");
-            CompletableFuture<Void> client = CompletableFuture.runAsync(() -> {
-                while (fresh.redirect(5).errorMessage().contains("does not know the shards")) {
-                    Thread.onSpinWait();
-                }
-            });
+            CompletableFuture<Void> client = CompletableFuture.runAsync(
+                    () -> {
+                        while (fresh.redirect(5).errorMessage().contains("does not know the shards")) {
+                            Thread.onSpinWait();
+                        }
+                    },
+                    OwnThread::start);
             ClusterFiles.fill(fresh, "c", new ShardMap(1, List.of(0), new TreeMap<>()), new TreeMap<>(), List.of());
             Patience.get(client);
         }

@@ -9,6 +9,7 @@ import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.NoRoomException;
 import io.raftkv.kvserver.engine.PageEngine;
 import io.raftkv.raft.MemoryState;
+import io.raftkv.testkit.OwnThread;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -93,7 +94,7 @@ class ReplicaRoomTest {
         assertThat(memory.pressure()).isLessThan(1);
         Engine.Frozen frozen = engine.freeze();
 
-        CompletableFuture<Void> rewritten = CompletableFuture.runAsync(() -> write(KEYS));
+        CompletableFuture<Void> rewritten = CompletableFuture.runAsync(() -> write(KEYS), OwnThread::start);
         await().until(() -> memory.ledger().freeBytes() < 0);
         assertThat(memory.pausesWrites()).isTrue();
         assertThat(memory.pressure()).isOne();

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftkv.kvserver.shard.FakeGroup;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import io.raftkv.testkit.OwnThread;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -56,7 +57,7 @@ class ClosingServerTest {
             try (RawClient client = new RawClient("raftkv", isPlain ? server.plainPort() : server.port(), 2)) {
                 client.send(List.of(words("SET a b"), words("BLPOP l 0"))); // Together, so that both have arrived.
                 await().until(() -> group.proposals() > before);
-                CompletableFuture<Void> closed = CompletableFuture.runAsync(server::stopServing);
+                CompletableFuture<Void> closed = CompletableFuture.runAsync(server::stopServing, OwnThread::start);
                 await().until(() -> !idle.isOpen());
                 group.release();
                 List<RawReply> replies = client.receive(2);

@@ -14,6 +14,7 @@ import io.raftkv.coordinator.Coordinator;
 import io.raftkv.kvserver.KvServer;
 import io.raftkv.ledger.Ledger;
 import io.raftkv.testkit.FreePorts;
+import io.raftkv.testkit.OwnThread;
 import io.raftkv.testkit.Patience;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -202,7 +203,7 @@ public final class TestCluster implements AutoCloseable {
     @Override
     public void close() {
         running.values().stream()
-                .map(server -> CompletableFuture.runAsync(server::close, task -> new Thread(task).start()))
+                .map(server -> CompletableFuture.runAsync(server::close, OwnThread::start))
                 .toList()
                 .forEach(CompletableFuture::join);
         running.clear();

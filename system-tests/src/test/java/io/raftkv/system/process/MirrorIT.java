@@ -9,6 +9,7 @@ import io.raftkv.system.harness.Processes;
 import io.raftkv.system.harness.Run;
 import io.raftkv.system.procedures.Manual;
 import io.raftkv.testkit.FreePorts;
+import io.raftkv.testkit.OwnThread;
 import io.raftkv.testkit.Peer;
 import io.raftkv.testkit.Project;
 import java.io.IOException;
@@ -227,7 +228,8 @@ class MirrorIT {
         assertThat(start(lines.get(1) + " --replace").ended(2)).contains("its data are live");
         assertThat(start(lines.get(3)).ended(0)).contains("was switched at");
 
-        CompletableFuture<Object> late = CompletableFuture.supplyAsync(() -> plain.call("SET", "after", "the switch"));
+        CompletableFuture<Object> late =
+                CompletableFuture.supplyAsync(() -> plain.call("SET", "after", "the switch"), OwnThread::start);
         Processes.patiently()
                 .until(() -> across.call("INFO", "clients").toString().contains("blocked_clients:1"));
         unpause();
@@ -479,7 +481,8 @@ class MirrorIT {
         Keys.assertEqual(contents(target.keys, 0), contents(secondPlain, 0));
 
         Keys atSpare = open(new Keys(Processes.plainPort(spare)));
-        CompletableFuture<Object> late = CompletableFuture.supplyAsync(() -> atSpare.call("SET", "shared", 2));
+        CompletableFuture<Object> late =
+                CompletableFuture.supplyAsync(() -> atSpare.call("SET", "shared", 2), OwnThread::start);
         Keys observer = open(new Keys(spare));
         Processes.patiently()
                 .until(() -> late.isDone()

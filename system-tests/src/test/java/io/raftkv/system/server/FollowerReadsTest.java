@@ -10,6 +10,7 @@ import io.raftkv.config.HostPort;
 import io.raftkv.system.harness.FixedShards;
 import io.raftkv.system.harness.RoutingClient;
 import io.raftkv.system.harness.TestCluster;
+import io.raftkv.testkit.OwnThread;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -156,7 +157,7 @@ class FollowerReadsTest {
             assertThat(replica.xread(XReadParams.xReadParams().block(10), fromStart))
                     .isNull();
             CompletableFuture<?> waiting = CompletableFuture.supplyAsync(
-                    () -> replica.xread(XReadParams.xReadParams().block(0), fromStart));
+                    () -> replica.xread(XReadParams.xReadParams().block(0), fromStart), OwnThread::start);
             await().until(() -> master.info("clients").contains("blocked_clients:1"));
             master.xadd("stream", StreamEntryID.NEW_ENTRY, Map.of("field", "value"));
             assertThat(waiting.join()).asInstanceOf(LIST).hasSize(1);

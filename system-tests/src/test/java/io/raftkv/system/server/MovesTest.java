@@ -10,6 +10,7 @@ import io.raftkv.protocol.ShardMap;
 import io.raftkv.resp.RespValue;
 import io.raftkv.system.harness.RoutingClient;
 import io.raftkv.system.harness.TestCluster;
+import io.raftkv.testkit.OwnThread;
 import io.raftkv.testkit.Patience;
 import java.io.FilenameFilter;
 import java.io.IOException;
@@ -191,20 +192,23 @@ class MovesTest {
         join(1, 0, 1, 2);
         awaitInPlace();
         AtomicBoolean hasMoved = new AtomicBoolean();
-        CompletableFuture<Long> counted = CompletableFuture.supplyAsync(() -> {
-            long count = 0;
-            try {
-                while (!hasMoved.get() || count < 100) {
-                    count++;
-                    assertThat(clients.ask(cluster.plain(0), "INCR", "counter")).isEqualTo(RespValue.integer(count));
-                    assertThat(clients.ask(cluster.plain(0), "GET", "counter"))
-                            .isEqualTo(RespValue.bulk(Long.toString(count)));
-                }
-                return count;
-            } catch (Exception e) {
-                throw new IllegalStateException("after " + count, e);
-            }
-        });
+        CompletableFuture<Long> counted = CompletableFuture.supplyAsync(
+                () -> {
+                    long count = 0;
+                    try {
+                        while (!hasMoved.get() || count < 100) {
+                            count++;
+                            assertThat(clients.ask(cluster.plain(0), "INCR", "counter"))
+                                    .isEqualTo(RespValue.integer(count));
+                            assertThat(clients.ask(cluster.plain(0), "GET", "counter"))
+                                    .isEqualTo(RespValue.bulk(Long.toString(count)));
+                        }
+                        return count;
+                    } catch (Exception e) {
+                        throw new IllegalStateException("after " + count, e);
+                    }
+                },
+                OwnThread::start);
         join(2, 3, 4, 5);
         control.leave(List.of(1));
         awaitInPlace();

@@ -14,6 +14,7 @@ import io.raftkv.resp.RespValue;
 import io.raftkv.system.harness.FixedShards;
 import io.raftkv.system.harness.RoutingClient;
 import io.raftkv.system.harness.TestCluster;
+import io.raftkv.testkit.OwnThread;
 import io.raftkv.testkit.Patience;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -321,7 +322,7 @@ class PlainEndpointTest {
             List<CompletableFuture<List<Integer>>> workers = new ArrayList<>();
             for (int i = 0; i < 3; i++) {
                 HostPort server = cluster.plain(i);
-                workers.add(CompletableFuture.supplyAsync(() -> work(server)));
+                workers.add(CompletableFuture.supplyAsync(() -> work(server), OwnThread::start));
             }
             for (int job = 0; job < JOBS; job++) {
                 assertThat(call(producer, "LPUSH jobs " + job).isError()).isFalse();

@@ -11,6 +11,7 @@ import io.raftkv.protocol.AcrossSlots;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import io.raftkv.system.harness.RoutingClient;
+import io.raftkv.testkit.OwnThread;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -123,14 +124,16 @@ class SharedSplitTest {
         assertThat(get(writer.send(forAllKeys("MSET", "0")))).isEqualTo(RespValue.ok());
         CompletableFuture<RespValue> popped = connect().send("BLPOP", "a", "0");
         HostPort other = cluster.startFourthServer();
-        CompletableFuture<Void> operator = CompletableFuture.runAsync(() -> {
-            cluster.splitAt("d");
-            cluster.mergeBack();
-            cluster.splitAt("d");
-            cluster.awaitMigrations();
-            cluster.control.join(new TreeMap<>(Map.of(2, List.of(other.toString()))), true);
-            await().until(() -> cluster.control.slots("kv").contains(other.toString()));
-        });
+        CompletableFuture<Void> operator = CompletableFuture.runAsync(
+                () -> {
+                    cluster.splitAt("d");
+                    cluster.mergeBack();
+                    cluster.splitAt("d");
+                    cluster.awaitMigrations();
+                    cluster.control.join(new TreeMap<>(Map.of(2, List.of(other.toString()))), true);
+                    await().until(() -> cluster.control.slots("kv").contains(other.toString()));
+                },
+                OwnThread::start);
         int round = 0;
         while (!operator.isDone()) {
             CompletableFuture<RespValue> written = writer.send(forAllKeys("MSET", Integer.toString(++round)));

@@ -12,6 +12,7 @@ import io.raftkv.resp.RespValue;
 import io.raftkv.system.harness.FixedShards;
 import io.raftkv.system.harness.RoutingClient;
 import io.raftkv.system.harness.TestCluster;
+import io.raftkv.testkit.OwnThread;
 import io.raftkv.testkit.Patience;
 import java.net.BindException;
 import java.nio.file.Path;
@@ -77,13 +78,15 @@ class ThreeServersTest {
             awaitWritable(client, cluster.address(0));
             for (int round = 0; round < 2; round++) {
                 int leader = cluster.leader(client, "jobs");
-                CompletableFuture<RespValue> popped = CompletableFuture.supplyAsync(() -> {
-                    try {
-                        return worker.call(cluster.address(leader), "BLPOP", "jobs", "0");
-                    } catch (Exception e) {
-                        throw new IllegalStateException(e);
-                    }
-                });
+                CompletableFuture<RespValue> popped = CompletableFuture.supplyAsync(
+                        () -> {
+                            try {
+                                return worker.call(cluster.address(leader), "BLPOP", "jobs", "0");
+                            } catch (Exception e) {
+                                throw new IllegalStateException(e);
+                            }
+                        },
+                        OwnThread::start);
                 awaitWaitingWorker(client, cluster);
                 cluster.stop(leader);
                 HostPort left = cluster.address((leader + 1) % 3);

@@ -9,6 +9,7 @@ import io.raftkv.config.HostPort;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.system.harness.TestCluster;
 import io.raftkv.testkit.FreePorts;
+import io.raftkv.testkit.OwnThread;
 import io.raftkv.transfer.ClusterServers;
 import io.raftkv.transfer.ServerLink;
 import java.io.IOException;
@@ -115,14 +116,16 @@ class SplitTest {
 
     @Test
     void copiesHaveEachKeyOnceWhileSlotsMove() {
-        CompletableFuture<Void> moves = CompletableFuture.runAsync(() -> {
-            for (int i = 0; i < 2; i++) {
-                ok("ctl split 0 --at 100");
-                ok("ctl merge 2 0");
-                ok("ctl split 1 --at 8200");
-                ok("ctl merge 2 1");
-            }
-        });
+        CompletableFuture<Void> moves = CompletableFuture.runAsync(
+                () -> {
+                    for (int i = 0; i < 2; i++) {
+                        ok("ctl split 0 --at 100");
+                        ok("ctl merge 2 0");
+                        ok("ctl split 1 --at 8200");
+                        ok("ctl merge 2 1");
+                    }
+                },
+                OwnThread::start);
         int copy = 0;
         do {
             Path backup = folder.resolve("backup-" + copy++);

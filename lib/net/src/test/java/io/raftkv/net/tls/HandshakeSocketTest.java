@@ -2,6 +2,7 @@ package io.raftkv.net.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftkv.testkit.OwnThread;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -30,13 +31,15 @@ class HandshakeSocketTest {
     }
 
     private static CompletableFuture<Integer> read(InputStream in) {
-        return CompletableFuture.supplyAsync(() -> {
-            try {
-                return in.read();
-            } catch (IOException e) {
-                return -1;
-            }
-        });
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    try {
+                        return in.read();
+                    } catch (IOException e) {
+                        return -1;
+                    }
+                },
+                OwnThread::start);
     }
 
     @Test

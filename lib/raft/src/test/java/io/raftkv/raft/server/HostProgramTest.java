@@ -23,6 +23,7 @@ import io.raftkv.raft.session.SessionLink;
 import io.raftkv.raft.session.SessionMachine;
 import io.raftkv.raft.session.SessionOptions;
 import io.raftkv.raft.sim.careless.Unchecked;
+import io.raftkv.testkit.OwnThread;
 import io.raftkv.testkit.Patience;
 import java.io.IOException;
 import java.io.InputStream;
@@ -143,7 +144,7 @@ class HostProgramTest {
             group.propose(Sum.add(1));
             Patience.get(applying);
             server.closeGroup(GROUP);
-            CompletableFuture<Void> closed = CompletableFuture.runAsync(this::closeServer);
+            CompletableFuture<Void> closed = CompletableFuture.runAsync(this::closeServer, OwnThread::start);
             await().until(() -> closed.isDone() || closerWaitsForMachines());
             assertThat(closed).isNotDone();
             mayEnd.complete(null);

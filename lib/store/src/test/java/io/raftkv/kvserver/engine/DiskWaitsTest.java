@@ -3,6 +3,7 @@ package io.raftkv.kvserver.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftkv.testkit.OwnThread;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -20,19 +21,25 @@ class DiskWaitsTest {
         StoredEngine stored = new StoredEngine(
                 new CrashingStore(),
                 memory,
-                task -> CompletableFuture.runAsync(() -> {
-                    awaitLatch(diskWorks);
-                    task.run();
-                }),
+                task -> CompletableFuture.runAsync(
+                        () -> {
+                            awaitLatch(diskWorks);
+                            task.run();
+                        },
+                        OwnThread::start),
                 in -> {});
         Engine engine = stored.engine();
         assertThat(engine.waitsForDisk()).isFalse();
-        CompletableFuture<Void> writes = CompletableFuture.runAsync(() -> {
-            for (int i = 0; i < 5_000; i++) {
-                engine.begin(0, i + 1, 1).create(Key.of("key " + i), Type.SET).put(new byte[1_000], new byte[0]);
-            }
-            engine.end();
-        });
+        CompletableFuture<Void> writes = CompletableFuture.runAsync(
+                () -> {
+                    for (int i = 0; i < 5_000; i++) {
+                        engine.begin(0, i + 1, 1)
+                                .create(Key.of("key " + i), Type.SET)
+                                .put(new byte[1_000], new byte[0]);
+                    }
+                    engine.end();
+                },
+                OwnThread::start);
         await().until(engine::waitsForDisk);
         assertThat(writes).isNotDone();
         clock.addAndGet(TimeUnit.SECONDS.toNanos(5));

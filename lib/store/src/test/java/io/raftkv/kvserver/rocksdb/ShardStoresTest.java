@@ -8,6 +8,7 @@ import io.raftkv.kvserver.engine.DiskStatus;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.StoredEngine;
 import io.raftkv.kvserver.engine.Type;
+import io.raftkv.testkit.OwnThread;
 import io.raftkv.testkit.Patience;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -271,7 +272,7 @@ class ShardStoresTest {
             for (int i = 0; i < 200; i++) {
                 Files.createFile(tree.resolve("file " + i));
             }
-            CompletableFuture<Void> other = CompletableFuture.runAsync(() -> delete(tree));
+            CompletableFuture<Void> other = CompletableFuture.runAsync(() -> delete(tree), OwnThread::start);
             delete(folder.resolve("shard"));
             other.get();
             assertThat(folder.resolve("shard")).doesNotExist();
