@@ -216,7 +216,8 @@
       <properties>
         <groups>full &amp; simulation</groups>
         <excludedGroups/>
-        <surefire.compiler/>
+        <!-- As in bin/raftkv. With its defaults, the optimizing compiler takes as much CPU time as these tests. -->
+        <surefire.compiler>-XX:EscapeAnalysisTimeout=0.1 -XX:InlineSmallCode=1000</surefire.compiler>
       </properties>
     </profile>
     <profile>

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(3_600)
 @Tag("full")
+@Tag("soak")
 class BalanceIT {
     private static final int VALUE_BYTES = 10_000;
     private static final int IN_FLIGHT = 100;

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 @Tag("simulation")
 class SimulationTest {
     private static final Simulator SIMULATOR = Simulator.of(KvWorkload::new, SimulationTest.class);
-    private static final int RUNS_FOR_STRIKES = 500;
+    private static final int SEEDS = 500;
     /**
      * The minimum share of runs in which each kind of event must occur. A smaller share would mean that the faults have
      * too little effect.
@@ -39,7 +39,7 @@ class SimulationTest {
     @Test
     @Tag("full")
     void allPropertiesHoldUnderFaults() throws Exception {
-        Report report = SIMULATOR.run(100);
+        Report report = SIMULATOR.run(SEEDS);
         System.out.println("simulation: " + report);
         if (report.runs() < 20) {
             // Too few runs for statistics.
@@ -120,7 +120,7 @@ class SimulationTest {
     private static void checkOccurrences(Report report, Phase phase, Kind kind) {
         long strikes = report.sum(run -> run.moveFaults[phase.ordinal()][kind.ordinal()]);
         System.out.printf("simulation: %d times %s in phase %s%n", strikes, kind, phase);
-        if (report.runs() >= RUNS_FOR_STRIKES) {
+        if (report.runs() >= SEEDS) {
             assertThat(strikes).as(kind + " in phase " + phase).isGreaterThanOrEqualTo(MIN_STRIKES);
         }
     }
