@@ -24,6 +24,8 @@
     <dependency><groupId>io.raftkv</groupId><artifactId>raft</artifactId></dependency>
     <dependency><groupId>org.jetbrains.kotlin</groupId><artifactId>kotlin-stdlib</artifactId><version>${kotlin.version}</version></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
+    <!-- Builds this module last, and so alone: the Kotlin compiler can fail beside other modules of a parallel build. -->
+    <dependency><groupId>io.raftkv</groupId><artifactId>system-tests</artifactId><version>${project.version}</version><type>pom</type><scope>test</scope></dependency>
   </dependencies>
 
   <build>
