@@ -48,10 +48,13 @@ public enum Feature {
     NODES(5, "Nodes, which the coordinator places by itself, and which can change their address."),
     ONE_KEYSPACE(5, "A shared database, and atomic commands across shards."),
     CHANGE_FEED(5, "The change feed, and mirrors."),
-    ARCHIVES(5, "Archives, from which any moment can be restored.");
+    ARCHIVES(5, "Archives, from which any moment can be restored."),
+
+    TRIES(6, "A try for a lock leaves no claim."),
+    PERIOD_MARKS(6, "A period of a job can be given back, or repeated until it is done.");
 
     /** The level of the last row. */
-    static final int NEWEST_LEVEL = 5;
+    static final int NEWEST_LEVEL = 6;
 
     // For fields that were released as constant expressions.
     static final int LEVEL_OF_0_1 = 1;
