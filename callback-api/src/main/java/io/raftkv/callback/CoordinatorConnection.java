@@ -4,7 +4,12 @@ import io.raftkv.client.RequestEngine;
 import io.raftkv.config.HostPort;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import io.raftkv.resp.link.Link;
+import io.raftkv.resp.link.LinkPolicy;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -27,6 +32,9 @@ import org.slf4j.LoggerFactory;
 final class CoordinatorConnection {
     private static final Logger log = LoggerFactory.getLogger(CoordinatorConnection.class);
 
+    /** The longest time for opening a connection. */
+    static final int MAX_CONNECT_MS = 2_000;
+
     /** How long requests wait for nodes that are being started. */
     private static final int START_MS = 1_000;
 
@@ -34,13 +42,13 @@ final class CoordinatorConnection {
     private static final String NODES = "coordinators";
 
     /** A connection from the first attempt to its end. */
-    private static final class Link {
+    private static final class Attempt {
         private final HostPort node;
         private @Nullable RespClient client;
         /** Whether requests may be sent. A session is resumed first. */
         private boolean isReady;
 
-        Link(HostPort node) {
+        Attempt(HostPort node) {
             this.node = node;
         }
     }
@@ -60,7 +68,7 @@ final class CoordinatorConnection {
     /** The index of the node for the next connection. */
     private int next;
     /** Null without a connection. */
-    private @Nullable Link link;
+    private @Nullable Attempt link;
 
     private boolean isPausing;
     /** Failed connections since the last useful reply. */
@@ -109,6 +117,31 @@ final class CoordinatorConnection {
         return link != null && link.isReady && link.client != null && link.client.isOpen() ? link.client : null;
     }
 
+    /** Returns the node of the connection, or of the next attempt. */
+    HostPort node() {
+        return link == null ? nodes.get(next) : link.node;
+    }
+
+    /** Returns the other nodes, the configured ones first. The only configured address is always among them: it may lead to several nodes. */
+    List<HostPort> alternatives() {
+        List<HostPort> others = new ArrayList<>(nodes);
+        Collections.rotate(others, -next);
+        if (configured.size() > 1 && others.size() > 1) {
+            others.remove(node());
+        }
+        others.sort(Comparator.comparing(other -> !configured.contains(other)));
+        return others;
+    }
+
+    /** Returns a further link, which receives no events. The caller closes it. */
+    Link newSpare(HostPort node, LinkPolicy policy) {
+        return new Link(
+                engine.loop(),
+                node.toString(),
+                () -> dialer.dial(node, options.withConnectTimeoutMs(MAX_CONNECT_MS)),
+                policy);
+    }
+
     /** Sends a request over the connection. Without a connection the request waits, and is attempted again. */
     void send(CoordinatorRequest request) {
         RespClient client = client();
@@ -145,7 +178,7 @@ final class CoordinatorConnection {
     }
 
     void close() {
-        Link last = link;
+        Attempt last = link;
         link = null;
         if (last != null && last.client != null) {
             last.client.close();
@@ -153,9 +186,13 @@ final class CoordinatorConnection {
     }
 
     private void connect() {
-        Link made = new Link(nodes.get(next));
+        Attempt made = new Attempt(nodes.get(next));
         link = made;
-        RespClient.Options own = options.withOnPush(push -> pushed(made, push)).withOnClose(() -> closed(made));
+        // The first round passes a frozen node quickly. Later rounds give slow nodes their time.
+        int limitMs = failures < nodes.size() ? options.connectTimeoutMs() : MAX_CONNECT_MS;
+        RespClient.Options own = options.withConnectTimeoutMs(limitMs)
+                .withOnPush(push -> pushed(made, push))
+                .withOnClose(() -> closed(made));
         dialer.dial(made.node, own).whenComplete((client, failure) -> {
             if (failure != null) {
                 if (failure instanceof RespClient.NoAccess || !RespClient.isUnreachable(failure)) {
@@ -184,10 +221,10 @@ final class CoordinatorConnection {
         });
     }
 
-    private void resumeSession(Link on, RespClient client) {
+    private void resumeSession(Attempt on, RespClient client) {
         EventSession resuming = session;
         if (resuming == null) {
-            ready(on);
+            ready(on, () -> {});
             return;
         }
         Future<?> limit = engine.loop()
@@ -200,31 +237,31 @@ final class CoordinatorConnection {
             if (reply == null) {
                 end(on, on.node + " did not resume the session: " + failure);
             } else if (!(reply instanceof RespValue.Error error)) {
-                ready(on);
+                ready(on, () -> resuming.resumed(client));
             } else if (error.code().equals(CoordinatorException.SESSION_EXPIRED)) {
-                resuming.lose(error.message());
-                ready(on);
+                resuming.expired(error.message());
+                ready(on, () -> {});
             } else {
                 end(on, on.node + ": " + error.message());
             }
         });
     }
 
-    private void ready(Link made) {
+    /** @param first runs before the waiting requests */
+    private void ready(Attempt made, Runnable first) {
         if (link != made) {
             return;
         }
         made.isReady = true;
         log.debug("connected to coordinator {}", made.node);
-        if (session != null) {
-            session.resumed();
-        }
+
+        first.run();
         List<CoordinatorRequest> requests = List.copyOf(waiting);
         waiting.clear();
         requests.forEach(CoordinatorRequest::run);
     }
 
-    private void pushed(Link from, RespValue.Push push) {
+    private void pushed(Attempt from, RespValue.Push push) {
         List<RespValue> items = push.items();
         if (link == from && !items.isEmpty() && items.get(0).asText().equals(NODES)) {
             learn(items.subList(1, items.size()));
@@ -242,7 +279,7 @@ final class CoordinatorConnection {
                 log.warn("ignored the coordinator address {}: {}", address, e.getMessage());
             }
         }
-        HostPort here = link == null ? nodes.get(next) : link.node;
+        HostPort here = node();
         nodes = List.copyOf(all);
         next = Math.max(0, nodes.indexOf(here));
     }
@@ -251,7 +288,7 @@ final class CoordinatorConnection {
      * After a reset of a working connection, all configured nodes are tried before any reported one, also the same node again. Silent
      * addresses could otherwise take the whole time-out of the session.
      */
-    private void closed(Link ended) {
+    private void closed(Attempt ended) {
         boolean wasInUse = link == ended && ended.isReady;
         end(ended, ended.node + " closed the connection");
         if (wasInUse && configured.contains(ended.node) && !configured.contains(nodes.get(next))) {
@@ -259,7 +296,7 @@ final class CoordinatorConnection {
         }
     }
 
-    private void end(Link ended, String why) {
+    private void end(Attempt ended, String why) {
         if (link != ended) {
             return;
         }

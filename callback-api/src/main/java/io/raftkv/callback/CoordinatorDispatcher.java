@@ -19,7 +19,7 @@ final class CoordinatorDispatcher {
     private static final byte[] REQ = {'R', 'E', 'Q'};
     private static final int MAX_OPEN = 10_000;
     /**
-     * The largest number of requests in flight, because heartbeats share the connection with them. Below the number of
+     * The largest number of requests in flight. Below the number of
      * results that the coordinator keeps for a client: at most 1,024, from the oldest open write on.
      */
     private static final int MAX_IN_FLIGHT = 128;
@@ -47,7 +47,7 @@ final class CoordinatorDispatcher {
                 around.clock(),
                 around.random());
         int shorter = Math.min(config.sessionTimeoutMs(), config.requestTimeoutMs());
-        int connectMs = Math.max(50, Math.min(2000, shorter / 4));
+        int connectMs = Math.max(50, Math.min(CoordinatorConnection.MAX_CONNECT_MS, shorter / 4));
         this.attemptTimeoutMs = Math.max(connectMs, Math.min(LONGEST_ATTEMPT_MS, config.requestTimeoutMs() * 6 / 10));
         this.connection = new CoordinatorConnection(engine, around, config, connectMs, attemptTimeoutMs);
         this.client = String.format("%016x", around.random().nextLong()).getBytes(StandardCharsets.US_ASCII);

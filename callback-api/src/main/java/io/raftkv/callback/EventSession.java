@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,19 +23,8 @@ import org.slf4j.LoggerFactory;
  * <p>Threads: the client's event loop, except {@link #open}, {@link #id}, {@link #lease}, {@link #hasEnded}, {@link #check} and {@link
  * #close}, which any thread may call.
  */
-final class EventSession {
+final class EventSession implements HeartbeatSender.Session {
     private static final Logger log = LoggerFactory.getLogger(EventSession.class);
-
-    private static final int HEARTBEATS_PER_TIMEOUT = 5;
-
-    /**
-     * After this many heartbeats without a reply the client connects to another node. That leaves enough time before
-     * the session expires. A smaller number would not help, because no node replies during an election.
-     */
-    private static final int MAX_MISSED_HEARTBEATS = 3;
-
-    /** A client with leases gives up a silent node after this time, if its heartbeats are rare. Otherwise a frozen node would cost the lease. */
-    private static final int MAX_SILENCE_MS = 2_000;
 
     private enum State {
         OPENING,
@@ -77,8 +65,7 @@ final class EventSession {
     private long lastEvent;
 
     private long openDeadlineNanos;
-    private int missedHeartbeats;
-    private @Nullable ScheduledFuture<?> heartbeat;
+    private @Nullable HeartbeatSender heartbeats;
 
     /** @param keepsLists whether the client reads its lists again if it has missed events. Otherwise the session is lost then. */
     EventSession(CoordinatorDispatcher dispatcher, ClientConfig config, boolean keepsLists, Listener listener) {
@@ -92,6 +79,11 @@ final class EventSession {
     /** Opens this session. Completes on the loop as soon as the session has a connection. */
     CompletableFuture<Void> open() {
         openDeadlineNanos = dispatcher.engine().nowNanos() + TimeUnit.MILLISECONDS.toNanos(config.requestTimeoutMs());
+        requestId();
+        return opened;
+    }
+
+    private void requestId() {
         requestOpening(keepsLists ? "LISTS" : "WITHLEADER")
                 // Nodes of older releases refuse these options.
                 .exceptionallyCompose(failure -> CoordinatorException.has(failure, "ERR")
@@ -102,7 +94,6 @@ final class EventSession {
                     opened.completeExceptionally(failure.getCause() == null ? failure : failure.getCause());
                     return null;
                 });
-        return opened;
     }
 
     private CompletableFuture<RespValue> requestOpening(String... options) {
@@ -180,6 +171,7 @@ final class EventSession {
         }
         long restNanos = openDeadlineNanos - dispatcher.engine().nowNanos();
         dispatcher.engine().after((int) TimeUnit.NANOSECONDS.toMillis(restNanos), this::expireOpening);
+        heartbeats = new HeartbeatSender(dispatcher, config.sessionTimeoutMs(), this);
         // If the request was retried, the connection may have changed since the session was opened.
         dispatcher.connection().bind(this);
     }
@@ -216,58 +208,49 @@ final class EventSession {
         });
     }
 
+    @Override
+    public CompletableFuture<RespValue> ping(RespClient connection) {
+        return sendAsHeartbeat(connection, "SESSION.PING", Long.toString(id), Long.toString(lastEvent));
+    }
+
     /** This session has a connection. */
-    void resumed() {
-        missedHeartbeats = 0;
+    void resumed(RespClient connection) {
+        if (heartbeats == null) {
+            return;
+        }
+        heartbeats.resumed(connection);
         if (state == State.OPENING) {
             state = State.OPEN;
-            long periodMs = Math.max(1, config.sessionTimeoutMs() / HEARTBEATS_PER_TIMEOUT);
-            // Not at a fixed rate: after a pause of this process, several heartbeats would be due at once.
-            heartbeat = dispatcher
-                    .engine()
-                    .loop()
-                    .scheduleWithFixedDelay(this::sendHeartbeat, periodMs, periodMs, TimeUnit.MILLISECONDS);
             log.info("opened session {} of service {}", id, config.service());
             opened.complete(null);
         }
-        sendHeartbeat();
+        reportConnection();
     }
 
     /** Lets the listener check the connection and the lease. */
-    void reportConnection() {
+    @Override
+    public void reportConnection() {
         if (state == State.OPEN) {
             listener.connectionChanged(dispatcher.connection().client() != null);
         }
     }
 
-    private void sendHeartbeat() {
-        reportConnection();
-        RespClient connection = dispatcher.connection().client();
-        if (connection == null) {
-            return;
+    /** A session may end before a slow node has returned its id. It has had no effect then, and another one takes its place. */
+    @Override
+    public void expired(String why) {
+        if (opened.isDone()) {
+            lose(why);
+        } else {
+            unbind();
+            requestId();
         }
-        long silentMs = (long) missedHeartbeats * config.sessionTimeoutMs() / HEARTBEATS_PER_TIMEOUT;
-        if (missedHeartbeats >= MAX_MISSED_HEARTBEATS || (keepsLists && silentMs >= MAX_SILENCE_MS)) {
-            dispatcher.connection().drop(connection, "no reply to " + missedHeartbeats + " heartbeats");
-            return;
-        }
-        missedHeartbeats++;
-        sendAsHeartbeat(connection, "SESSION.PING", Long.toString(id), Long.toString(lastEvent))
-                .whenComplete((reply, failure) -> heartbeatReplied(connection, reply));
     }
 
-    private void heartbeatReplied(RespClient connection, @Nullable RespValue reply) {
-        if (reply == null || hasEnded() || dispatcher.connection().client() != connection) {
-            return;
-        }
-        missedHeartbeats = 0;
-        if (!(reply instanceof RespValue.Error error)) {
-            dispatcher.connection().succeeded();
-            reportConnection();
-        } else if (error.code().equals(CoordinatorException.SESSION_EXPIRED)) {
-            lose(error.message());
-        } else {
-            dispatcher.connection().drop(connection, error.message());
+    private void unbind() {
+        dispatcher.connection().unbind();
+        if (heartbeats != null) {
+            heartbeats.stop();
+            heartbeats = null;
         }
     }
 
@@ -303,10 +286,7 @@ final class EventSession {
         if (hadEnded) {
             return;
         }
-        dispatcher.connection().unbind();
-        if (heartbeat != null) {
-            heartbeat.cancel(false);
-        }
+        unbind();
         listener.ended(whyLost);
     }
 }

@@ -62,6 +62,7 @@ final class CoordinatorNode implements NodeChannel.Listener, AutoCloseable {
     private final NodeUsers users;
     private final Bootstrap bootstrap;
     private final Node self;
+    private final Threads threads;
     private final NettyLoop loop;
     private final NodeChannel channel;
     private final JGroupsTransport transport;
@@ -95,6 +96,7 @@ final class CoordinatorNode implements NodeChannel.Listener, AutoCloseable {
         this.users = users;
         this.bootstrap = bootstrap;
         this.self = bootstrap.announcement().node();
+        this.threads = threads;
         this.loop = threads.loop();
         this.channel = channel;
         transport = new JGroupsTransport(channel);
@@ -318,7 +320,7 @@ final class CoordinatorNode implements NodeChannel.Listener, AutoCloseable {
         peers.search();
         service.updateNodes(bootstrap.members().addressList());
         service.reject(null);
-        service.open(opened, machine, sessions, this::removed);
+        service.open(opened, machine, sessions, threads::afterAllLoops, this::removed);
         service.whenCurrent(() -> guarded(() -> users.changed(machine.users())));
         membersChanged();
         announce();

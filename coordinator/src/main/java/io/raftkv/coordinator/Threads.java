@@ -8,6 +8,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** The threads of a node beside those of its Raft server: two event loops, and one thread that resolves host names. */
 final class Threads implements AutoCloseable {
@@ -23,7 +24,8 @@ final class Threads implements AutoCloseable {
     Threads(int port) {
         String prefix = "raftkv-coordinator-" + port;
         group = SocketIo.newLoops(LOOPS, new DefaultThreadFactory(prefix + "-loop", true));
-        loop = new NettyLoop(group.next());
+        // A disk may become slow at any time, and heartbeats must not wait for it.
+        loop = NettyLoop.withoutSyncs(group.next());
         background = Executors.newSingleThreadExecutor(new DefaultThreadFactory(prefix + "-background", true));
     }
 
@@ -35,6 +37,16 @@ final class Threads implements AutoCloseable {
     /** Returns the loop of the Raft group. */
     NettyLoop loop() {
         return loop;
+    }
+
+    /** Runs a task on the loop of the Raft group, when each loop has run its pending tasks. */
+    void afterAllLoops(Runnable task) {
+        AtomicInteger rest = new AtomicInteger(LOOPS);
+        group.forEach(each -> each.execute(() -> {
+            if (rest.decrementAndGet() == 0) {
+                loop.execute(task);
+            }
+        }));
     }
 
     Executor background() {

@@ -33,6 +33,8 @@ final class Partitions {
             identify(connection, "client " + request.get(1));
         } else if (request.size() > 2 && request.get(0).equals("SESSION.RESUME")) {
             identify(connection, request.get(2));
+        } else if (request.size() > 1 && request.get(0).equals("SESSION.PING")) {
+            identify(connection, request.get(1));
         }
         String name = connections.get(connection);
         return name == null || Collections.disjoint(cutOff, namesOf(name));

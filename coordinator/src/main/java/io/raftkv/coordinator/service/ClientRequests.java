@@ -164,12 +164,20 @@ final class ClientRequests {
         submit(false, (opened, attempt) -> request.accept(attempt), done);
     }
 
+    /** As {@link #ask}, also if too many requests wait. The caller limits the number of these. */
+    void askWithoutLimit(Consumer<Completion> request, Consumer<RespValue> done) {
+        start(new Pending(false, (opened, attempt) -> request.accept(attempt), done));
+    }
+
     private void submit(boolean isWrite, BiConsumer<RaftGroup, Completion> attempt, Consumer<RespValue> done) {
         if (pending.size() >= MAX_PENDING) {
             done.accept(RespValue.error("BUSY " + MAX_PENDING + " requests wait at this node; retry in 100 ms"));
             return;
         }
-        Pending request = new Pending(isWrite, attempt, done);
+        start(new Pending(isWrite, attempt, done));
+    }
+
+    private void start(Pending request) {
         pending.add(request);
         request.start();
     }

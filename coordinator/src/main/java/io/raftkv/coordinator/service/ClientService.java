@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -87,7 +88,9 @@ public final class ClientService implements AutoCloseable {
         memory = new StateMemory(ledger);
         requests = new ClientRequests(loop, random, peers::whyNoLeader, memory);
         heartbeats = new Heartbeats(
-                (sessions, done) -> requests.ask(call -> leaderRequests().heartbeats(sessions, call), done));
+                loop,
+                (sessions, done) ->
+                        requests.askWithoutLimit(call -> leaderRequests().heartbeats(sessions, call), done));
         nodeChanges = new NodeChangePlanner(peers);
     }
 
@@ -100,10 +103,16 @@ public final class ClientService implements AutoCloseable {
      * Serves clients from now on: the node belongs to a cluster.
      *
      * @param machine wraps {@code state}
+     * @param afterClients runs a task on the group's loop, behind the requests that the clients of this node have sent
      * @param onRemoved called when the node has left the cluster, perhaps more than once
      */
-    public void open(RaftGroup group, CoordinatorState state, SessionMachine machine, Runnable onRemoved) {
-        SessionExpirer sessions = new SessionExpirer(group, state);
+    public void open(
+            RaftGroup group,
+            CoordinatorState state,
+            SessionMachine machine,
+            Executor afterClients,
+            Runnable onRemoved) {
+        SessionExpirer sessions = new SessionExpirer(group, state, afterClients);
         MembersReconciler members = new MembersReconciler(group, state, peers);
         UpgradeFinisher upgrades = new UpgradeFinisher(group, state);
         PlanExecutor planner = new PlanExecutor(group, state, peers);
@@ -112,8 +121,13 @@ public final class ClientService implements AutoCloseable {
                 sender,
                 new LeaderRequests.Handler() {
                     @Override
-                    public RespValue heartbeats(List<Long> ids) {
-                        return sessions.addHeartbeats(ids);
+                    public void noteHeartbeats(List<Long> ids) {
+                        sessions.noteHeartbeats(ids);
+                    }
+
+                    @Override
+                    public RespValue endedAmong(List<Long> ids) {
+                        return sessions.endedAmong(ids);
                     }
 
                     @Override
@@ -154,7 +168,7 @@ public final class ClientService implements AutoCloseable {
     }
 
     private void scheduleTick(Opened parts) {
-        loop.schedule(SessionExpirer.TICK_NANOS, () -> {
+        loop.schedule(ListeningClock.TICK_NANOS, () -> {
             if (!closed) {
                 Guard.run("the expiry of sessions", parts.sessions()::tick);
                 Guard.run("a change of the coordinator's nodes", parts.members()::tick);

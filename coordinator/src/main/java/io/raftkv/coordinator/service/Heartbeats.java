@@ -1,5 +1,6 @@
 package io.raftkv.coordinator.service;
 
+import io.raftkv.raft.EventLoop;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,28 +11,32 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Sends the heartbeats of the sessions on this node to the leader. Heartbeats that arrive while a request is pending share the
- * next one, so a node has one pending request, however many sessions it serves.
+ * Sends the heartbeats of the sessions on this node to the leader. No request waits for the reply to an earlier one. Heartbeats that arrive
+ * within a few milliseconds after a request share the next one, so the rate of requests does not grow with the sessions.
  *
  * <p>Threads: the group's loop.
  */
 final class Heartbeats {
     private static final RespValue PONG = RespValue.simple("PONG");
 
+    private static final long BATCH_NANOS = 5_000_000;
+
+    private final EventLoop loop;
     /** Sends heartbeats of sessions to the leader, which replies with the sessions that have ended. */
     private final BiConsumer<List<Long>, Consumer<RespValue>> leader;
 
     private TreeMap<Long, List<Consumer<RespValue>>> waiting = new TreeMap<>();
-    private boolean isPending;
+    private boolean isCollecting;
 
-    Heartbeats(BiConsumer<List<Long>, Consumer<RespValue>> leader) {
+    Heartbeats(EventLoop loop, BiConsumer<List<Long>, Consumer<RespValue>> leader) {
+        this.loop = loop;
         this.leader = leader;
     }
 
     /** Calls {@code done} with PONG when the leader has noted the heartbeat, or with an error if the session has ended. */
     void add(long session, Consumer<RespValue> done) {
         waiting.computeIfAbsent(session, id -> new ArrayList<>()).add(done);
-        if (!isPending) {
+        if (!isCollecting) {
             send();
         }
     }
@@ -39,9 +44,14 @@ final class Heartbeats {
     private void send() {
         TreeMap<Long, List<Consumer<RespValue>>> sent = waiting;
         waiting = new TreeMap<>();
-        isPending = true;
+        isCollecting = true;
+        loop.schedule(BATCH_NANOS, () -> {
+            isCollecting = false;
+            if (!waiting.isEmpty()) {
+                send();
+            }
+        });
         leader.accept(List.copyOf(sent.keySet()), reply -> {
-            isPending = false;
             Set<Long> ended = reply.isError()
                     ? Set.of()
                     : reply.asList().stream().map(RespValue::asLong).collect(Collectors.toSet());
@@ -49,9 +59,6 @@ final class Heartbeats {
                 RespValue result = reply.isError() ? reply : ended.contains(session) ? expired(session) : PONG;
                 all.forEach(done -> done.accept(result));
             });
-            if (!waiting.isEmpty() && !isPending) {
-                send();
-            }
         });
     }
 

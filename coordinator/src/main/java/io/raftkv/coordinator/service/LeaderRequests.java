@@ -54,8 +54,11 @@ final class LeaderRequests {
 
     /** Serves the requests on the leader. */
     interface Handler {
-        /** Notes that the clients of these sessions are alive, and returns the sessions that have ended. */
-        RespValue heartbeats(List<Long> sessions);
+        /** Notes that the clients of these sessions are alive. Called before the read barrier. */
+        void noteHeartbeats(List<Long> sessions);
+
+        /** Returns those of the sessions that have ended. */
+        RespValue endedAmong(List<Long> sessions);
 
         /** Describes the nodes of the coordinator. */
         RespValue nodes();
@@ -136,13 +139,14 @@ final class LeaderRequests {
         }
     }
 
-    /** Replies after a read barrier, so that a former leader cannot record heartbeats. */
+    /** Replies after a read barrier, so that a former leader cannot confirm heartbeats. */
     private void serve(int kind, WireReader request, Completion completion) {
         Supplier<RespValue> query =
                 switch (kind) {
                     case HEARTBEATS -> {
                         List<Long> sessions = request.list(WireReader::i64);
-                        yield () -> handler.heartbeats(sessions);
+                        handler.noteHeartbeats(sessions);
+                        yield () -> handler.endedAmong(sessions);
                     }
                     case REPORT -> {
                         String text = request.text();

@@ -8,6 +8,7 @@ import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
+import io.raftkv.raft.ReadMode;
 import io.raftkv.raft.session.SessionCommand;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
@@ -17,6 +18,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -26,8 +28,7 @@ import org.slf4j.LoggerFactory;
  * Ends the sessions whose clients sent no heartbeat within their time-out. Only the leader has the times of the last
  * heartbeats. The end itself is a command, so all nodes agree on it.
  *
- * <p>A new leader has received no heartbeats yet, and gives each session a full time-out. So does a leader whose process was
- * paused, because the heartbeats of that time may still be in its queues.
+ * <p>Time-outs run on a {@link ListeningClock}. A new leader has received no heartbeats yet, and gives each session a full time-out.
  *
  * <p>A client counts on a full time-out from each heartbeat that is confirmed. So no heartbeat is confirmed once the end of its session
  * is proposed.
@@ -36,24 +37,25 @@ import org.slf4j.LoggerFactory;
  */
 final class SessionExpirer {
     private static final Logger LOG = LoggerFactory.getLogger(SessionExpirer.class);
-    /** The time between two checks; it adds to the time-out. */
-    static final long TICK_NANOS = 50_000_000L;
-    /** A check that is this late means that the process was paused. */
-    private static final long PAUSE_NANOS = 500_000_000L;
+    /** The protocol demands so many of a client. */
+    private static final int HEARTBEATS_PER_TIMEOUT = 3;
 
     private final RaftGroup group;
     private final CoordinatorState state;
+    private final ListeningClock clock;
     private final Map<Long, Long> lastHeartbeatNanos = new HashMap<>();
     /** Sessions whose end this node has proposed. A later leader may still commit it. */
     private final Set<Long> ending = new HashSet<>();
 
     private boolean leading;
     private boolean expiring;
-    private long lastTickNanos;
 
-    SessionExpirer(RaftGroup group, CoordinatorState state) {
+    /** @param afterClients runs a task on the group's loop, behind the requests that the clients of this node have sent */
+    SessionExpirer(RaftGroup group, CoordinatorState state, Executor afterClients) {
         this.group = group;
         this.state = state;
+        clock = new ListeningClock(
+                group.loop(), done -> afterClients.execute(() -> group.read(ReadMode.LEADER, () -> true, done)));
     }
 
     /** @param now whether this node leads and has applied all earlier commands */
@@ -66,38 +68,37 @@ final class SessionExpirer {
         lastHeartbeatNanos.clear();
     }
 
-    /** Notes heartbeats, and returns the sessions among them that have ended. */
-    RespValue addHeartbeats(Collection<Long> sessions) {
-        long now = group.loop().nowNanos();
-        List<RespValue> ended = new ArrayList<>();
-        for (long session : sessions) {
-            if (state.session(session) == null || ending.contains(session)) {
-                ended.add(RespValue.integer(session));
-            } else {
-                lastHeartbeatNanos.put(session, now);
-            }
-        }
-        return RespValue.array(ended);
+    /** Notes heartbeats at their arrival. That can only lengthen a session, so it needs no proof that this node still leads. */
+    void noteHeartbeats(Collection<Long> sessions) {
+        Long now = clock.nowNanos();
+        sessions.forEach(session -> lastHeartbeatNanos.replace(session, now));
     }
 
-    /** Ends the sessions that have timed out. To be called every {@link #TICK_NANOS}. */
+    /** Returns the sessions whose heartbeats must not be confirmed. */
+    RespValue endedAmong(Collection<Long> sessions) {
+        return RespValue.array(sessions.stream()
+                .filter(session -> state.session(session) == null || ending.contains(session))
+                .<RespValue>map(RespValue::integer)
+                .toList());
+    }
+
+    /** Ends the sessions that have timed out. To be called every {@link ListeningClock#TICK_NANOS}. */
     void tick() {
-        long now = group.loop().nowNanos();
-        boolean paused = now - lastTickNanos > PAUSE_NANOS;
-        lastTickNanos = now;
         if (!leading) {
             return;
         }
-        if (paused) {
-            lastHeartbeatNanos.clear();
-        }
+        long now = clock.nowNanos();
+        boolean isOverdue = false;
         List<Long> silent = new ArrayList<>();
         for (ServiceSession session : state.sessions()) {
-            long lastHeartbeat = lastHeartbeatNanos.computeIfAbsent(session.id(), id -> now);
-            if (now - lastHeartbeat > session.timeoutMs() * 1_000_000L || ending.contains(session.id())) {
+            long silentNanos = now - lastHeartbeatNanos.computeIfAbsent(session.id(), id -> now);
+            long timeoutNanos = session.timeoutMs() * 1_000_000L;
+            isOverdue |= silentNanos > timeoutNanos / HEARTBEATS_PER_TIMEOUT;
+            if (silentNanos > timeoutNanos || ending.contains(session.id())) {
                 silent.add(session.id());
             }
         }
+        clock.tick(isOverdue);
         lastHeartbeatNanos.keySet().removeIf(id -> state.session(id) == null);
         ending.removeIf(id -> state.session(id) == null);
         if (!silent.isEmpty() && !expiring) {

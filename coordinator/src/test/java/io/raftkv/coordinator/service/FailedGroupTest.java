@@ -27,7 +27,7 @@ class FailedGroupTest {
     void continuesToRunAndRedirectsItsClients() {
         ClientService service =
                 new ClientService(loop, 1, 77, FakePeers.NONE, (node, frame) -> {}, new Ledger(1 << 30));
-        service.open(group, state, group.machine, () -> {});
+        service.open(group, state, group.machine, Runnable::run, () -> {});
         listeners.get(0).leaderChanged(group.self(), 1, true);
         assertThat(service.leads()).isTrue();
         listeners.get(0).leaderChanged(null, 1, false);

@@ -28,12 +28,23 @@ class LeaderChangeTest {
     void sendsTheHeartbeatsToTheNextLeaderAtOnce() {
         ClientService service = new ClientService(
                 loop, 1, 77, FakePeers.NONE, (node, frame) -> requestedNodes.add(node), new Ledger(1 << 30));
-        service.open(group, state, group.machine, () -> {});
+        service.open(group, state, group.machine, Runnable::run, () -> {});
         changeLeader(new ReplicaId(2, 1));
         service.heartbeats.add(5, reply -> {});
         changeLeader(null);
         changeLeader(new ReplicaId(3, 1));
         assertThat(requestedNodes).containsExactly(2L, 3L);
+    }
+
+    @Test
+    void noHeartbeatWaitsForTheReplyToAnother() {
+        List<List<Long>> sent = new ArrayList<>();
+        Heartbeats heartbeats = new Heartbeats(loop, (sessions, done) -> sent.add(sessions));
+
+        List.of(5, 6, 7).forEach(session -> heartbeats.add(session, reply -> {}));
+        loop.advanceMs(10);
+
+        assertThat(sent).containsExactly(List.of(5L), List.of(6L, 7L));
     }
 
     private void changeLeader(ReplicaId leader) {

@@ -49,8 +49,12 @@ class LeaderRequestsTest {
         }
 
         @Override
-        public RespValue heartbeats(List<Long> sessions) {
+        public void noteHeartbeats(List<Long> sessions) {
             heard.add(sessions);
+        }
+
+        @Override
+        public RespValue endedAmong(List<Long> sessions) {
             return RespValue.array(RespValue.integer(sessions.get(0)));
         }
 
@@ -104,12 +108,12 @@ class LeaderRequestsTest {
     }
 
     @Test
-    void aDeposedLeaderNotesNoHeartbeats() {
+    void aLeaderWithoutAMajorityNotesHeartbeatsAndConfirmsNone() {
         leaderGroup.failure = new RaftException.NotLeader(null);
         follower.heartbeats(List.of(5L), outcome);
         followerGroup.leader = null;
         follower.heartbeats(List.of(5L), outcome);
-        assertThat(heard).isEmpty();
+        assertThat(heard).containsExactly(List.of(5L));
         assertThat(outcomes).containsExactly(RaftException.OutcomeUnknown.class, RaftException.NotLeader.class);
     }
 

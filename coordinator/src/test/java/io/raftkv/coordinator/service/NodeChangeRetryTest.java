@@ -43,7 +43,7 @@ class NodeChangeRetryTest {
     @BeforeEach
     void open() {
         peers.reachable.addAll(Set.of(1L, 2L, 3L, 4L));
-        service.open(group, state, group.machine, () -> {});
+        service.open(group, state, group.machine, Runnable::run, () -> {});
     }
 
     private void announceNewNode(String address) {

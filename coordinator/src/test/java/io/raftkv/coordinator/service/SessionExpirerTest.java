@@ -17,7 +17,12 @@ class SessionExpirerTest {
     private final ManualLoop loop = new ManualLoop();
     private final CoordinatorState state = new CoordinatorState(4, CoordinatorState.Observer.NONE);
     private final FakeGroup group = new FakeGroup(loop, state);
-    private final SessionExpirer expirer = new SessionExpirer(group, state);
+    private int probes;
+    private long probeMs;
+    private final SessionExpirer expirer = new SessionExpirer(group, state, probe -> {
+        probes++;
+        loop.schedule(probeMs * 1_000_000, probe);
+    });
     private long session;
 
     @BeforeEach
@@ -55,22 +60,25 @@ class SessionExpirerTest {
         expirer.leading(true);
         for (int i = 0; i < 10; i++) {
             pass(900);
-            assertThat(expirer.addHeartbeats(List.of(session, 99L))).isEqualTo(RespValue.array(RespValue.integer(99)));
+            expirer.noteHeartbeats(List.of(session, 99L));
+            assertThat(expirer.endedAmong(List.of(session, 99L))).isEqualTo(RespValue.array(RespValue.integer(99)));
         }
         assertThat(state.session(session)).isNotNull();
     }
 
     @Test
     void noHeartbeatIsConfirmedOnceTheEndIsProposed() {
-        group.failure = new RaftException.OutcomeUnknown("the entry may still be committed");
         expirer.leading(true);
-        pass(1_100);
+        pass(1_050);
+        group.failure = new RaftException.OutcomeUnknown("the entry may still be committed");
+        pass(50);
+        expirer.noteHeartbeats(List.of(session));
         assertThat(state.session(session)).isNotNull();
-        assertThat(expirer.addHeartbeats(List.of(session))).isEqualTo(RespValue.array(RespValue.integer(session)));
+        assertThat(expirer.endedAmong(List.of(session))).isEqualTo(RespValue.array(RespValue.integer(session)));
         expirer.leading(false);
-        assertThat(expirer.addHeartbeats(List.of(session))).isEqualTo(RespValue.array(RespValue.integer(session)));
+        assertThat(expirer.endedAmong(List.of(session))).isEqualTo(RespValue.array(RespValue.integer(session)));
         expirer.leading(true); // All earlier entries are applied, or dropped.
-        assertThat(expirer.addHeartbeats(List.of(session))).isEqualTo(RespValue.array());
+        assertThat(expirer.endedAmong(List.of(session))).isEqualTo(RespValue.array());
     }
 
     @Test
@@ -84,13 +92,50 @@ class SessionExpirerTest {
     }
 
     @Test
-    void aLeaderThatWasPausedGivesEverySessionAFullTimeOut() {
+    void aPauseAddsItsLengthAndRestartsNothing() {
         expirer.leading(true);
-        pass(900);
+        pass(800);
         loop.advanceMs(10_000);
         expirer.tick();
         assertThat(state.session(session)).isNotNull();
-        pass(1_100);
+        pass(200);
         assertThat(state.session(session)).isNull();
+    }
+
+    @Test
+    void timeWithoutAMajorityDoesNotCount() {
+        expirer.leading(true);
+        group.failure = new RaftException.NotLeader(null);
+        pass(10_000);
+        assertThat(group.proposals).isZero();
+        group.failure = null;
+        pass(1_000);
+        assertThat(state.session(session)).isNull();
+    }
+
+    @Test
+    void timeInWhichHeartbeatsAreQueuedDoesNotCount() {
+        expirer.leading(true);
+        probeMs = 3_000;
+        pass(5_000);
+        assertThat(state.session(session)).isNotNull();
+    }
+
+    @Test
+    void aLongWayBetweenTheNodesIsNoPause() {
+        expirer.leading(true);
+        probeMs = 150;
+        pass(1_300);
+        assertThat(state.session(session)).isNull();
+    }
+
+    @Test
+    void timelyHeartbeatsNeedNoProbe() {
+        expirer.leading(true);
+        for (int i = 0; i < 10; i++) {
+            pass(300);
+            expirer.noteHeartbeats(List.of(session));
+        }
+        assertThat(probes).isZero();
     }
 }

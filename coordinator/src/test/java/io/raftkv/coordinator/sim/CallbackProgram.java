@@ -104,6 +104,7 @@ final class CallbackProgram extends Program {
         @Override
         public void onConnectionSuspended() {
             isSuspended = true;
+            run.count("warnings");
         }
 
         @Override

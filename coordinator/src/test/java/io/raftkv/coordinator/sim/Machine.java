@@ -113,8 +113,12 @@ final class Machine {
         world.current().spend(SimWorld.millis(ms));
     }
 
+    boolean isPaused() {
+        return process.isPaused(world.nowNanos());
+    }
+
     void pause(long nanos) {
-        if (!process.isPaused(world.nowNanos())) {
+        if (!isPaused()) {
             process.pause(world.nowNanos(), nanos, nanos);
             awakeFromNanos = world.nowNanos() + nanos;
         }

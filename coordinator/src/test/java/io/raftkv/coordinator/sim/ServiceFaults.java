@@ -28,6 +28,7 @@ final class ServiceFaults {
         faults.put("restarts of a node", () -> restartNode(node()));
         faults.put("restarts of all nodes", () -> IntStream.rangeClosed(1, SimCoordinator.NODES)
                 .forEach(this::restartNode));
+        faults.put("returns during a slow sync", this::returnDuringSync);
         faults.put("emptied folders", run::foundCluster);
     }
 
@@ -90,14 +91,14 @@ final class ServiceFaults {
         });
     }
 
+    /** The client returns when the end of its session is proposed, and not yet committed. */
+    private void returnDuringSync() {
+        victim().route.cut(0, true, true, SimWorld.millis(1.15 * run.sessionTimeoutMs));
+        world.after(SimWorld.millis(0.8 * run.sessionTimeoutMs), () -> SlowNodes.stallDisks(run));
+    }
+
     private void restartClient() {
-        Program old = victim();
-        old.kill();
-        Program fresh = old instanceof RecipeProgram
-                ? new RecipeProgram(run, old.address)
-                : new CallbackProgram(run, old.address);
-        fresh.machine.pause(world.chance(0.5) ? 0 : duration());
-        run.programs.set(run.programs.indexOf(old), fresh);
+        run.restart(victim()).machine.pause(world.chance(0.5) ? 0 : duration());
     }
 
     private void flood(int writes, int bytes) {

@@ -43,18 +43,27 @@ final class ServiceSimulation {
     private boolean isEnding;
 
     ServiceSimulation(long seed, PrintStream trace) {
+        this(seed, trace, List.of(2_000, 2_000, 4_000, 6_000));
+    }
+
+    ServiceSimulation(long seed, PrintStream trace, List<Integer> timeoutsMs) {
         world = new SimWorld(seed, trace);
-        sessionTimeoutMs = List.of(2_000, 2_000, 4_000, 6_000).get(world.random.nextInt(4));
+        sessionTimeoutMs = timeoutsMs.get(world.random.nextInt(timeoutsMs.size()));
     }
 
     /** Returns how often each thing has happened. */
     Map<String, Long> run() {
+        return run(new ServiceFaults(this)::begin);
+    }
+
+    /** @param faults begins faults, which stop when this run {@link #isEnding} */
+    Map<String, Long> run(Runnable faults) {
         foundCluster();
         for (int i = 0; i < 4; i++) {
             programs.add(new RecipeProgram(this, "recipes:" + i));
             programs.add(new CallbackProgram(this, "callbacks:" + i));
         }
-        new ServiceFaults(this).begin();
+        faults.run();
         world.run(FAULTY_NANOS);
         isEnding = true;
         world.run(SETTLING_NANOS);
@@ -100,6 +109,16 @@ final class ServiceSimulation {
         if (nodes[id] == null || !nodes[id].machine.process.alive()) {
             nodes[id] = new SimCoordinator(world, id, cluster, disks[id], networks.get(0), networks.get(1));
         }
+    }
+
+    /** Kills a program, and returns its successor. */
+    Program restart(Program old) {
+        old.kill();
+        Program fresh = old instanceof RecipeProgram
+                ? new RecipeProgram(this, old.address)
+                : new CallbackProgram(this, old.address);
+        programs.set(programs.indexOf(old), fresh);
+        return fresh;
     }
 
     void eachNetwork(Consumer<SimNetwork> change) {

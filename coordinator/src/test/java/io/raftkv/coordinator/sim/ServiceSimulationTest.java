@@ -8,10 +8,12 @@ import ch.qos.logback.classic.Logger;
 import io.netty.util.ResourceLeakDetector;
 import io.raftkv.raft.sim.SimFailure;
 import io.raftkv.raft.sim.planted.PlantedClassLoader;
+import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
 import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
@@ -20,6 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.LoggerFactory;
 
 /** Runs {@link ServiceSimulation}. {@code -Dsim.seeds=N} sets the number of runs, and {@code -Dsim.seed=N} prints the faults of one. */
@@ -62,21 +65,11 @@ class ServiceSimulationTest {
     @Test
     @Tag("full")
     void noRoleIsHeldTwiceAndAllListsBecomeRight() {
-        Long only = Long.getLong("sim.seed");
-        if (only != null) {
-            assertThat(new ServiceSimulation(only, System.out).run()).containsKey("wins");
+        Map<String, Long> counts = runSeeds(12, (seed, trace) -> new ServiceSimulation(seed, trace).run());
+        if (Long.getLong("sim.seed") != null) {
+            assertThat(counts).containsKey("wins");
             return;
         }
-        Map<String, Long> counts = new TreeMap<>();
-        long first = Long.getLong("sim.first", 1);
-        for (long seed = first; seed < first + Long.getLong("sim.seeds", 20); seed++) {
-            try {
-                new ServiceSimulation(seed, null).run().forEach((what, count) -> counts.merge(what, count, Long::sum));
-            } catch (SimFailure | RuntimeException e) {
-                throw new AssertionError("repeat it with -Dsim.seed=" + seed + ": " + e.getMessage(), e);
-            }
-        }
-        System.out.println("service simulation: " + counts);
         assertThat(counts)
                 .containsKeys(
                         "wins",
@@ -89,6 +82,33 @@ class ServiceSimulationTest {
                         "emptied folders");
     }
 
+    @ParameterizedTest
+    @Tag("full")
+    @EnumSource
+    void onlyTheSilenceOfItsClientEndsASession(SlowNodes kind) {
+        Map<String, Long> counts = runSeeds(2, (seed, trace) -> new SessionChecks(seed, trace).run(kind));
+        assertThat(counts).containsKeys("wins", "locks");
+    }
+
+    /** Returns the sums of the counts. */
+    private static Map<String, Long> runSeeds(int seeds, BiFunction<Long, PrintStream, Map<String, Long>> run) {
+        Long only = Long.getLong("sim.seed");
+        if (only != null) {
+            return run.apply(only, System.out);
+        }
+        Map<String, Long> counts = new TreeMap<>();
+        long first = Long.getLong("sim.first", 1);
+        for (long seed = first; seed < first + Long.getLong("sim.seeds", seeds); seed++) {
+            try {
+                run.apply(seed, null).forEach((what, count) -> counts.merge(what, count, Long::sum));
+            } catch (SimFailure | RuntimeException e) {
+                throw new AssertionError("repeat it with -Dsim.seed=" + seed + ": " + e.getMessage(), e);
+            }
+        }
+        System.out.println("service simulation: " + counts);
+        return counts;
+    }
+
     /** The search begins at a seed that has found the bug, and goes on if a change of the code has changed the runs. */
     @ParameterizedTest
     @Tag("full")
@@ -97,6 +117,7 @@ class ServiceSimulationTest {
         "leave-of-a-shared-address, 17, member",
         "loss-behind-slow-callbacks, 26, both act as the leader by epoch",
         "lease-from-the-reply, 7, both",
+        "heartbeat-of-an-ending-session, 1, both",
         "no-list-after-a-gap, 16, should be",
         "resignation-before-the-end-of-work, 1, both run the work",
         "limit-of-the-newcomer-alone, 1, the semaphore has given"

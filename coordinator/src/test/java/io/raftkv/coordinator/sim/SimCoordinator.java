@@ -47,7 +47,10 @@ final class SimCoordinator {
     final CoordinatorState state;
     final ClientService service;
     final ClientCommands commands;
+    final FaultyDisk disk;
     final List<SimConnection> connections = new ArrayList<>();
+
+    private final SimThread log;
 
     /**
      * @param frames carries those of Raft
@@ -56,6 +59,8 @@ final class SimCoordinator {
     SimCoordinator(SimWorld world, int id, int cluster, SimDisk disk, SimNetwork frames, SimNetwork requests) {
         this.cluster = cluster;
         machine = new Machine(world, "node" + id);
+        this.disk = new FaultyDisk(world, machine.process, disk, 2e6, () -> {});
+        log = new SimThread(world, machine.process, "log");
         Transport toLeader = requests.attach(machine.process, id);
         service = new ClientService(
                 machine.loop,
@@ -86,15 +91,15 @@ final class SimCoordinator {
         });
         commands = new ClientCommands(service, () -> null, 2_000, new ProcessSecurity(null, null, new Users(), true));
         SessionMachine sessions = new SessionMachine(state, state.resultCodec());
-        RaftGroup group = open(id, disk, frames.attach(machine.process, id), sessions);
-        machine.loop.execute(() -> service.open(group, state, sessions, () -> {}));
+        RaftGroup group = open(id, frames.attach(machine.process, id), sessions);
+        machine.loop.execute(() -> service.open(group, state, sessions, Runnable::run, () -> {}));
     }
 
     static String address(int node) {
         return "10.0.0.1:" + node;
     }
 
-    private RaftGroup open(int id, SimDisk disk, Transport transport, SessionMachine sessions) {
+    private RaftGroup open(int id, Transport transport, SessionMachine sessions) {
         SimWorld world = machine.world;
         SimProcess process = machine.process;
         List<ReplicaId> voters = LongStream.rangeClosed(1, NODES)
@@ -104,9 +109,9 @@ final class SimCoordinator {
             RaftNode node = RaftNode.open(new RaftNodeOptions(
                     id,
                     "cluster " + cluster,
-                    new FaultyDisk(world, process, disk, 2e6, () -> {}),
+                    disk,
                     List.of(machine.loop),
-                    new SimThread(world, process, "log"),
+                    log,
                     new SimThread(world, process, "background"),
                     new SimThread(world, process, "read"),
                     new SimThread(world, process, "files"),
@@ -131,6 +136,11 @@ final class SimCoordinator {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Returns whether this node is paused, or waits for its disk. */
+    boolean isDelayed() {
+        return machine.isPaused() || log.isBusy();
     }
 
     void kill() {

@@ -245,6 +245,26 @@ public final class Processes implements AutoCloseable {
         assertThat(kill.waitFor()).isZero();
     }
 
+    /** Lets the process at {@code port} run for a quarter of each period, as a CPU quota does, until the result is closed. */
+    public AutoCloseable throttle(int port, int periodMs) throws IOException {
+        // The loop ends with its input, so also with this JVM.
+        String script = "wait_for() { read -rt \"$1\"; [ $? -gt 128 ]; };"
+                + " while kill -STOP $0 && wait_for $1 && kill -CONT $0 && wait_for $2; do :; done; kill -CONT $0";
+        Process loop = new ProcessBuilder(
+                        "bash",
+                        "-c",
+                        script,
+                        "" + running.get(port).pid(),
+                        "" + periodMs * 3 / 4_000.0,
+                        "" + periodMs / 4_000.0)
+                .start();
+        return () -> {
+            assertThat(loop.isAlive()).as("the throttle of port %d runs", port).isTrue();
+            loop.getOutputStream().close();
+            assertThat(loop.waitFor()).isZero();
+        };
+    }
+
     public void killAll() {
         List.copyOf(running.keySet()).forEach(this::kill);
     }

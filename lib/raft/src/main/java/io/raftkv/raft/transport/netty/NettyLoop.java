@@ -20,10 +20,21 @@ public final class NettyLoop implements EventLoop {
     static final long CLOSE_SECONDS = 10;
 
     private final io.netty.channel.EventLoop loop;
+    private final boolean maySync;
 
     /** @param loop owned by the caller */
     public NettyLoop(io.netty.channel.EventLoop loop) {
+        this(loop, true);
+    }
+
+    private NettyLoop(io.netty.channel.EventLoop loop, boolean maySync) {
         this.loop = loop;
+        this.maySync = maySync;
+    }
+
+    /** Returns a loop that leaves each sync to the thread of the log. Single writes take longer, but a disk that stalls never stops the loop. */
+    public static NettyLoop withoutSyncs(io.netty.channel.EventLoop loop) {
+        return new NettyLoop(loop, false);
     }
 
     /** Returns a loop for each thread of {@code group}, in a fixed order. */
@@ -56,7 +67,7 @@ public final class NettyLoop implements EventLoop {
 
     @Override
     public boolean isIdle() {
-        return loop instanceof SingleThreadEventExecutor thread && thread.pendingTasks() == 0;
+        return maySync && loop instanceof SingleThreadEventExecutor thread && thread.pendingTasks() == 0;
     }
 
     @Override

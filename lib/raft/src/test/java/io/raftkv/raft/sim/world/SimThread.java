@@ -84,7 +84,7 @@ public class SimThread implements Executor {
     }
 
     /** Returns whether a task is running, in virtual time, or waits. */
-    final boolean isBusy() {
+    public final boolean isBusy() {
         return busy || freeAt > world.nowNanos();
     }
 
