@@ -169,6 +169,7 @@ public final class ClientCommands implements RespHandler {
         read("lock.list", args -> named(args, (state, name) -> state.lists().locks(name)));
         read("queue.list", Parsers::listClaims);
         ofService("period.begin", writing(Parsers::beginPeriod));
+        ofService("period.end", writing(Parsers::endPeriod));
         read("service.list", args -> state -> state.lists().services());
         write("service.remove", args -> new Command.RemoveService(args.text(1)));
     }

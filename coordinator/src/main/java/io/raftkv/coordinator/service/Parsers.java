@@ -117,12 +117,16 @@ final class Parsers {
         return state -> state.lists().slots(service, count);
     }
 
-    /** {@code QUEUE.JOIN session claim ELECTION|LOCK name label [limit]}. */
+    /** {@code QUEUE.JOIN session claim ELECTION|LOCK name label [limit [TRY]]}. */
     static Command joinQueue(Args args) {
-        atMost(args, 7);
-        Role role = role(args, 3, "QUEUE.JOIN session claim ELECTION|LOCK name label [limit]");
+        boolean isTry = endsWith(args, 7, "TRY", "QUEUE.JOIN session claim LOCK name label limit");
+        Role role = role(args, 3, "QUEUE.JOIN session claim ELECTION|LOCK name label [limit [TRY]]");
         Command.JoinQueue join = new Command.JoinQueue(args.number(1), args.number(2), role, args.bytes(5));
-        return args.size() == 6 ? join : new Command.ShareLock(join, args.integer(6));
+        if (args.size() == 6) {
+            return join;
+        }
+        Command.ShareLock share = new Command.ShareLock(join, args.integer(6));
+        return isTry ? new Command.TryLock(share) : share;
     }
 
     /** {@code QUEUE.LIST service ELECTION|LOCK name}. */
@@ -155,10 +159,27 @@ final class Parsers {
                 : state -> state.lists().members(service);
     }
 
-    /** {@code PERIOD.BEGIN service name ms [ALIGNED]}. */
+    /** {@code PERIOD.BEGIN service name ms [WHOLE|ONCE|REPEAT token] [ALIGNED]}. */
     static Command beginPeriod(Args args) {
-        boolean isAligned = endsWith(args, 4, "ALIGNED", "PERIOD.BEGIN service name ms");
-        return new Command.BeginPeriod(args.text(1), args.text(2), args.number(3), isAligned);
+        String syntax = "PERIOD.BEGIN service name ms [WHOLE|ONCE|REPEAT token]";
+        for (Command.TakePeriod.Rule rule : Command.TakePeriod.Rule.values()) {
+            if (args.size() > 5 && args.word(4).equals(rule.name())) {
+                boolean isAligned = endsWith(args, 6, "ALIGNED", syntax);
+                return new Command.TakePeriod(
+                        args.text(1), args.text(2), args.number(3), isAligned, rule, args.number(5));
+            }
+        }
+        return new Command.BeginPeriod(
+                args.text(1), args.text(2), args.number(3), endsWith(args, 4, "ALIGNED", syntax));
+    }
+
+    /** {@code PERIOD.END service name begin token DONE|UNUSED}. */
+    static Command endPeriod(Args args) {
+        boolean isDone = args.word(5).equals("DONE");
+        if (!isDone && !args.word(5).equals("UNUSED")) {
+            throw new Refusal("ERR syntax: PERIOD.END service name begin token DONE|UNUSED");
+        }
+        return new Command.EndPeriod(args.text(1), args.text(2), args.number(3), args.number(4), isDone);
     }
 
     /** Returns whether the only option of a command follows its other arguments. */

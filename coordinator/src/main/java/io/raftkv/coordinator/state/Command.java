@@ -57,6 +57,12 @@ public sealed interface Command {
 
         T beginPeriod(BeginPeriod command);
 
+        T tryLock(TryLock command);
+
+        T takePeriod(TakePeriod command);
+
+        T endPeriod(EndPeriod command);
+
         T removeService(RemoveService command);
 
         T openSession(OpenSession command);
@@ -604,6 +610,83 @@ public sealed interface Command {
         @Override
         public <T> T dispatch(Handler<T> handler) {
             return handler.beginPeriod(this);
+        }
+    }
+
+    /** Like {@link ShareLock}, for a claim that does not wait, or waits no longer. Afterwards it holds its lock, or does not exist. */
+    record TryLock(ShareLock claim) implements Command {
+        @Override
+        public Feature feature() {
+            return Feature.TRIES;
+        }
+
+        @Override
+        public Command forLevel(int clusterLevel) {
+            if (feature().isIn(clusterLevel)) {
+                return this;
+            }
+            return claim.limit == 1 ? claim.join : claim;
+        }
+
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.tryLock(this);
+        }
+    }
+
+    sealed interface OfPeriodMarks extends Command {
+        @Override
+        default Feature feature() {
+            return Feature.PERIOD_MARKS;
+        }
+    }
+
+    /**
+     * Like {@link BeginPeriod}, for the holder of a role. The result also has the begin of the present period, and whether it is done.
+     *
+     * @param lengthMs with 0, the command only tests whether a period could begin
+     */
+    record TakePeriod(String service, String name, long lengthMs, boolean isAligned, Rule rule, long token)
+            implements OfPeriodMarks {
+        /** When a period begins before the end of the last one. The log stores the ordinals. */
+        public enum Rule {
+            /** Never. */
+            WHOLE,
+            /** If the last one would have ended with the new length. */
+            ONCE,
+            /** As with {@link #ONCE}. Also if the last one is not done, and no other holder works on it. */
+            REPEAT
+        }
+
+        public TakePeriod {
+            Names.checkService(service);
+            Role.checkName(name);
+            int leastMs = rule == Rule.WHOLE && !isAligned ? 0 : 1;
+            if (lengthMs < leastMs || lengthMs > Limits.MAX_PERIOD_MS) {
+                throw Refusal.error("a period has " + leastMs + ".." + Limits.MAX_PERIOD_MS + " ms, not " + lengthMs);
+            }
+        }
+
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.takePeriod(this);
+        }
+    }
+
+    /**
+     * Marks a period as done, or gives it back. The result is whether the token still had this period; it need not hold its role any more.
+     *
+     * @param beginMs from the result of {@link TakePeriod}
+     */
+    record EndPeriod(String service, String name, long beginMs, long token, boolean isDone) implements OfPeriodMarks {
+        public EndPeriod {
+            Names.checkService(service);
+            Role.checkName(name);
+        }
+
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.endPeriod(this);
         }
     }
 

@@ -254,6 +254,17 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         return claim(command.join(), command.limit());
     }
 
+    @Override
+    public RespValue tryLock(Command.TryLock command) {
+        Command.JoinQueue join = command.claim().join();
+        RoleQueues roles = service(session(join.session()).service()).roles;
+        if (!roles.mustWait(join, command.claim().limit())) {
+            return shareLock(command.claim());
+        }
+        roles.leave(join.session(), join.claim());
+        return RespValue.array(RespValue.integer(0), RespValue.integer(0));
+    }
+
     private RespValue claim(Command.JoinQueue command, int limit) {
         Service service = service(session(command.session()).service());
         return service.roles.join(command, limit, total(each -> each.roles.bytes()), this::nextToken);
@@ -262,6 +273,24 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
     @Override
     public RespValue beginPeriod(Command.BeginPeriod command) {
         return data.periods.begin(command, timeMs);
+    }
+
+    @Override
+    public RespValue takePeriod(Command.TakePeriod command) {
+        Service service = data.services.get(command.service());
+        if (service == null || !service.roles.isHeld(command.token())) {
+            throw notHeld(command.token());
+        }
+        return data.periods.take(command, service.roles::isHeld, timeMs);
+    }
+
+    @Override
+    public RespValue endPeriod(Command.EndPeriod command) {
+        return RespValue.integer(data.periods.end(command) ? 1 : 0);
+    }
+
+    private static Refusal notHeld(long token) {
+        return Refusal.fenced("no leader and no lock of this service has the token " + token);
     }
 
     /** Tokens follow the cluster time in microseconds. So they also rise if a new cluster takes the place of a lost one. */
@@ -297,7 +326,7 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
         }
         Service service = service(command.service());
         if (command.token() != 0 && !service.roles.isHeld(command.token())) {
-            throw Refusal.fenced("no leader and no lock of this service has the token " + command.token());
+            throw notHeld(command.token());
         }
         return service.slots.change(command, total(each -> each.slots.textBytes()));
     }

@@ -66,6 +66,9 @@ public final class CommandCodec {
     private static final int BIND_NODE = 65;
     private static final int SET_NODE_GOAL = 66;
     private static final int PLACE_NODES = 67;
+    private static final int TRY_LOCK = 68;
+    private static final int TAKE_PERIOD = 69;
+    private static final int END_PERIOD = 70;
 
     private CommandCodec() {}
 
@@ -110,6 +113,9 @@ public final class CommandCodec {
             case JOIN_QUEUE -> joinQueue(in);
             case SHARE_LOCK -> new Command.ShareLock(joinQueue(in), in.i32());
             case BEGIN_PERIOD -> new Command.BeginPeriod(in.text(), in.text(), in.i64(), in.bool());
+            case TRY_LOCK -> new Command.TryLock(new Command.ShareLock(joinQueue(in), in.i32()));
+            case TAKE_PERIOD -> new Command.TakePeriod(in.text(), in.text(), in.i64(), in.bool(), rule(in), in.i64());
+            case END_PERIOD -> new Command.EndPeriod(in.text(), in.text(), in.i64(), in.i64(), in.bool());
             case LEAVE_QUEUE -> new Command.LeaveQueue(in.i64(), in.i64());
             case CHANGE_SETTINGS -> new Command.ChangeSettings(RecordCodec.settings(in));
             case NOTE_BACKUP -> new Command.NoteBackup(in.i64());
@@ -161,6 +167,15 @@ public final class CommandCodec {
 
     private static Command.JoinMember joinMember(WireReader in) {
         return new Command.JoinMember(in.i64(), in.i32(), in.bytes());
+    }
+
+    private static Command.TakePeriod.Rule rule(WireReader in) {
+        Command.TakePeriod.Rule[] rules = Command.TakePeriod.Rule.values();
+        int number = in.u8();
+        if (number >= rules.length) {
+            throw new WireException("unknown rule of a period: " + number);
+        }
+        return rules[number];
     }
 
     private static Command.JoinQueue joinQueue(WireReader in) {
@@ -282,6 +297,33 @@ public final class CommandCodec {
                     .text(command.name())
                     .i64(command.lengthMs())
                     .bool(command.isAligned());
+        }
+
+        @Override
+        public WireWriter tryLock(Command.TryLock command) {
+            return fields(out.u8(TRY_LOCK), command.claim().join())
+                    .i32(command.claim().limit());
+        }
+
+        @Override
+        public WireWriter takePeriod(Command.TakePeriod command) {
+            return out.u8(TAKE_PERIOD)
+                    .text(command.service())
+                    .text(command.name())
+                    .i64(command.lengthMs())
+                    .bool(command.isAligned())
+                    .u8(command.rule().ordinal())
+                    .i64(command.token());
+        }
+
+        @Override
+        public WireWriter endPeriod(Command.EndPeriod command) {
+            return out.u8(END_PERIOD)
+                    .text(command.service())
+                    .text(command.name())
+                    .i64(command.beginMs())
+                    .i64(command.token())
+                    .bool(command.isDone());
         }
 
         @Override

@@ -60,12 +60,16 @@ final class RoleQueues {
         /** All claims up to this token have got the role. */
         long lastGranted;
 
+        boolean hasRoomFor(int limit) {
+            return holders.isEmpty() || holders.size() < Math.min(limit, holders.first().limit);
+        }
+
         /** Makes the first claim that waits a holder, and returns it; null if it must go on waiting. */
         @Nullable
         Claim grantNext() {
             Map.Entry<Long, Claim> entry = claims.higherEntry(lastGranted);
             Claim next = entry == null ? null : entry.getValue();
-            if (next == null || !holders.isEmpty() && holders.size() >= Math.min(next.limit, holders.first().limit)) {
+            if (next == null || !hasRoomFor(next.limit)) {
                 return null;
             }
             holders.add(next);
@@ -97,6 +101,25 @@ final class RoleQueues {
         return heldTokens.contains(token);
     }
 
+    /** Returns whether a claim would wait after {@link #join}. */
+    boolean mustWait(Command.JoinQueue command, int limit) {
+        Claim claim = find(command);
+        if (claim != null) {
+            return !isHeld(claim.token);
+        }
+        Queue queue = queues.get(command.role());
+        return queue != null && (queue.claims.size() > queue.holders.size() || !queue.hasRoomFor(limit));
+    }
+
+    private @Nullable Claim find(Command.JoinQueue command) {
+        Id id = new Id(command.session(), command.claim());
+        Claim claim = claims.get(id);
+        if (claim != null && !claim.role.equals(command.role())) {
+            throw Refusal.error("claim " + id.number + " of session " + id.session + " is for " + claim.role.name());
+        }
+        return claim;
+    }
+
     /**
      * Appends a claim to its queue, unless it is there.
      *
@@ -106,7 +129,7 @@ final class RoleQueues {
      */
     RespValue join(Command.JoinQueue command, int limit, long allBytes, LongSupplier tokens) {
         Id id = new Id(command.session(), command.claim());
-        Claim claim = claims.get(id);
+        Claim claim = find(command);
         if (claim == null) {
             if (allBytes + bytesOf(command.role(), command.label()) > Limits.MAX_CLAIM_BYTES) {
                 throw Refusal.refused("the elections and locks of all services have reached their limit of "
@@ -117,8 +140,6 @@ final class RoleQueues {
             if (isHeld(claim.token)) {
                 announce(claim);
             }
-        } else if (!claim.role.equals(command.role())) {
-            throw Refusal.error("claim " + id.number + " of session " + id.session + " is for " + claim.role.name());
         }
         return RespValue.array(RespValue.integer(claim.token), RespValue.integer(isHeld(claim.token) ? 1 : 0));
     }

@@ -26,12 +26,12 @@ import org.jspecify.annotations.Nullable;
  * u32 magic "RKCS" | u8 version | u8 level | i64 level changed | i64 next session
  * | from version 2 on: i64 last token, i64 last event of removed services, i64 last backup, i64 version of the settings, settings, planner
  * | sessions | services | shard registry | from version 3 on: the slot layout of each map, balancing
- * | in version 4: periods, nodes
+ * | from version 4 on: periods, nodes
  * | members | users, if they were ever changed
  * </pre>
  *
  * <p>Clusters write version 2 from {@link Feature#SERVICES} on, and version 3 once they have split, merged or pinned a shard, or changed a
- * setting of the balance. They write version 4 from {@link Feature#RECIPES} on.
+ * setting of the balance. They write version 4 from {@link Feature#RECIPES} on, and version 5 from {@link Feature#PERIOD_MARKS} on.
  *
  * <p>Threads: the group's event loop; a copy belongs to its creator.
  */
@@ -39,6 +39,7 @@ final class StateData {
     private static final int MAGIC = 0x524b4353;
     private static final int WITH_LAYOUTS = 3;
     private static final int WITH_PERIODS = 4;
+    private static final int WITH_PERIOD_MARKS = 5;
 
     final TreeMap<Long, ServiceSession> sessions = new TreeMap<>();
     final TreeMap<String, Service> services = new TreeMap<>();
@@ -173,6 +174,9 @@ final class StateData {
     }
 
     private static int versionAt(int level) {
+        if (Feature.PERIOD_MARKS.isIn(level)) {
+            return WITH_PERIOD_MARKS;
+        }
         return Feature.RECIPES.isIn(level) ? WITH_PERIODS : Feature.SERVICES.isIn(level) ? 2 : 1;
     }
 
@@ -191,8 +195,8 @@ final class StateData {
             shards.writeLayouts(out);
             planner.writeBalancing(out);
         }
-        if (version == WITH_PERIODS) {
-            periods.write(out);
+        if (version >= WITH_PERIODS) {
+            periods.write(out, level);
             nodes.write(out);
         }
         members.write(out);
@@ -229,8 +233,8 @@ final class StateData {
             shards.readLayouts(in);
             planner.readBalancing(in);
         }
-        Periods periods = version == WITH_PERIODS ? Periods.read(in) : new Periods();
-        NodeRegistry nodes = version == WITH_PERIODS ? NodeRegistry.read(in) : new NodeRegistry();
+        Periods periods = version >= WITH_PERIODS ? Periods.read(in, level) : new Periods();
+        NodeRegistry nodes = version >= WITH_PERIODS ? NodeRegistry.read(in) : new NodeRegistry();
         StateData data = new StateData(shards, CoordinatorMembers.read(in));
         if (in.rest().hasRemaining()) {
             data.users = RecordCodec.users(in);

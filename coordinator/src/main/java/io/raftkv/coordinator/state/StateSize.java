@@ -89,9 +89,11 @@ public final class StateSize {
             return (long) CLAIM + join.label().length() + join.role().name().length();
         } else if (command instanceof Command.ShareLock share) {
             return addedBy(share.join());
+        } else if (command instanceof Command.TryLock attempt) {
+            return addedBy(attempt.claim());
         } else if (command instanceof Command.JoinWithData join) {
             return join.data().length();
-        } else if (command instanceof Command.BeginPeriod) {
+        } else if (command instanceof Command.BeginPeriod || command instanceof Command.TakePeriod) {
             return PERIOD;
         } else if (command instanceof Command.SetUser user) {
             String before = data.users.lines().get(user.name());

@@ -27,7 +27,7 @@ public final class RandomCommands {
         String service = "s" + random.nextInt(3);
         long session = base.session + random.nextInt(60);
         int gid = 1 + random.nextInt(5);
-        return switch (random.nextInt(49)) {
+        return switch (random.nextInt(52)) {
             case 0, 1 -> new Command.OpenSession(service, 200 + random.nextInt(1_000));
             case 2 -> new Command.CloseSession(session);
             case 3 -> new Command.ExpireSessions(List.of(session, session + 1));
@@ -98,6 +98,22 @@ public final class RandomCommands {
                         random.nextBoolean() ? List.of() : List.of(":" + (1 + random.nextInt(20))),
                         "place",
                         "wanted");
+            case 48 ->
+                new Command.TryLock(new Command.ShareLock(
+                        new Command.JoinQueue(
+                                session, random.nextInt(3), new Role(false, "r" + random.nextInt(2)), Bytes.EMPTY),
+                        1 + random.nextInt(3)));
+            case 49 ->
+                new Command.TakePeriod(
+                        service,
+                        "j" + random.nextInt(3),
+                        1 + random.nextInt(500_000),
+                        random.nextBoolean(),
+                        Command.TakePeriod.Rule.values()[random.nextInt(3)],
+                        random.nextInt(3));
+            case 50 ->
+                new Command.EndPeriod(
+                        service, "j" + random.nextInt(3), random.nextInt(3), random.nextInt(3), random.nextBoolean());
             default -> placeShard(random, shards);
         };
     }

@@ -72,6 +72,7 @@ public final class CoordinatorCommands {
         row("lock.list", 2, "service", "Returns the holders of a service's locks.", STATE_OF_SERVICE, READ);
         row("queue.list", 4, "service", "Returns the claims to an election or lock.", STATE_OF_SERVICE, READ);
         service("period.begin", -4, "service", "Begins a period of a job, unless the last one still lasts.", WRITE);
+        service("period.end", 6, "service", "Marks a period of a job as done, or gives it back.", WRITE);
         row("service.list", 1, "service", "Returns all services.", STATE_OF_SERVICE, READ);
         cluster("service.remove", 2, "service", "Removes a service that has no session.");
         state("query", -1, "shards", "Returns the shard map, or an earlier one.");
