@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * One place in the queue of an election or lock. If the session is lost, the claim takes a new place at the end, unless it is a lock that
  * its caller has received.
  *
- * <p>Threads: the client's event loop. Any thread may call {@link #renounce}, {@link #tenure} and {@link #remaining}, and use the futures.
+ * <p>Threads: the client's event loop. Any thread may call {@link #renounce}, {@link #outlastClose}, {@link #tenure} and {@link #remaining}, and use the futures.
  */
 final class Claim {
     private static final int MAX_TEXT_BYTES = 256;
@@ -21,6 +22,11 @@ final class Claim {
     final CompletableFuture<Void> queued = new CompletableFuture<>();
     /** Completes when the claim holds the role for the first time. */
     final CompletableFuture<Tenure> held = new CompletableFuture<>();
+    /**
+     * Completes if the coordinator replies after {@link #stopWaiting} that others have the lock. Silence does not say so: the claim may have
+     * got its role while the lease has lapsed.
+     */
+    final CompletableFuture<Void> refused = new CompletableFuture<>();
 
     private final SessionKeeper keeper;
     private final long number;
@@ -31,11 +37,16 @@ final class Claim {
     private @Nullable EventSession joinedIn;
     /** Each request waits for the last one, so that none overtakes another. */
     private CompletableFuture<?> lastRequest = CompletableFuture.completedFuture(null);
-    /** See {@link #askWhetherTaken}. */
-    private @Nullable CompletableFuture<Void> behindOthers;
+    /** The session to join in when its lease returns. */
+    private @Nullable EventSession deferredIn;
+    /** False only if the coordinator has replied to the last request that it has no such claim. */
+    private boolean mayExist;
+
+    private boolean isTry;
 
     private volatile @Nullable Grant grant;
     private volatile boolean isRenounced;
+    private volatile boolean outlastsClose;
 
     /**
      * @param label describes this client to others
@@ -55,6 +66,10 @@ final class Claim {
             return limit == 1
                     ? new String[] {kind, name, label}
                     : new String[] {kind, name, label, Integer.toString(limit)};
+        }
+
+        String[] toArgsOfTry() {
+            return new String[] {"LOCK", name, label, Integer.toString(limit), "TRY"};
         }
 
         private static void check(String what, String text, int least) {
@@ -108,32 +123,31 @@ final class Claim {
         }
     }
 
-    /**
-     * Returns a future that completes if the coordinator replies, to a request from now on, that this claim must wait. Silence does not say
-     * so: the claim may have got its role while the lease has lapsed.
-     */
-    CompletableFuture<Void> askWhetherTaken() {
-        CompletableFuture<Void> asking = new CompletableFuture<>();
-        behindOthers = asking;
-        if (joinedIn != null) {
-            join(joinedIn, 0);
+    /** Turns this claim into a try: with one command it gets its lock, or leaves the queue. So no lock goes to a caller that has given up. */
+    void stopWaiting() {
+        isTry = true;
+        EventSession session = keeper.session();
+        if (joinedIn != null && session != null) {
+            restore(session);
         }
-        return asking;
     }
 
     private void join(EventSession session, int failures) {
-        if (isRenounced || session.hasEnded()) {
+        deferredIn = null;
+        if (isRenounced || refused.isDone() || session.hasEnded()) {
+            return;
+        } else if (!role.isElection && session.lease().period() == 0) {
+            deferredIn = session; // Callers that give up during an outage must not pile up requests.
             return;
         }
         joinedIn = session;
-        CompletableFuture<Void> asking = behindOthers;
-        request(session, "QUEUE.JOIN", role.toArgs())
-                .thenAccept(reply -> {
-                    List<RespValue> row = reply.asRow(2);
+        boolean asTry = isTry;
+        inTurn(() -> sendJoin(session, asTry))
+                .thenAccept(row -> {
                     if (row.get(1).asLong() != 0) {
                         granted(session, row.get(0).asLong());
-                    } else if (asking != null) {
-                        asking.complete(null);
+                    } else if (asTry) {
+                        refused.complete(null);
                     }
                     queued.complete(null);
                 })
@@ -144,14 +158,30 @@ final class Claim {
                 });
     }
 
-    private CompletableFuture<RespValue> request(EventSession session, String command, String... more) {
-        String[] args = Stream.concat(
-                        Stream.of(command, Long.toString(session.id()), Long.toString(number)), Stream.of(more))
-                .toArray(String[]::new);
-        CompletableFuture<RespValue> reply =
-                lastRequest.handle((result, failure) -> session).thenCompose(in -> keeper.send(in, args));
+    /** Below feature level 6, a try joins the queue, and {@link #leave} takes it out. A node of release 0.4 replies ERR to the option. */
+    private CompletableFuture<List<RespValue>> sendJoin(EventSession session, boolean asTry) {
+        mayExist = true;
+        return send(session, "QUEUE.JOIN", asTry ? role.toArgsOfTry() : role.toArgs())
+                .exceptionallyCompose(failure -> asTry && CoordinatorException.has(failure, "ERR")
+                        ? send(session, "QUEUE.JOIN", role.toArgs())
+                        : CompletableFuture.failedFuture(failure))
+                .thenApply(reply -> {
+                    List<RespValue> row = reply.asRow(2);
+                    mayExist = row.get(0).asLong() != 0;
+                    return row;
+                });
+    }
+
+    private <T> CompletableFuture<T> inTurn(Supplier<CompletableFuture<T>> request) {
+        CompletableFuture<T> reply =
+                lastRequest.handle((result, failure) -> request).thenCompose(Supplier::get);
         lastRequest = reply;
         return reply;
+    }
+
+    private CompletableFuture<RespValue> send(EventSession session, String command, String... more) {
+        Stream<String> head = Stream.of(command, Long.toString(session.id()), Long.toString(number));
+        return keeper.send(session, Stream.concat(head, Stream.of(more)).toArray(String[]::new));
     }
 
     /** This claim has got its role. */
@@ -164,6 +194,8 @@ final class Claim {
         Tenure now = tenure();
         if (now != null) {
             held.complete(now);
+        } else if (deferredIn != null) {
+            restore(deferredIn);
         }
         onChange.run();
     }
@@ -184,12 +216,23 @@ final class Claim {
         if (session == null) {
             return lastRequest.handle((reply, failure) -> null);
         }
-        return keeper.release(session, request(session, "QUEUE.LEAVE"));
+        // A try without a reply may still take the lock, so this is decided after that reply.
+        return keeper.release(
+                session,
+                inTurn(() ->
+                        mayExist ? send(session, "QUEUE.LEAVE") : CompletableFuture.completedFuture(RespValue.ok())));
+    }
+
+    /** Lets this claim hold its role after {@link #stop}, for as long as the session lasts. */
+    void outlastClose() {
+        outlastsClose = true;
     }
 
     /** The client is being closed. */
     void stop() {
-        renounce();
+        if (!outlastsClose) {
+            renounce();
+        }
         queued.completeExceptionally(SessionKeeper.clientClosed());
         held.completeExceptionally(SessionKeeper.clientClosed());
         onChange.run();

@@ -48,6 +48,7 @@ public final class Election implements AutoCloseable {
 
     private final SessionKeeper keeper;
     private final Claims claims;
+    private final Elections elections;
     private final Claim.Role role;
     private final Listener listener;
     private final ListenerCalls calls;
@@ -65,20 +66,24 @@ public final class Election implements AutoCloseable {
 
     private record Reported(Claim.Tenure tenure, Interruption interruption) {}
 
+    private record Withdrawal(CompletableFuture<Void> told, CompletableFuture<Void> left) {}
+
     /** @param runner null if the leader has no work that the library runs */
     Election(
             SessionKeeper keeper,
             Claims claims,
+            Elections elections,
             Claim.Role role,
             Listener listener,
             Executor executor,
             LeaderWork.@Nullable Runner runner) {
         this.keeper = keeper;
         this.claims = claims;
+        this.elections = elections;
         this.role = role;
         this.listener = listener;
         calls = new ListenerCalls(executor, this::nextCall);
-        work = runner == null ? null : new LeaderWork(this::tenure, this::resign, keeper, runner);
+        work = runner == null ? null : new LeaderWork(this::tenure, this::beginResignation, keeper, runner);
         claim = claims.create(role, this::changed);
     }
 
@@ -86,7 +91,7 @@ public final class Election implements AutoCloseable {
     CompletableFuture<Void> start() {
         return keeper.onLoop(() -> {
             keeper.add(ending);
-            return claims.start(claim);
+            return elections.stand(this, claim);
         });
     }
 
@@ -170,7 +175,12 @@ public final class Election implements AutoCloseable {
 
     /** Gives up the leadership or the place in the queue as {@link #close} does, and stands again behind all other candidates. */
     public void resign() {
-        withdraw(false);
+        await(withdraw(false));
+    }
+
+    /** Resigns without blocking. The future completes when the listener and the work have returned. */
+    CompletableFuture<Void> beginResignation() {
+        return withdraw(false).told;
     }
 
     /**
@@ -180,10 +190,14 @@ public final class Election implements AutoCloseable {
      */
     @Override
     public void close() {
-        withdraw(true);
+        await(withdraw(true));
     }
 
-    private void withdraw(boolean forGood) {
+    private void await(Withdrawal withdrawal) {
+        keeper.awaitRelease(withdrawal.told, withdrawal.left);
+    }
+
+    private Withdrawal withdraw(boolean forGood) {
         Claim old;
         Claim next;
         synchronized (changes) {
@@ -199,15 +213,16 @@ public final class Election implements AutoCloseable {
         CompletableFuture<Void> left = followWork()
                 .thenCompose(nothing -> keeper.onLoop(() -> keeper.atMost(told)))
                 .thenCompose(nothing -> replace(old, next));
-        keeper.awaitRelease(told, left);
+        return new Withdrawal(told, left);
     }
 
     private CompletableFuture<Void> replace(Claim old, Claim next) {
         CompletableFuture<Void> leaving = claims.withdraw(old);
         if (next == old) {
             keeper.remove(ending);
+            elections.remove(this);
         } else {
-            claims.start(next);
+            elections.stand(this, next);
         }
         return leaving;
     }

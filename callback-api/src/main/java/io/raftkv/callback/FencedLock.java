@@ -32,8 +32,6 @@ public final class FencedLock implements AutoCloseable {
     /** The calls of {@link #run}. Guarded by itself. */
     private final List<Run> runs = new ArrayList<>();
 
-    private record Run(Claim.Tenure tenure, Interruption interruption, CompletableFuture<Void> ended) {}
-
     FencedLock(SessionKeeper keeper, Claims claims, Claim.Role role, Executor executor) {
         this.keeper = keeper;
         this.claims = claims;
@@ -48,20 +46,23 @@ public final class FencedLock implements AutoCloseable {
     /**
      * Waits for the lock. Returns false if others had it at the end of the time; then, and after an exception, the claim is withdrawn.
      *
-     * @param requestNanos how long to wait for a reply
+     * @param limitNanos with 0, the time is that of one request, or ends when the session is no longer certain
+     * @param graceNanos how long to wait for a reply after the time
      */
-    boolean take(long limitNanos, long requestNanos) throws InterruptedException {
-        long startNanos = System.nanoTime();
+    boolean take(long limitNanos, long requestNanos, long graceNanos) throws InterruptedException {
         boolean isTaken = false;
         try {
-            CompletableFuture<Void> mustWait = limitNanos <= 0 ? keeper.onLoop(claim::askWhetherTaken) : null;
-            if (!completes(claims.start(claim), Math.max(limitNanos, requestNanos))) {
-                throw SessionKeeper.noReply("QUEUE.JOIN");
+            if (limitNanos <= 0) {
+                keeper.execute(claim::stopWaiting);
             }
-            if (mustWait == null && !completes(claim.held, limitNanos - (System.nanoTime() - startNanos))) {
-                mustWait = keeper.onLoop(claim::askWhetherTaken);
+            CompletableFuture<?> decided =
+                    CompletableFuture.anyOf(claim.held, claims.start(claim).thenCompose(queued -> claim.refused));
+            if (limitNanos <= 0) {
+                awaitWhileCertain(decided, requestNanos - graceNanos);
+            } else if (!completes(decided, limitNanos)) {
+                keeper.execute(claim::stopWaiting);
             }
-            if (mustWait != null && !completes(CompletableFuture.anyOf(claim.held, mustWait), requestNanos)) {
+            if (!completes(decided, graceNanos)) {
                 throw SessionKeeper.noReply("QUEUE.JOIN");
             }
             isTaken = completes(claim.held, 0);
@@ -71,6 +72,17 @@ public final class FencedLock implements AutoCloseable {
                 claims.withdraw(claim);
             }
         }
+    }
+
+    private void awaitWhileCertain(CompletableFuture<?> future, long limitNanos) throws InterruptedException {
+        long endNanos = System.nanoTime() + limitNanos;
+        long restNanos;
+        do {
+            EventSession session = keeper.session();
+            restNanos = Math.min(
+                    endNanos - System.nanoTime(),
+                    session == null ? 0 : session.lease().remainingNanos());
+        } while (restNanos > 0 && !completes(future, restNanos));
     }
 
     private static boolean completes(CompletableFuture<?> future, long nanos) throws InterruptedException {
@@ -130,13 +142,13 @@ public final class FencedLock implements AutoCloseable {
             if (now == null) {
                 throw notHeld();
             }
-            run = new Run(now, new Interruption(), keeper.workBegins());
+            run = new Run(keeper, now, claim::tenure);
             runs.add(run);
         }
         try {
-            ListenerCalls.<E>asListener(() -> run.interruption.run(work, token()));
+            run.call(work);
         } catch (Exception e) {
-            if (run.tenure.equals(claim.tenure())) {
+            if (run.isCurrent()) {
                 throw e;
             }
             CoordinatorException lost = notHeld();
@@ -146,9 +158,9 @@ public final class FencedLock implements AutoCloseable {
             synchronized (runs) {
                 runs.remove(run);
             }
-            run.ended.complete(null);
+            run.end();
         }
-        if (!run.tenure.equals(claim.tenure())) {
+        if (!run.isCurrent()) {
             throw notHeld();
         }
     }
@@ -160,17 +172,20 @@ public final class FencedLock implements AutoCloseable {
                 false);
     }
 
+    /** Returns whether this lock was received, and has not been certain all the time since. */
+    boolean hasLapsed() {
+        return claim.held.isDone()
+                && !claim.held.isCompletedExceptionally()
+                && !claim.held.join().equals(claim.tenure());
+    }
+
     /** Returns a future that completes when the work that runs now has ended. */
     private CompletableFuture<Void> changed() {
-        Claim.Tenure now = claim.tenure();
-        if (claim.held.isDone()
-                && !claim.held.isCompletedExceptionally()
-                && !claim.held.join().equals(now)) {
+        if (hasLapsed()) {
             loss.report();
         }
         synchronized (runs) {
-            runs.stream().filter(run -> !run.tenure.equals(claim.tenure())).forEach(run -> run.interruption.request());
-            return CompletableFuture.allOf(runs.stream().map(Run::ended).toArray(CompletableFuture<?>[]::new));
+            return CompletableFuture.allOf(runs.stream().map(Run::follow).toArray(CompletableFuture<?>[]::new));
         }
     }
 

@@ -36,7 +36,7 @@ final class Interruption {
     }
 
     /** Returns whether a call that runs on this thread was told to end. */
-    static boolean isRequestedHere() {
+    private static boolean isRequestedHere() {
         for (Interruption call = INNERMOST.get(); call != null; call = call.outer) {
             if (call.isRequested()) {
                 return true;

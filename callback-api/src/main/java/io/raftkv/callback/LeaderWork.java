@@ -1,7 +1,6 @@
 package io.raftkv.callback;
 
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -19,13 +18,20 @@ final class LeaderWork {
     /** Work that always fails must not keep the coordinator and the log busy. */
     private static final int PAUSE_AFTER_FAILURE_MS = 1_000;
 
-    /** Starts one run without blocking. The simulation replaces it. */
-    interface Runner {
-        /** @param ended is called later, with false if the work has failed */
-        void start(long token, Interruption interruption, Consumer<Boolean> ended);
+    enum Outcome {
+        /** The leadership was over before the work was called. */
+        NOT_STARTED,
+        RETURNED,
+        /** The work threw an exception after the end of the leadership. */
+        STOPPED,
+        FAILED
     }
 
-    private record Run(Claim.Tenure tenure, Interruption interruption, CompletableFuture<Void> ended) {}
+    /** Starts one run without blocking. */
+    interface Runner {
+        /** @param ended is called later */
+        void start(Run run, Consumer<Outcome> ended);
+    }
 
     private final Supplier<Claim.@Nullable Tenure> tenure;
     private final Runnable resign;
@@ -42,58 +48,65 @@ final class LeaderWork {
 
     /** Returns a runner that gives each run a thread of its own, so that it delays no listener. */
     static Runner onThreads(String name, Work<?> work) {
-        return (token, interruption, ended) ->
-                ListenerCalls.THREADS.execute(() -> ended.accept(attempt(name, work, token, interruption)));
+        return (run, ended) -> ListenerCalls.THREADS.execute(() -> ended.accept(attempt(name, work, run)));
     }
 
-    private static boolean attempt(String name, Work<?> work, long token, Interruption interruption) {
+    private static Outcome attempt(String name, Work<?> work, Run run) {
+        if (!run.isCurrent()) {
+            return Outcome.NOT_STARTED;
+        }
         try {
-            ListenerCalls.<Exception>asListener(() -> interruption.run(work, token));
-            return true;
+            run.call(work);
+            return Outcome.RETURNED;
         } catch (Throwable e) { // Also failed assertions.
-            if (interruption.isRequested()) {
+            if (run.isInterrupted()) {
                 log.debug("the work of {} has stopped", name, e);
-                return true;
+                return Outcome.STOPPED;
             }
             log.error("the work of {} threw an exception; another instance gets its turn", name, e);
+            return Outcome.FAILED;
         }
-        try {
-            interruption.run(unused -> TimeUnit.MILLISECONDS.sleep(PAUSE_AFTER_FAILURE_MS), token);
-        } catch (InterruptedException e) {
-            log.debug("the leadership of {} has ended during the pause", name);
-        }
-        return interruption.isRequested();
     }
 
     /** Starts or interrupts the work, as the leadership requires now. The future completes when the present run has ended. */
     CompletableFuture<Void> follow() {
-        Run started;
+        Run run;
+        boolean isNew;
         synchronized (this) {
-            Claim.Tenure now = tenure.get();
-            if (running != null) {
-                if (!running.tenure.equals(now)) {
-                    running.interruption.request();
+            isNew = running == null;
+            if (running == null) {
+                Claim.Tenure now = tenure.get();
+                if (now == null) {
+                    return CompletableFuture.completedFuture(null);
                 }
-                return running.ended;
-            } else if (now == null) {
-                return CompletableFuture.completedFuture(null);
+                running = new Run(keeper, now, tenure);
             }
-            started = new Run(now, new Interruption(), keeper.workBegins());
-            running = started;
+            run = running;
         }
-        runner.start(started.tenure.token(), started.interruption, isGood -> ended(started, isGood));
-        return started.ended;
+        if (isNew) {
+            runner.start(run, outcome -> ended(run, outcome));
+        }
+        return run.follow();
     }
 
-    private void ended(Run run, boolean isGood) {
+    private void ended(Run run, Outcome outcome) {
+        if (outcome != Outcome.FAILED) {
+            next(run);
+            return;
+        }
+        run.after(PAUSE_AFTER_FAILURE_MS, () -> {
+            if (run.isCurrent()) {
+                resign.run();
+            }
+            next(run);
+        });
+    }
+
+    private void next(Run last) {
         synchronized (this) {
             running = null;
         }
-        run.ended.complete(null);
-        if (isGood) {
-            follow();
-        } else {
-            resign.run();
-        }
+        last.end();
+        follow();
     }
 }

@@ -22,11 +22,19 @@ import java.util.concurrent.locks.Lock;
  * }
  * }</pre>
  *
- * <p>Methods that take the lock fail as {@link ServiceClient#tryLock} does. Taking it again fails with the code LOST if it is no longer certain.
+ * <p>{@code tryLock} also returns false if the coordinator has not replied 250 ms after the given time. Without a time, it waits for its one
+ * request only while the session is certain, and for those 250 ms.
+ *
+ * <p>Methods that take the lock fail as {@link ServiceClient#lock} does. Taking it again fails with the code LOST if it is no longer certain.
  *
  * <p>Threads: any.
  */
 public final class ReentrantFencedLock implements Lock {
+    /** How long a try waits for the coordinator after its time. */
+    static final Duration GRACE = Duration.ofMillis(250);
+
+    private static final Duration FOREVER = ChronoUnit.FOREVER.getDuration();
+
     private final Holds holds;
     private final String name;
     private final boolean isForReading;
@@ -84,12 +92,12 @@ public final class ReentrantFencedLock implements Lock {
     /** Waits without a time limit. An interrupt does not end the wait, but costs the place in the queue. */
     @Override
     public void lock() {
-        takeUninterruptibly(ChronoUnit.FOREVER.getDuration());
+        takeUninterruptibly(FOREVER);
     }
 
     @Override
     public void lockInterruptibly() throws InterruptedException {
-        take(ChronoUnit.FOREVER.getDuration());
+        take(FOREVER);
     }
 
     @Override
@@ -125,7 +133,7 @@ public final class ReentrantFencedLock implements Lock {
         }
         Hold hold = holds.ofThread.get().get(name);
         if (hold == null) {
-            Optional<FencedLock> taken = holds.source.take(name, isForReading ? Integer.MAX_VALUE : 1, timeout);
+            Optional<FencedLock> taken = ask(timeout);
             if (taken.isEmpty()) {
                 return false;
             }
@@ -139,6 +147,17 @@ public final class ReentrantFencedLock implements Lock {
         }
         count(hold, 1);
         return true;
+    }
+
+    private Optional<FencedLock> ask(Duration timeout) throws InterruptedException {
+        try {
+            return holds.source.take(name, isForReading ? Integer.MAX_VALUE : 1, timeout);
+        } catch (CoordinatorException e) {
+            if (e.is(CoordinatorException.TIMEOUT) && !timeout.equals(FOREVER)) {
+                return Optional.empty();
+            }
+            throw e;
+        }
     }
 
     private void count(Hold hold, int more) {

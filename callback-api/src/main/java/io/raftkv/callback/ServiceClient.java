@@ -1,8 +1,8 @@
 package io.raftkv.callback;
 
 import io.netty.channel.EventLoopGroup;
+import io.raftkv.config.Internal;
 import io.raftkv.protocol.Feature;
-import io.raftkv.resp.RespValue;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -12,7 +12,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,13 +36,18 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: any. Each listener gets one call at a time, and different listeners run independently. What a listener throws is logged.
  */
 public final class ServiceClient implements AutoCloseable {
-    private static final int MAX_PERIOD_DAYS = 36_500;
+    /** How long a try waits for the coordinator after its time. About the length of an election, because an exception follows. */
+    private static final Duration GRACE = Duration.ofSeconds(1);
 
     private final CoordinatorClient coordinator;
     private final Executor executor;
     private final SessionKeeper keeper;
     private final Claims claims;
-    private final ReentrantFencedLock.Holds holds = new ReentrantFencedLock.Holds(this::tryAcquire);
+    private final Elections elections;
+    private final PeriodRequests periods;
+    private final ScheduledJobs jobs;
+    private final ReentrantFencedLock.Holds holds = new ReentrantFencedLock.Holds((name, limit, timeout) ->
+            take(new Claim.Role(false, name, label(), limit), timeout, ReentrantFencedLock.GRACE));
     private @Nullable Registration registration;
 
     ServiceClient(CoordinatorClient coordinator, Executor executor) {
@@ -51,6 +55,9 @@ public final class ServiceClient implements AutoCloseable {
         this.executor = executor;
         keeper = new SessionKeeper(coordinator);
         claims = new Claims(keeper);
+        elections = new Elections(claims);
+        periods = new PeriodRequests(coordinator, keeper);
+        jobs = new ScheduledJobs(keeper, periods, this::tryAcquire);
     }
 
     /** Connects to a service with the settings of {@link ClientConfig#fromEnvironment}. See {@link #connect(ClientConfig)}. */
@@ -94,6 +101,7 @@ public final class ServiceClient implements AutoCloseable {
     CompletableFuture<Void> open() {
         return keeper.onLoop(() -> {
             keeper.add(claims);
+            keeper.add(periods);
             return keeper.open();
         });
     }
@@ -211,10 +219,14 @@ public final class ServiceClient implements AutoCloseable {
     }
 
     private Election stand(String name, String label, Election.Listener listener, LeaderWork.@Nullable Runner runner) {
-        Election election =
-                new Election(keeper, claims, new Claim.Role(true, name, label, 1), listener, executor, runner);
+        Election election = newElection(name, label, listener, executor, runner);
         keeper.confirm("QUEUE.JOIN", election::start, election::close);
         return election;
+    }
+
+    Election newElection(
+            String name, String label, Election.Listener listener, Executor calls, LeaderWork.@Nullable Runner runner) {
+        return new Election(keeper, claims, elections, new Claim.Role(true, name, label, 1), listener, calls, runner);
     }
 
     /**
@@ -222,51 +234,58 @@ public final class ServiceClient implements AutoCloseable {
      * {@linkplain #lead work} of an election, so two runs never overlap.
      *
      * <p>Periods follow the clock of the coordinator, and end at multiples of their length since 1970: those of a day at midnight UTC. A run
-     * counts when it begins, so no other client repeats it. If the job throws after an interrupt, and this client keeps its role, it starts
+     * counts when the job is called, so no other client repeats it. If the job throws after an interrupt, and this client keeps its role, it starts
      * again within its period. Periods without a client are not made up for.
      *
      * @param period from 1 ms up
      * @throws CoordinatorException also if the cluster is below feature level 5
      */
     public Election every(String name, Duration period, Work<?> job) {
+        return every(name, period, Unfinished.SKIP, job);
+    }
+
+    /**
+     * Like {@link #every(String, Duration, Work)}. With {@link Unfinished#REPEAT}, a crash or a deployment during the job costs no run.
+     *
+     * @throws CoordinatorException also if the cluster is below the feature level that {@code unfinished} needs
+     */
+    public Election every(String name, Duration period, Unfinished unfinished, Work<?> job) {
         Objects.requireNonNull(job, "job");
-        String ms = checkedMs(period);
+        PeriodicJob periodic = periodic(name, period, unfinished, LeaderWork.onThreads(name, job));
+        Feature needed =
+                switch (unfinished) {
+                    case SKIP -> Feature.RECIPES;
+                    case REPEAT -> Feature.PERIOD_MARKS;
+                };
         int level = coordinator.level();
-        if (!Feature.RECIPES.isIn(level)) {
+        if (!needed.isIn(level)) {
             throw new CoordinatorException(
-                    CoordinatorException.REFUSED, "a periodic job " + Feature.RECIPES.missingAt(level), false);
+                    CoordinatorException.REFUSED, "this periodic job " + needed.missingAt(level), false);
         }
-        return lead(name, label(), new PeriodicJob(name, () -> beginPeriod(name, ms, "ALIGNED"), job));
+        return stand(name, label(), (election, token) -> {}, periodic);
+    }
+
+    PeriodicJob periodic(String name, Duration period, Unfinished unfinished, LeaderWork.Runner job) {
+        return new PeriodicJob(
+                periods,
+                coordinator.requests().engine()::nowNanos,
+                name,
+                PeriodRequests.checkedMs(period),
+                unfinished,
+                job);
     }
 
     /**
      * Begins a period now, unless the last one with this name still lasts. It outlives the session. With a lock, this lets schedulers such
      * as cron start a job on all machines, of which one runs it.
      *
-     * @param length from 1 ms up
+     * @param length from 1 ms up. A longer period that has lasted for this time ends
      * @return whether this call has begun a period
      */
     public boolean beginPeriod(String name, Duration length) {
-        return beginPeriod(name, checkedMs(length)).isNew();
-    }
-
-    private PeriodicJob.Period beginPeriod(String... args) {
-        String[] command = Stream.concat(Stream.of("PERIOD.BEGIN", keeper.service()), Stream.of(args))
-                .toArray(String[]::new);
+        String ms = Long.toString(PeriodRequests.checkedMs(length));
         return coordinator.ask(
-                reply -> {
-                    List<RespValue> row = reply.asRow(2);
-                    return new PeriodicJob.Period(
-                            row.get(0).asLong() != 0, row.get(1).asLong());
-                },
-                command);
-    }
-
-    private static String checkedMs(Duration period) {
-        if (period.compareTo(Duration.ofMillis(1)) < 0 || period.toDays() > MAX_PERIOD_DAYS) {
-            throw new IllegalArgumentException("the period is " + period + "; allowed: 1 ms to 100 years");
-        }
-        return Long.toString(period.toMillis());
+                reply -> reply.asRow(2).get(0).asLong() != 0, "PERIOD.BEGIN", keeper.service(), name, ms);
     }
 
     /** Returns the candidates of an election in their order. The first one leads. The read is linearizable. */
@@ -298,7 +317,8 @@ public final class ServiceClient implements AutoCloseable {
      *
      * @param timeout with zero, the lock is taken only if it is free
      * @return nothing if the coordinator has confirmed that another caller still has the lock
-     * @throws CoordinatorException also if the coordinator has not replied within the time for a request after {@code timeout}
+     * @throws CoordinatorException also if the coordinator has not replied a second after {@code timeout}. With zero: within the
+     *     time for a request, or a second after the session has become uncertain
      */
     public Optional<FencedLock> tryLock(String name, Duration timeout) throws InterruptedException {
         return tryLock(name, label(), timeout);
@@ -310,7 +330,7 @@ public final class ServiceClient implements AutoCloseable {
      * @param label what operators see while this client holds the lock; up to 256 bytes. Default: the registered address
      */
     public Optional<FencedLock> tryLock(String name, String label, Duration timeout) throws InterruptedException {
-        return take(new Claim.Role(false, name, label, 1), timeout);
+        return take(new Claim.Role(false, name, label, 1), timeout, GRACE);
     }
 
     /**
@@ -324,14 +344,16 @@ public final class ServiceClient implements AutoCloseable {
 
     /** Like {@link #acquire}, for a limited time. See {@link #tryLock(String, Duration)}. */
     public Optional<FencedLock> tryAcquire(String name, int permits, Duration timeout) throws InterruptedException {
-        return take(new Claim.Role(false, name, label(), permits), timeout);
+        return take(new Claim.Role(false, name, label(), permits), timeout, GRACE);
     }
 
-    private Optional<FencedLock> take(Claim.Role role, Duration timeout) throws InterruptedException {
+    private Optional<FencedLock> take(Claim.Role role, Duration timeout, Duration grace) throws InterruptedException {
         coordinator.checkMayBlock("lock");
         FencedLock lock = new FencedLock(keeper, claims, role, executor);
         long requestNanos = TimeUnit.MILLISECONDS.toNanos(coordinator.config().requestTimeoutMs());
-        return lock.take(TimeUnit.NANOSECONDS.convert(timeout), requestNanos) ? Optional.of(lock) : Optional.empty();
+        return lock.take(TimeUnit.NANOSECONDS.convert(timeout), requestNanos, Math.min(requestNanos, grace.toNanos()))
+                ? Optional.of(lock)
+                : Optional.empty();
     }
 
     /** Returns the lock of {@link #lock} as one that belongs to a thread. It is not taken yet. */
@@ -373,6 +395,18 @@ public final class ServiceClient implements AutoCloseable {
     /** Returns a client for other requests, over the same connection. It is closed with this client. */
     public CoordinatorClient coordinator() {
         return coordinator;
+    }
+
+    /** Returns all elections of this client. A pause resigns from them. */
+    @Internal
+    public Pausable elections() {
+        return elections;
+    }
+
+    /** Returns the jobs of the program's own schedulers. */
+    @Internal
+    public ScheduledJobs jobs() {
+        return jobs;
     }
 
     SessionKeeper keeper() {

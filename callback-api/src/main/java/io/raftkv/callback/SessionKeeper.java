@@ -268,12 +268,14 @@ final class SessionKeeper implements EventSession.Listener {
 
     /** Returns a future that completes when {@code awaited} does, or after the time for a request. It never fails. */
     CompletableFuture<Void> atMost(CompletableFuture<?> awaited) {
+        return atMost(awaited, coordinator.config().requestTimeoutMs());
+    }
+
+    CompletableFuture<Void> atMost(CompletableFuture<?> awaited, long ms) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         awaited.whenComplete((result, failure) -> execute(() -> done.complete(null)));
         if (!done.isDone()) {
-            Future<?> limit = engine.loop()
-                    .schedule(
-                            () -> done.complete(null), coordinator.config().requestTimeoutMs(), TimeUnit.MILLISECONDS);
+            Future<?> limit = engine.loop().schedule(() -> done.complete(null), ms, TimeUnit.MILLISECONDS);
             done.thenRun(() -> limit.cancel(false));
         }
         return done;

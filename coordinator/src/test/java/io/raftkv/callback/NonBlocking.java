@@ -1,10 +1,12 @@
 package io.raftkv.callback;
 
 import io.netty.channel.EventLoop;
+import io.raftkv.callback.LeaderWork.Outcome;
 import io.raftkv.client.ClientRequest;
 import io.raftkv.config.HostPort;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -51,24 +53,49 @@ public final class NonBlocking {
 
     public static Election elect(
             ServiceClient client, String label, Election.Listener listener, Executor executor, Runner work) {
-        Election election = new Election(
-                client.keeper(),
-                client.claims(),
-                new Claim.Role(true, "e", label, 1),
-                listener,
-                executor,
-                (token, interruption, ended) -> work.start(interruption::isRequested, ended));
+        Election election = client.newElection("e", label, listener, executor, adapt(work));
         election.start();
         return election;
     }
 
+    /** Stands for a job whose period outlasts the simulation. */
+    public static Election once(ServiceClient client, String name, Unfinished unfinished, Runner job) {
+        PeriodicJob periodic = client.periodic(name, Duration.ofDays(36_000), unfinished, (run, ended) -> {
+            if (run.isCurrent()) {
+                adapt(job).start(run, ended);
+            } else {
+                ended.accept(Outcome.NOT_STARTED);
+            }
+        });
+        Election election = client.newElection(name, "", (of, token) -> {}, Runnable::run, periodic);
+        election.start();
+        return election;
+    }
+
+    private static LeaderWork.Runner adapt(Runner work) {
+        return (run, ended) ->
+                work.start(run::isInterrupted, isGood -> ended.accept(isGood ? Outcome.RETURNED : Outcome.FAILED));
+    }
+
     /** Returns the lock before it is held, so that closing it gives up the wait. {@code held} gets its token. */
-    public static FencedLock lock(ServiceClient client, String name, int limit, LongConsumer held) {
+    public static FencedLock lock(ServiceClient client, String name, int limit, boolean isTry, LongConsumer held) {
         FencedLock lock =
                 new FencedLock(client.keeper(), client.claims(), new Claim.Role(false, name, "", limit), Runnable::run);
         lock.claim().held.thenAccept(tenure -> held.accept(tenure.token()));
+        if (isTry) {
+            stopWaiting(lock);
+        }
         client.claims().start(lock.claim());
         return lock;
+    }
+
+    /** Does what the end of a time limit does. */
+    public static void stopWaiting(FencedLock lock) {
+        lock.claim().stopWaiting();
+    }
+
+    public static CompletableFuture<Void> refusal(FencedLock lock) {
+        return lock.claim().refused;
     }
 
     public static LiveList<String> members(

@@ -4,15 +4,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.netty.channel.EventLoopGroup;
+import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.CoordinatorException;
 import io.raftkv.callback.FencedLock;
 import io.raftkv.callback.FencedReadWriteLock;
 import io.raftkv.callback.ReentrantFencedLock;
 import io.raftkv.callback.ServiceClient;
+import io.raftkv.net.SocketIo;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Semaphores, and the locks that belong to a thread. */
 class SharedLocksTest extends WithServiceClients {
@@ -78,5 +86,46 @@ class SharedLocksTest extends WithServiceClients {
         assertThat(connect().tryLock("l", Duration.ZERO)).isEmpty();
         first.readLock().unlock();
         assertThat(connect().tryLock("l", Duration.ZERO)).isPresent();
+    }
+
+    @Test
+    void triesNeverWaitInTheQueue() throws Exception {
+        ServiceClient client = connect();
+        client.lock("l");
+        Future<?> tries = threads.submit(() -> {
+            for (int i = 0; i < 10; i++) {
+                assertThat(client.reentrantLock("l").tryLock()).isFalse();
+                assertThat(client.readWriteLock("l").readLock().tryLock()).isFalse();
+                assertThat(client.tryAcquire("l", 2, Duration.ZERO)).isEmpty();
+            }
+            return null;
+        });
+        while (!tries.isDone()) {
+            assertThat(waiting(client)).isZero();
+        }
+        tries.get();
+    }
+
+    /** The loop of the client stands still, so no reply arrives. One wait for the time of a request would exceed the limit of this test. */
+    @Test
+    @Tag("full")
+    @Timeout(50)
+    void aTryWithoutAReplyEndsAndLeavesTheLockFree() throws Exception {
+        EventLoopGroup loops = SocketIo.newLoops(1, Executors.defaultThreadFactory());
+        CompletableFuture<Void> resumed = new CompletableFuture<>();
+        ClientConfig config = config().withSessionTimeoutMs(2_000).withRequestTimeoutMs(60_000);
+        try (ServiceClient client = ServiceClient.connect(config, loops, threads)) {
+            loops.execute(resumed::join);
+            assertThat(client.reentrantLock("l").tryLock(20, TimeUnit.MILLISECONDS))
+                    .isFalse();
+            assertFails(CoordinatorException.TIMEOUT, () -> client.tryAcquire("l", 2, Duration.ofMillis(20)));
+            assertThat(client.reentrantLock("l").tryLock()).isFalse();
+
+            resumed.complete(null);
+            client.lock("l").close();
+        } finally {
+            resumed.complete(null);
+            loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).sync();
+        }
     }
 }

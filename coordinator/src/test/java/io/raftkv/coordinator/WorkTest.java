@@ -9,6 +9,7 @@ import io.raftkv.callback.Election;
 import io.raftkv.callback.FencedLock;
 import io.raftkv.callback.Holder;
 import io.raftkv.callback.ServiceClient;
+import io.raftkv.callback.Unfinished;
 import io.raftkv.callback.Work;
 import java.io.IOException;
 import java.time.Duration;
@@ -21,6 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Work that stops with its role. */
@@ -203,5 +205,31 @@ class WorkTest extends WithServiceClients {
         assertThat((long) quickRuns.get()).isLessThanOrEqualTo((System.currentTimeMillis() - startMs) / 100 + 3);
         assertThat(connect().beginPeriod("rare", Duration.ofDays(1))).isFalse();
         assertThat(connect().beginPeriod("other", Duration.ofDays(1))).isTrue();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aJobThatIsCutShortIsRepeatedOnlyOnRequest(Unfinished unfinished) throws Exception {
+        Duration period = Duration.ofDays(36_000);
+        ServiceClient first = connect();
+        SlowToStop cutShort = new SlowToStop();
+        cutShort.mayEnd.complete(null);
+        first.every("job", period, unfinished, cutShort);
+        cutShort.begun.get();
+        AtomicInteger repetitions = new AtomicInteger();
+        ServiceClient second = connect();
+        Election next = second.every("job", period, unfinished, token -> repetitions.incrementAndGet());
+
+        first.close();
+
+        next.awaitLeadership();
+        String[] ask = {
+            "PERIOD.BEGIN", service, "job", "0", "WHOLE", "" + next.token().orElseThrow()
+        };
+        await("the mark done")
+                .until(() ->
+                        second.coordinator().call(ask).get().asList().get(3).asLong() == 1);
+        next.close();
+        assertThat(repetitions).hasValue(unfinished == Unfinished.REPEAT ? 1 : 0);
     }
 }

@@ -20,6 +20,7 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 
 /** Uses all recipes of a {@link ServiceClient} at random, with slow listeners. */
 final class RecipeProgram extends Program {
@@ -94,6 +95,7 @@ final class RecipeProgram extends Program {
         client.watchState(state -> run.count("sessions " + state));
         election = NonBlocking.elect(client, address, new Leader(), machine.newThread("election"), this::startWork);
         act();
+        run.jobs.serve(this, client);
     }
 
     private final class Leader implements Election.Listener {
@@ -155,7 +157,7 @@ final class RecipeProgram extends Program {
             permit = null;
         } else if (!run.isEnding()) {
             isPermitExclusive = world.chance(0.2);
-            permit = NonBlocking.lock(client, "s", isPermitExclusive ? 1 : PERMITS, token -> run.count("permits"));
+            permit = claim("s", isPermitExclusive ? 1 : PERMITS, token -> run.count("permits"));
         }
     }
 
@@ -181,11 +183,25 @@ final class RecipeProgram extends Program {
 
     private void lock() {
         if (lock == null) {
-            lock = NonBlocking.lock(client, "l", 1, token -> {
+            lock = claim("l", 1, token -> {
                 lockToken = token;
                 run.count("locks");
             });
         }
+    }
+
+    /** Waits for a lock without a limit, for a while, or not at all. The caller of a try may give up before its reply. */
+    private FencedLock claim(String name, int limit, LongConsumer held) {
+        boolean isTry = world.chance(0.4);
+        FencedLock wanted = NonBlocking.lock(client, name, limit, isTry, held);
+        NonBlocking.refusal(wanted).thenRun(() -> {
+            run.count("refused tries");
+            wanted.close();
+        });
+        if (world.chance(0.3)) {
+            machine.within(isTry ? 3 : 500, isTry ? wanted::close : () -> NonBlocking.stopWaiting(wanted));
+        }
+        return wanted;
     }
 
     private void unlock() {

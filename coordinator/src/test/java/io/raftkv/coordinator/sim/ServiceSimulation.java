@@ -31,6 +31,7 @@ final class ServiceSimulation {
     final SimWorld world;
     final int sessionTimeoutMs;
     final List<Program> programs = new ArrayList<>();
+    final Jobs jobs = new Jobs(this);
 
     private final Map<String, Long> counts = new TreeMap<>();
     private final SimCoordinator[] nodes = new SimCoordinator[SimCoordinator.NODES + 1];
@@ -191,6 +192,7 @@ final class ServiceSimulation {
     }
 
     private void checkAtEnd() {
+        jobs.checkAtEnd();
         Program any = programs.get(0);
         Set<String> addresses =
                 new TreeSet<>(running(Program.class).map(Program::toString).toList());

@@ -76,6 +76,8 @@ class ServiceSimulationTest {
                         "wins by epoch",
                         "locks",
                         "permits",
+                        "refused tries",
+                        "repeated jobs",
                         "interrupted runs",
                         "sessions SUSPENDED",
                         "sessions LOST",
@@ -119,6 +121,8 @@ class ServiceSimulationTest {
         "lease-from-the-reply, 7, both",
         "heartbeat-of-an-ending-session, 1, both",
         "no-list-after-a-gap, 16, should be",
+        "try-without-a-reply, 1, the number of locks",
+        "period-that-is-not-given-back, 1, without its run",
         "resignation-before-the-end-of-work, 1, both run the work",
         "limit-of-the-newcomer-alone, 1, the semaphore has given"
     })

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftkv.callback.ClientConfig;
+import io.raftkv.callback.FencedLock;
+import io.raftkv.callback.ServiceClient;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.resp.RespValue;
@@ -15,6 +17,7 @@ import io.raftkv.testkit.Releases;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -97,6 +100,7 @@ class UpgradeIT {
         List<Integer> coordinators = cluster.coordinatorPorts();
         try (CountingLoad load = new CountingLoad(cluster.coordinators());
                 ScriptLoad scripts = new ScriptLoad(cluster.coordinators())) {
+            useTriesAndPeriods("release");
             scripts.await();
             restartWith(Build.PRESENT, scripts, coordinators.get(0), servers.get(0));
             restartWith(Build.PRESENT, scripts, coordinators.get(1), servers.get(1));
@@ -114,9 +118,11 @@ class UpgradeIT {
             restartWith(Build.PRESENT, scripts, coordinators.get(0), servers.get(0));
             restartWith(Build.PRESENT, scripts, servers.get(1));
             restartWith(Build.PRESENT, scripts, coordinators.get(2), servers.get(2));
+            useTriesAndPeriods("unfinished");
             await().atMost(PATIENCE).until(() -> finish().code() == 0);
             assertThat(cluster.ctl("upgrade")).startsWith("the cluster has feature level " + FeatureLevel.NEWEST + ";");
             useScriptsAtEachPlainPort();
+            useTriesAndPeriods("finished");
             scripts.await();
             load.await(100);
             load.stopAndCheck();
@@ -127,6 +133,28 @@ class UpgradeIT {
         assertThat(release.run("ctl", "--coordinators", cluster.coordinators(), "query"))
                 .isEqualTo(cluster.ctl("query"));
         assertThat(servers).allSatisfy(port -> assertThat(cluster.output(port)).doesNotContain(" ERROR "));
+    }
+
+    private void useTriesAndPeriods(String service) throws Exception {
+        ClientConfig config =
+                ClientConfig.of(cluster.coordinators()).withService(service).withSessionTimeoutMs(60_000);
+        try (ServiceClient client = ServiceClient.connect(config)) {
+            FencedLock held = client.tryLock("l", Duration.ZERO).orElseThrow();
+            assertThat(client.tryAcquire("l", 2, Duration.ZERO)).isEmpty();
+            held.close();
+            assertThat(client.tryLock("l", PATIENCE)).isPresent();
+
+            CompletableFuture<Long> run = new CompletableFuture<>();
+            client.every("job", Duration.ofDays(1), run::complete);
+            assertThat(run).succeedsWithin(PATIENCE);
+            for (Duration period : List.of(Duration.ZERO, PATIENCE)) {
+                client.jobs()
+                        .tryBegin("for " + period, period)
+                        .orElseThrow()
+                        .ended()
+                        .complete(null);
+            }
+        }
     }
 
     /** While the second node restarts, the majority consists of both builds. */
