@@ -16,6 +16,8 @@
     <spring-boot.version>4.2.0</spring-boot.version>
     <spring-boot3.version>3.5.7</spring-boot3.version>
     <shedlock.version>7.7.0</shedlock.version>
+    <!-- Later versions of the test kit are not published. -->
+    <shedlock-kit.version>6.6.1</shedlock-kit.version>
   </properties>
 
   <dependencies>
@@ -34,6 +36,10 @@
       <groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-spring</artifactId><version>${shedlock.version}</version><scope>test</scope>
       <!-- It would replace a part of Spring by an older version. -->
       <exclusions><exclusion><groupId>org.springframework</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-test-support</artifactId><version>${shedlock-kit.version}</version><scope>test</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-test</artifactId><version>${spring-boot.version}</version><scope>test</scope></dependency>
     <dependency><groupId>io.raftkv</groupId><artifactId>testing</artifactId><scope>test</scope></dependency>

@@ -1,6 +1,7 @@
 package io.raftkv.spring;
 
 import io.raftkv.callback.FencedLock;
+import io.raftkv.callback.ScheduledJobs;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -8,7 +9,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import net.javacrumbs.shedlock.core.AbstractSimpleLock;
 import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
@@ -37,6 +37,7 @@ final class JobLock {
     }
 
     private final FencedLock lock;
+    private final CompletableFuture<Void> ended;
     private final LockConfiguration first;
     private final Thread job = Thread.currentThread();
 
@@ -47,17 +48,18 @@ final class JobLock {
     /** Whether the job has unlocked, or has exceeded {@code lockAtMostFor}. */
     private boolean hasEnded;
 
-    private JobLock(FencedLock lock, LockConfiguration first) {
-        this.lock = lock;
+    private JobLock(ScheduledJobs.Job admitted, LockConfiguration first) {
+        this.lock = admitted.lock();
+        this.ended = admitted.ended();
         this.first = first;
         this.last = first;
     }
 
     /** Takes over a lock for a job that runs on this thread. */
-    static SimpleLock hold(FencedLock lock, LockConfiguration config) {
-        JobLock held = new JobLock(lock, config);
+    static SimpleLock hold(ScheduledJobs.Job admitted, LockConfiguration config) {
+        JobLock held = new JobLock(admitted, config);
         SimpleLock handle = held.limit(config);
-        lock.onLost(held::lost);
+        held.lock.onLost(held::lost);
         return handle;
     }
 
@@ -69,7 +71,8 @@ final class JobLock {
     }
 
     private synchronized Optional<SimpleLock> extend(LockConfiguration config) {
-        return !hasEnded && lock.isHeld() ? Optional.of(limit(config)) : Optional.empty();
+        boolean isInTime = nanosUntil(last.getLockAtMostUntil()) > 0; // The timer may be late.
+        return !hasEnded && isInTime && lock.isHeld() ? Optional.of(limit(config)) : Optional.empty();
     }
 
     /** Returns false if the lock has ended before, or was extended beyond this configuration. */
@@ -86,6 +89,7 @@ final class JobLock {
         if (end(config)) {
             LOG.warn("the job {} has exceeded lockAtMostFor; another instance may now run it too", first.getName());
             lock.close();
+            ended.complete(null);
         }
     }
 
@@ -107,26 +111,42 @@ final class JobLock {
         } else {
             lock.close();
         }
+        ended.complete(null);
     }
 
     private static long nanosUntil(Instant time) {
         return TimeUnit.NANOSECONDS.convert(Duration.between(ClockProvider.now(), time));
     }
 
-    /** ShedLock replaces the handle at each extension. */
-    private final class Handle extends AbstractSimpleLock {
+    /** ShedLock replaces the handle at each extension. Unlike its own handles, this one can still unlock after an extension has failed. */
+    private final class Handle implements SimpleLock {
+        private final LockConfiguration config;
+        private volatile boolean isSpent;
+
         Handle(LockConfiguration config) {
-            super(config);
+            this.config = config;
         }
 
         @Override
-        protected void doUnlock() {
-            JobLock.this.unlock(lockConfiguration);
+        public void unlock() {
+            checkUnspent();
+            isSpent = true;
+            JobLock.this.unlock(config);
         }
 
         @Override
-        protected Optional<SimpleLock> doExtend(LockConfiguration config) {
-            return JobLock.this.extend(config);
+        public Optional<SimpleLock> extend(Duration atMost, Duration atLeast) {
+            checkUnspent();
+            Optional<SimpleLock> next =
+                    JobLock.this.extend(new LockConfiguration(ClockProvider.now(), config.getName(), atMost, atLeast));
+            isSpent = next.isPresent();
+            return next;
+        }
+
+        private void checkUnspent() {
+            if (isSpent) {
+                throw new IllegalStateException("the lock " + config.getName() + " was already unlocked or extended");
+            }
         }
     }
 }

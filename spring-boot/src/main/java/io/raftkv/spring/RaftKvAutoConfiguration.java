@@ -13,10 +13,16 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClas
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.core.env.Environment;
+import org.springframework.core.io.ResourceLoader;
+import org.springframework.scheduling.concurrent.ExecutorConfigurationSupport;
+import org.springframework.util.ClassUtils;
 
 /**
  * Gives an application the beans {@link ClientConfig}, {@link ServiceClient} and {@link KvClient}. With ShedLock it adds a {@link
@@ -43,15 +49,44 @@ public final class RaftKvAutoConfiguration {
     @Bean
     @Lazy
     @ConditionalOnMissingBean
-    ServiceClient raftkvServiceClient(ClientConfig config) {
+    ServiceClient raftkvServiceClient(ClientConfig config, ResourceLoader classes) {
+        checkNetty(classes);
         return ServiceClient.connect(config);
     }
 
     @Bean
     @Lazy
     @ConditionalOnMissingBean
-    KvClient raftkvKvClient(ClientConfig config) {
+    KvClient raftkvKvClient(ClientConfig config, ResourceLoader classes) {
+        checkNetty(classes);
         return KvClient.connect(config);
+    }
+
+    private static void checkNetty(ResourceLoader classes) {
+        if (!ClassUtils.isPresent("io.netty.channel.IoHandler", classes.getClassLoader())) {
+            throw new IllegalStateException(
+                    "RaftKV needs Netty 4.2, and the application has an older one, as Spring Boot 3 chooses it;"
+                            + " set the property netty.version of your build to 4.2.22.Final or later");
+        }
+    }
+
+    @Bean
+    WorkLifecycle raftkvElections(ConfigurableApplicationContext context) {
+        WorkLifecycle elections =
+                new WorkLifecycle(context.getBeanFactory(), ServiceClient::elections, SmartLifecycle.DEFAULT_PHASE);
+        // Beans of the application share the first phase, and executors refuse tasks from this event on.
+        context.addApplicationListener(event -> {
+            if (event instanceof ContextClosedEvent && event.getSource().equals(context)) {
+                elections.pause();
+            }
+        });
+        return elections;
+    }
+
+    /** Jobs end together with Spring's schedulers. That is after the web server, whose last requests may still take locks. */
+    @Bean
+    WorkLifecycle raftkvJobs(ConfigurableListableBeanFactory beans) {
+        return new WorkLifecycle(beans, ServiceClient::jobs, ExecutorConfigurationSupport.DEFAULT_PHASE);
     }
 
     @Configuration(proxyBeanMethods = false)

@@ -67,7 +67,11 @@ public record RaftKvProperties(
         set(settings, "service", "service", service);
         String applicationName = environment.getProperty("spring.application.name");
         if (applicationName != null) {
-            settings.setIfAbsent("service", applicationName);
+            try {
+                settings.setIfAbsent("service", applicationName);
+            } catch (ConfigException e) {
+                throw e.as("raftkv.service (not set, so taken from spring.application.name)");
+            }
         }
         settings.setIfAbsent("sessionTimeoutMs", SESSION_TIMEOUT_MS);
         set(settings, "session-timeout", "sessionTimeoutMs", sessionTimeout == null ? null : sessionTimeout.toMillis());

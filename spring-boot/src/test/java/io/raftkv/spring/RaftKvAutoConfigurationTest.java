@@ -110,6 +110,13 @@ class RaftKvAutoConfigurationTest {
         withoutShedLock
                 .withPropertyValues("raftkv.session-timeout=1h")
                 .run(context -> assertThat(context).getFailure().hasMessageContaining("raftkv.session-timeout"));
+        withoutShedLock
+                .withPropertyValues("spring.application.name=Billing Service")
+                .run(context -> assertThat(context).getFailure().hasMessageContaining("raftkv.service"));
+        application
+                .withPropertyValues("raftkv.coordinators=:1")
+                .withClassLoader(new FilteredClassLoader("io.netty.channel.IoHandler"))
+                .run(context -> assertThat(context).getFailure().hasMessageContaining("netty.version"));
     }
 
     @Test

@@ -6,13 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
 
 import io.raftkv.callback.ClientConfig;
+import io.raftkv.callback.Election;
 import io.raftkv.callback.ServiceClient;
 import io.raftkv.testing.RaftKvExtension;
 import io.raftkv.testing.TestingCoordinator;
+import io.raftkv.testkit.OwnThread;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.LockException;
@@ -71,15 +74,24 @@ class RaftKvLockProviderTest {
         lock(first, LONG, LONG).orElseThrow().unlock();
         first.close();
         assertThat(lock(second, LONG, LONG)).isEmpty();
+        assertThat(lock(second, LONG, NONE)).isEmpty();
+        assertThat(lock(second, LONG, Duration.ofMillis(1))).isEmpty();
         assertThat(second.coordinator().locks(config.service())).isEmpty();
     }
 
     @Test
-    void lockAtLeastForEnds() {
-        Instant start = Instant.now();
-        lock(first, LONG, SHORT).orElseThrow().unlock();
-        awaitSecondLock(SHORT).unlock();
-        assertThat(Instant.now()).isAfter(start.plus(SHORT).minusMillis(1));
+    void aJobKeepsItsLockWhileItsClientCloses() {
+        SimpleLock held = lock(first, LONG, NONE).orElseThrow();
+        Election closesWithClient = first.elect("e", "");
+        await().until(closesWithClient::isLeader);
+        CompletableFuture<Void> closed = CompletableFuture.runAsync(first::close, OwnThread::start);
+        await().until(() -> !closesWithClient.isLeader());
+
+        assertThat(lock(second, LONG, NONE)).isEmpty();
+        held.extend(LONG, NONE).orElseThrow().unlock();
+        assertThat(Thread.interrupted()).isFalse();
+        closed.join();
+        lock(second, LONG, NONE).orElseThrow().unlock();
     }
 
     @Test
@@ -93,18 +105,6 @@ class RaftKvLockProviderTest {
         SimpleLock shortened = next.extend(NONE, NONE).orElseThrow();
         awaitSecondLock(NONE).unlock();
         assertThat(shortened.extend(LONG, NONE)).isEmpty();
-    }
-
-    @Test
-    void anExtensionReplacesLockAtMostFor() {
-        Instant start = Instant.now();
-        Duration initial = Duration.ofSeconds(3);
-        SimpleLock extended =
-                lock(first, initial, NONE).orElseThrow().extend(LONG, NONE).orElseThrow();
-        await().until(() -> Instant.now().isAfter(start.plus(initial).plus(SHORT)));
-        assertThat(lock(second, LONG, NONE)).isEmpty();
-        extended.unlock();
-        lock(second, LONG, NONE).orElseThrow().unlock();
     }
 
     @Test
@@ -127,6 +127,7 @@ class RaftKvLockProviderTest {
             assertThat(held.extend(LONG, NONE)).isEmpty();
             awaitSecondLock(NONE).unlock();
             coordinator.reconnect(client);
+            held.unlock();
         }
     }
 
