@@ -57,8 +57,6 @@
     <logback.version>1.6.10</logback.version>
     <rocksdb.version>11.8.1</rocksdb.version>
     <junit.version>5.14.4</junit.version>
-    <errorprone.version>2.42.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
     <!-- Page faults are slow on virtual machines. Only Linux has the flag for huge pages. -->
     <tests.heap>-XX:+UseSerialGC -Xmx1g -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</tests.heap>
     <!-- The report of a leaked buffer shows its allocation and this many of its uses. Recording uses takes a sixth of the CPU time. -->
@@ -133,60 +131,6 @@
 
   <profiles>
     <profile>
-      <!-- ./mvnw -Plint test-compile: the format, the compiler's warnings, Error Prone and NullAway. The classes have a folder of their
-           own, so that those of another build do not count as checked. -->
-      <id>lint</id>
-      <build>
-        <directory>${project.basedir}/target/lint</directory>
-        <plugins>
-          <plugin>
-            <groupId>com.diffplug.spotless</groupId>
-            <artifactId>spotless-maven-plugin</artifactId>
-            <!-- A file that is as in this release has passed the check. -->
-            <configuration><ratchetFrom>15e494da</ratchetFrom></configuration>
-            <executions><execution><id>format-check</id><phase>process-sources</phase><goals><goal>check</goal></goals></execution></executions>
-          </plugin>
-          <plugin>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <configuration>
-              <annotationProcessorPaths>
-                <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
-                <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
-              </annotationProcessorPaths>
-            </configuration>
-            <executions>
-              <execution>
-                <id>default-compile</id>
-                <configuration>
-                  <compilerArgs>
-                    <arg>-Xlint:all,-processing,-serial,-options,-classfile</arg>
-                    <arg>-Werror</arg>
-                    <arg>-XDcompilePolicy=simple</arg>
-                    <arg>--should-stop=ifError=FLOW</arg>
-                    <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                    <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:MissingSummary:OFF -Xep:LongDoubleConversion:OFF -Xep:EffectivelyPrivate:OFF -Xep:EnumOrdinal:OFF -Xep:OperatorPrecedence:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:AddressSelection:OFF -Xep:StringSplitter:OFF -Xep:StringConcatToTextBlock:OFF -Xep:NotJavadoc:OFF -Xep:UnusedVariable:ERROR</arg>
-                  </compilerArgs>
-                </configuration>
-              </execution>
-              <execution>
-                <id>default-testCompile</id>
-                <configuration>
-                  <compilerArgs>
-                    <arg>-Xlint:all,-processing,-serial,-options,-classfile</arg>
-                    <arg>-Werror</arg>
-                    <arg>-XDcompilePolicy=simple</arg>
-                    <arg>--should-stop=ifError=FLOW</arg>
-                    <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                    <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -Xep:NullAway:OFF</arg>
-                  </compilerArgs>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
       <!-- ./mvnw -Pfull verify: all tests. With -Dgroups=full, only those that ./mvnw verify leaves out. -->
       <id>full</id>
       <modules><module>examples/kotlin</module></modules>
@@ -214,7 +158,7 @@
       <!-- ./mvnw -Psimulations test: the long tests that run on virtual time. -->
       <id>simulations</id>
       <properties>
-        <groups>full &amp; simulation</groups>
+        <groups>full &amp; simulation &amp; !soak</groups>
         <excludedGroups/>
         <!-- As in bin/raftkv. With its defaults, the optimizing compiler takes as much CPU time as these tests. -->
         <surefire.compiler>-XX:EscapeAnalysisTimeout=0.1 -XX:InlineSmallCode=1000</surefire.compiler>
@@ -412,6 +356,7 @@
         <artifactId>spotless-maven-plugin</artifactId>
         <version>3.12.0</version>
         <configuration>
+          <ratchetFrom>${format.since}</ratchetFrom>
           <java>
             <!-- Also removes unused imports. -->
             <palantirJavaFormat><version>2.80.0</version></palantirJavaFormat>

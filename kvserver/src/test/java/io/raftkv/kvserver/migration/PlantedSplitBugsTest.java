@@ -39,6 +39,7 @@ class PlantedSplitBugsTest {
 
     /** The first seed finds the bug. A change of the server can change all runs, and then the search takes longer. */
     @Tag("full")
+    @Tag("soak")
     @ParameterizedTest
     @CsvSource({
         "read-checks-its-slot-on-arrival, 25",

@@ -36,6 +36,7 @@ class PlantedArchiveBugsTest {
     }
 
     @Tag("full")
+    @Tag("soak")
     @ParameterizedTest
     @CsvSource({
         "commit-without-locks, 13",

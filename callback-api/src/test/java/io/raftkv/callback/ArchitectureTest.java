@@ -1,4 +1,4 @@
-package io.raftkv;
+package io.raftkv.callback;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 
