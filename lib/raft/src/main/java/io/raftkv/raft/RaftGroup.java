@@ -77,7 +77,7 @@ public interface RaftGroup {
      * not {@linkplain StateMachine#supports support} the feature. So upgrade all replicas first.
      *
      * @param feature 1 to 255 bytes
-     * @return fails as {@link #propose(Bytes)} does
+     * @return fails as {@link #proposeUsingReserve} does
      */
     default CompletionStage<@Nullable Object> enable(String feature) {
         // A default, so that implementations in programs for earlier releases still compile.

@@ -83,7 +83,9 @@ final class GroupHandle implements RaftGroup {
 
     @Override
     public CompletionStage<@Nullable Object> enable(String feature) {
-        return propose(Features.command(feature));
+        // A state machine may need the feature for the snapshot that frees a full disk.
+        Bytes command = Features.command(feature);
+        return Completion.stage(completion -> proposeUsingReserve(command, completion));
     }
 
     @Override

@@ -1,12 +1,15 @@
 package io.raftkv.raft.driver;
 
+import io.raftkv.raft.Completion;
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.DurationHistogram;
 import io.raftkv.raft.EventLoop;
+import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.RaftOptions;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.StateMachine;
+import io.raftkv.raft.core.Input;
 import io.raftkv.raft.log.SharedLog;
 import io.raftkv.raft.pace.Pacer;
 import io.raftkv.raft.replica.ReplicaMetrics.RequestTimes;
@@ -279,6 +282,25 @@ public final class RaftNode implements AutoCloseable {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted while a snapshot was taken", e);
         }
+    }
+
+    /**
+     * Takes a snapshot as {@link RaftGroup#takeSnapshot()} does, and deletes the whole log before it, except the entries of
+     * {@link RaftGroup#keepLog}. A follower that needs a deleted entry receives the snapshot.
+     *
+     * @return fails with a {@link RaftException}
+     */
+    public CompletionStage<@Nullable Object> trimLog(long groupId) {
+        ReplicaDriver replica = replicas.get(groupId);
+        if (replica == null) {
+            return CompletableFuture.failedStage(
+                    new RaftException.Stopped("group " + groupId + " is not open on this server"));
+        }
+        // The trim alone would be content with a snapshot that has begun before this call.
+        return replica.handle()
+                .takeSnapshot()
+                .thenCompose(
+                        index -> Completion.stage(trimmed -> replica.trim(new Input.TrimLog(false, true), trimmed)));
     }
 
     /**

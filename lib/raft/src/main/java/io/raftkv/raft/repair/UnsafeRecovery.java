@@ -176,6 +176,11 @@ public final class UnsafeRecovery {
         found.computeIfAbsent(log.groupId(), group -> new ArrayList<>()).add(new Found(survivor, core, log, snapshot));
     }
 
+    /** Returns a number that each recovery of a group raises. Otherwise it changes once in a million elections. */
+    public static long generationOf(long term) {
+        return term / TERMS_AHEAD;
+    }
+
     /** Returns all groups in the folders. */
     public SortedSet<Long> groups() {
         return new TreeSet<>(found.keySet());
