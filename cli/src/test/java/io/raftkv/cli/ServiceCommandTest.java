@@ -111,6 +111,7 @@ class ServiceCommandTest {
                 .contains("read-only")
                 .doesNotContain(first);
 
+        output("snapshot", reader);
         output("export", reader, file);
         String copy = start();
         output("found", copy, "--from", file);

@@ -102,11 +102,14 @@ public final class ServiceCommand implements Callable<Integer> {
         });
     }
 
-    @Command(description = "Show the members. The exit code is 1 if there is no leader.")
+    @Command(
+            description =
+                    "Show the members, and the OLDEST codecs in each log. The exit code is 1 if there is no leader.")
     int status(@Mixin Target target) throws IOException {
         try (ServiceAdmin admin = connect(target)) {
             List<MemberStatus> members = admin.status();
-            Table table = new Table("ADDRESS", "ID", "STATE", "APPLIED", "CODECS", "PROBLEM").dispensable(1, 4);
+            Table table =
+                    new Table("ADDRESS", "ID", "STATE", "APPLIED", "CODECS", "OLDEST", "PROBLEM").dispensable(1, 3);
             for (MemberStatus member : members) {
                 boolean hasReplied = member.state() != MemberStatus.State.UNREACHABLE;
                 table.row(
@@ -116,6 +119,7 @@ public final class ServiceCommand implements Callable<Integer> {
                         member.state().name().toLowerCase(Locale.ROOT).replace('_', '-'),
                         hasReplied ? member.appliedIndex() : "-",
                         hasReplied ? member.codecVersion() : "-",
+                        member.oldestInLog() > 0 ? member.oldestInLog() : "-",
                         member.problem().replaceAll("\\p{Cntrl}", " "));
             }
             table.lines(console).forEach(console.out()::println);
@@ -127,20 +131,31 @@ public final class ServiceCommand implements Callable<Integer> {
 
     @Command(
             description =
-                    "Add a member that runs with an empty folder, or store the new address of one that has moved.")
+                    "Add a member that runs with an empty folder, or let a read-only member vote. One that has moved keeps its role.")
     int add(
             @Mixin Target target,
             @Parameters(index = "1", paramLabel = "MEMBER", description = MEMBER) String member,
             @Option(names = "--read-only", description = "It serves queries, but never votes or leads.")
                     boolean isReadOnly)
             throws IOException {
+        return run(
+                target,
+                admin -> member + (admin.addOrMove(member, isReadOnly) ? " is a voter" : " is a read-only member"));
+    }
+
+    @Command(description = "Store ADDRESSES as the new addresses of the members that run there. Needs no leader.")
+    int move(@Mixin Target target) throws IOException {
         return run(target, admin -> {
-            if (isReadOnly) {
-                admin.addReadOnly(member);
-            } else {
-                admin.add(member);
-            }
-            return member + (isReadOnly ? " is a read-only member" : " is a voter");
+            admin.move();
+            return "stored the addresses " + target.addresses;
+        });
+    }
+
+    @Command(description = "Replace the log of each member by a snapshot, so that old codecs can go. All must run.")
+    int snapshot(@Mixin Target target) throws IOException {
+        return run(target, admin -> {
+            admin.snapshot();
+            return "each member has replaced its log by a snapshot";
         });
     }
 

@@ -59,11 +59,12 @@ final class CallCommands {
     }
 
     /**
-     * Converts a session id of the log to that for clients, and back. A restored service uses the same ids in its log again. Without the
-     * mask, a client of the former service could get the replies of another client.
+     * Converts a session id of the log to that for clients, and back. A restored or recovered service uses the same ids in its log
+     * again. Without the mask, a client of the former history could get the replies of another client.
      */
     private long masked(long session) {
-        return session ^ (Objects.requireNonNull(self.roster()).serviceId() & Long.MAX_VALUE);
+        long history = Objects.requireNonNull(self.roster()).serviceId() ^ (Long.reverse(self.generation()) >>> 1);
+        return session ^ (history & Long.MAX_VALUE);
     }
 
     private Completion ofSession(Reply reply) {

@@ -1,30 +1,44 @@
 package io.raftkv.service;
 
 import io.netty.channel.EventLoop;
+import io.raftkv.config.HostPort;
 import io.raftkv.net.tls.PeerKey;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Exchanges the roster with the other members, each second and after each change. So a new member learns that it was added, and a
- * member that was down learns the addresses of the new ones.
+ * member that was down learns the addresses of the new ones. A member also calls its own address, see {@link Routes}.
  *
  * <p>Threads: the loop.
  */
 final class Gossip {
+    private static final Logger LOG = LoggerFactory.getLogger(Gossip.class);
+
     private final LocalMember self;
     private final String service;
     private final Links links;
-    private final Set<Long> asked = new HashSet<>();
-    /** The last reports, by member. A member whose last request has failed has none. */
+    private final Routes routes;
+    /** The open requests, with the address of each. */
+    private final Set<Roster.Member> asked = new HashSet<>();
+    /** The last reports of the other members, by id. */
     private final Map<Long, Report> reports = new HashMap<>();
+    /** The members whose last request has failed. They have no report. */
+    private final Set<Long> unreachable = new HashSet<>();
 
     Gossip(LocalMember self, String service, EventLoop loop, @Nullable PeerKey key) {
         this.self = self;
         this.service = service;
+        this.routes = self.routes();
         this.links = new Links(loop, key, roster -> {});
     }
 
@@ -33,28 +47,71 @@ final class Gossip {
         if (roster == null) {
             return;
         }
-        links.retain(roster.addresses());
-        reports.keySet()
-                .retainAll(roster.active().stream().map(Roster.Member::id).toList());
-        for (Roster.Member member : roster.active()) {
-            if (member.id() != self.id() && asked.add(member.id())) {
+        List<Roster.Member> all = roster.active().stream()
+                .map(member -> member.at(routes.to(member)))
+                .toList();
+        Set<Long> ids = all.stream().map(Roster.Member::id).collect(Collectors.toSet());
+        links.retain(all.stream().map(Roster.Member::address).collect(Collectors.toSet()));
+        reports.keySet().retainAll(ids);
+        unreachable.retainAll(ids);
+        if (!ids.contains(self.id())) {
+            routes.checked(null);
+        }
+        for (Roster.Member member : all) {
+            if (asked.add(member)) {
                 links.ask(member.address(), Wire.words("MEET", service, roster.toBytes()))
-                        .whenComplete((report, failure) -> replied(member, roster, report));
+                        .whenComplete((report, failure) -> {
+                            asked.remove(member);
+                            if (member.address().equals(self.addressOf(member.id()))) {
+                                replied(member, roster, report != null && report.id() == member.id() ? report : null);
+                            }
+                        });
             }
         }
     }
 
     private void replied(Roster.Member member, Roster sent, @Nullable Report report) {
-        asked.remove(member.id());
-        if (report == null || report.id() != member.id()) {
+        if (member.id() == self.id()) {
+            checkForOriginal(member.address(), report);
+        } else if (report == null) {
             reports.remove(member.id());
+            unreachable.add(member.id());
+        } else {
+            reports.put(member.id(), report);
+            unreachable.remove(member.id());
+        }
+        if (report == null) {
+            routes.failed(member.id(), member.address());
             return;
         }
-        reports.put(member.id(), report);
         Roster theirs = report.roster();
         if (theirs != null && theirs.isNewerThan(sent)) {
             self.learn(theirs);
         }
+    }
+
+    private void checkForOriginal(HostPort listed, @Nullable Report report) {
+        boolean isCopy = report != null && !report.isOfSameProcess(self.report());
+        if (isCopy && routes.original() == null) {
+            LOG.error("this process takes no part in {}: it {}", service, Report.copyOf(listed));
+        }
+        routes.checked(isCopy ? listed : null);
+    }
+
+    /** Asks any address for its report. */
+    CompletableFuture<Report> ask(HostPort address) {
+        return links.ask(address, Wire.words("STATUS"));
+    }
+
+    /** Returns the last reports of the other members. */
+    Collection<Report> reports() {
+        return reports.values();
+    }
+
+    /** Returns whether a member has stopped, or its last request has failed. False before the first request has ended. */
+    boolean hasFailed(Roster.Member member) {
+        Report report = reports.get(member.id());
+        return report == null ? unreachable.contains(member.id()) : report.state() == MemberStatus.State.STOPPED;
     }
 
     /** Returns the last report of a member, or null if it is unreachable. */
@@ -63,6 +120,6 @@ final class Gossip {
         if (member.id() == self.id()) {
             return self.report();
         }
-        return links.open(member.address()) == null ? null : reports.get(member.id());
+        return links.open(routes.to(member)) == null ? null : reports.get(member.id());
     }
 }

@@ -9,6 +9,7 @@ import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.log.AtomicFile;
 import io.raftkv.raft.log.LogException;
+import io.raftkv.raft.repair.UnsafeRecovery;
 import io.raftkv.raft.server.RaftServer;
 import io.raftkv.raft.server.ServerFolder;
 import io.raftkv.raft.session.SessionExpiry;
@@ -17,6 +18,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -47,6 +49,8 @@ final class LocalMember {
     private final ServiceState<?, ?, ?> state;
     private final SessionMachine sessions;
     private final Executor files;
+    private final Routes routes = new Routes();
+    private final long process = new SecureRandom().nextLong() | 1;
     /** Completes when the member has left, has failed, or is closed. */
     private final CompletableFuture<@Nullable Void> ended;
 
@@ -55,6 +59,7 @@ final class LocalMember {
     private volatile @Nullable Roster roster;
     private volatile @Nullable RaftGroup group;
     private volatile @Nullable String failure;
+    private volatile long generation;
 
     LocalMember(
             ServerFolder folder,
@@ -108,6 +113,15 @@ final class LocalMember {
         return group;
     }
 
+    Routes routes() {
+        return routes;
+    }
+
+    /** Returns a number that each recovery from a lost majority raises. */
+    long generation() {
+        return generation;
+    }
+
     RaftServer server() {
         return Objects.requireNonNull(server);
     }
@@ -117,6 +131,10 @@ final class LocalMember {
         RaftGroup open = group;
         if (open == null) {
             throw new Wire.Refusal(Wire.NOT_LEADER, "this member belongs to no service yet");
+        }
+        HostPort original = routes.original();
+        if (original != null) {
+            throw new Wire.Refusal(Wire.NOT_LEADER, "this process " + Report.copyOf(original));
         }
         return open;
     }
@@ -129,9 +147,10 @@ final class LocalMember {
         return known != null && applied != null && known.serviceId() == applied.serviceId() ? applied : null;
     }
 
+    /** Returns where the Raft messages for a member go; null for nowhere. */
     @Nullable
-    InetSocketAddress addressOf(long id) {
-        HostPort address = listedAddressOf(id);
+    InetSocketAddress raftAddressOf(long id) {
+        HostPort address = routes.maySend() ? addressOf(id) : null;
         return address == null ? null : InetSocketAddress.createUnresolved(address.host(), address.port());
     }
 
@@ -140,13 +159,14 @@ final class LocalMember {
     HostPort leaderAddress() {
         RaftGroup replica = group;
         ReplicaId leader = replica == null ? null : replica.leader();
-        return leader == null ? null : listedAddressOf(leader.server());
+        return leader == null ? null : addressOf(leader.server());
     }
 
-    private @Nullable HostPort listedAddressOf(long id) {
+    @Nullable
+    HostPort addressOf(long id) {
         Roster known = roster;
         Roster.Member member = known == null ? null : known.find(id);
-        return member == null ? null : member.address();
+        return member == null ? null : routes.to(member);
     }
 
     /** Adopts a roster if it is newer, or if it adds this member. */
@@ -256,11 +276,13 @@ final class LocalMember {
     }
 
     private void opened(RaftGroup replica) {
+        state.logVersions().opened(replica);
         group = replica;
         SessionExpiry.start(replica, sessions, SessionExpiry.DEFAULT_TTL_MS);
         replica.setListener(new RaftGroup.GroupListener() {
             @Override
             public void leaderChanged(@Nullable ReplicaId leader, long term, boolean ready) {
+                generation = UnsafeRecovery.generationOf(term);
                 onChange.run();
             }
 
@@ -304,18 +326,33 @@ final class LocalMember {
     Report report() {
         RaftGroup replica = group;
         GroupStatus status = replica == null ? null : replica.status();
-        String problem = failure != null
-                ? failure
-                : status == null ? "it belongs to no service yet; found one, or add it" : status.whyNoLeader();
         return new Report(
                 state.name(),
                 id(),
+                process,
                 stateOf(replica),
                 status == null ? 0 : status.lastApplied(),
                 state.versions(),
-                Objects.requireNonNullElse(problem, ""),
+                status == null ? 0 : state.logVersions().oldest(status),
+                Objects.requireNonNullElse(problemOf(status), ""),
                 leaderAddress(),
                 roster);
+    }
+
+    private @Nullable String problemOf(@Nullable GroupStatus status) {
+        HostPort original = routes.original();
+        if (failure != null) {
+            return failure;
+        } else if (original != null) {
+            return "it " + Report.copyOf(original);
+        } else if (status == null) {
+            return "it belongs to no service yet; found one, or add it";
+        } else if (status.whyNoLeader() != null) {
+            return status.whyNoLeader();
+        } else if (status.isRecovering()) {
+            return "its folder has lost data; it votes again when it has recovered from the other voters";
+        }
+        return state.whyNoSnapshot();
     }
 
     private MemberStatus.State stateOf(@Nullable RaftGroup replica) {
@@ -323,17 +360,16 @@ final class LocalMember {
         Roster.Member self = known == null ? null : known.find(id());
         if (failure != null) {
             return MemberStatus.State.STOPPED;
-        } else if (replica == null || self == null) {
+        } else if (replica == null || self == null || routes.original() != null) {
             return MemberStatus.State.WAITING;
         } else if (replica.isLeader()) {
             return MemberStatus.State.LEADER;
         }
         Configuration configuration = replica.status().configuration();
         return switch (self.part()) {
-            case VOTER ->
-                configuration.isVoter(self.replica()) ? MemberStatus.State.FOLLOWER : MemberStatus.State.JOINING;
+            case VOTER -> self.votesIn(configuration) ? MemberStatus.State.FOLLOWER : MemberStatus.State.JOINING;
             case READONLY ->
-                configuration.learners().contains(self.replica())
+                configuration.learners().contains(self.replicaIn(configuration))
                         ? MemberStatus.State.READ_ONLY
                         : MemberStatus.State.JOINING;
             case REMOVED -> MemberStatus.State.REMOVED;

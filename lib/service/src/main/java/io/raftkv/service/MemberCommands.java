@@ -1,15 +1,20 @@
 package io.raftkv.service;
 
 import io.raftkv.config.HostPort;
+import io.raftkv.raft.Configuration;
 import io.raftkv.raft.GroupStatus;
 import io.raftkv.raft.RaftGroup;
+import io.raftkv.raft.ReplicaId;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.security.SecureRandom;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the changes of the members. Each command takes one step towards its goal, and replies {@code OK} or what it waits for. The
@@ -31,7 +36,8 @@ final class MemberCommands {
     }
 
     void status(RespConnection connection, byte[][] args, Reply reply) {
-        reply.send(self.report().toValue());
+        Report report = self.report();
+        reply.send((report.problem().isEmpty() ? report.withProblem(steward.obstacle()) : report).toValue());
     }
 
     void meet(RespConnection connection, byte[][] args, Reply reply) {
@@ -43,14 +49,10 @@ final class MemberCommands {
 
     void found(RespConnection connection, byte[][] args, Reply reply) {
         List<Roster.Member> founders = new ArrayList<>();
-        for (int i = 2; i + 1 < args.length; i += 2) {
-            founders.add(
-                    new Roster.Member(Wire.number(args[i]), HostPort.parse(Wire.text(args[i + 1])), Roster.Part.VOTER));
-        }
+        addressesIn(args, 2).forEach((id, address) -> founders.add(new Roster.Member(id, address, Roster.Part.VOTER)));
         Roster first = new Roster(new SecureRandom().nextLong(), 1, founders);
-        if (args.length % 2 != 0 || first.find(self.id()) == null) {
-            throw new IllegalArgumentException(
-                    "the founders are pairs of an id and an address, and include this member");
+        if (first.find(self.id()) == null) {
+            throw new IllegalArgumentException("the founders must include this member");
         }
         self.found(first, Wire.number(args[1]))
                 .whenComplete((isNew, failure) -> reply.send(
@@ -64,9 +66,10 @@ final class MemberCommands {
         Roster roster = steward.roster();
         Roster.Part part = Roster.Part.valueOf(Wire.text(args[3]).toUpperCase(Locale.ROOT));
         Roster.Member wanted = new Roster.Member(Wire.number(args[1]), HostPort.parse(Wire.text(args[2])), part);
-        if (!wanted.equals(roster.find(wanted.id()))) {
+        Roster.Member present = roster.find(wanted.id());
+        if (!wanted.equals(present)) {
             checkAddition(roster, wanted);
-            propose(group, roster.with(wanted), reply);
+            unlessCopy(present, wanted.address(), reply, () -> propose(group, roster.with(wanted), reply));
             return;
         }
         Report report = gossip.reportOf(wanted);
@@ -74,17 +77,41 @@ final class MemberCommands {
             throw new IllegalArgumentException(wanted.address() + " has stopped: " + report.problem());
         }
         GroupStatus status = group.status();
-        long received = status.matchIndex().getOrDefault(wanted.replica(), 0L);
-        boolean isDone = part == Roster.Part.VOTER
-                ? status.configuration().voters().contains(wanted.replica())
-                : status.configuration().learners().contains(wanted.replica())
-                        && received >= status.configurationIndex();
+        ReplicaId replica = wanted.replicaIn(status.configuration());
+        boolean hasJoined = part == Roster.Part.VOTER
+                ? status.configuration().voters().contains(replica)
+                : status.configuration().learners().contains(replica)
+                        && status.matchIndex().getOrDefault(replica, 0L) >= status.configurationIndex();
         step(
                 reply,
-                isDone && Steward.isSettled(status),
-                report == null
-                        ? "the leader has no reply from " + wanted.address()
-                        : wanted.address() + " has received " + received + " of " + status.commitIndex() + " entries");
+                hasJoined && Steward.isSettled(status) && isInPlace(wanted),
+                obstacleOr(steward.progressOf(wanted, status)));
+    }
+
+    /** Returns whether the leader reaches a member, and that member has stored its address. */
+    private boolean isInPlace(Roster.Member member) {
+        Report report = gossip.reportOf(member);
+        Roster theirs = report == null ? null : report.roster();
+        return theirs != null && theirs.lists(member.id(), member.address());
+    }
+
+    /** A member that replies at its listed address may only get another name. */
+    private void unlessCopy(Roster.@Nullable Member present, HostPort address, Reply reply, Runnable change) {
+        Report original = present == null ? null : gossip.reportOf(present);
+        if (present == null || original == null || present.address().equals(address)) {
+            change.run();
+            return;
+        }
+        gossip.ask(address).whenComplete((report, failure) -> {
+            if (failure != null) {
+                reply.send(Wire.error(
+                        Wire.TRY_AGAIN, "the leader has no reply from " + address + ": " + Links.reason(failure)));
+            } else if (report.isOfSameProcess(original)) {
+                change.run();
+            } else {
+                reply.send(Wire.error(ServiceException.REFUSED, address + " " + Report.copyOf(present.address())));
+            }
+        });
     }
 
     private static void checkAddition(Roster roster, Roster.Member wanted) {
@@ -97,41 +124,95 @@ final class MemberCommands {
         } else if (present != null && present.part() == Roster.Part.VOTER && wanted.part() != Roster.Part.VOTER) {
             throw new IllegalArgumentException(
                     wanted.address() + " is a voter; remove it, and add it as a read-only member with an empty folder");
-        } else if (roster.active().stream()
+        } else if (present != null
+                && present.part() != wanted.part()
+                && !present.address().equals(wanted.address())) {
+            throw new IllegalArgumentException(
+                    wanted.address() + " is a read-only member that has moved; add it as a read-only member");
+        }
+        checkAddress(roster, wanted);
+    }
+
+    private static void checkAddress(Roster roster, Roster.Member wanted) {
+        if (roster.active().stream()
                 .anyMatch(other -> other.id() != wanted.id() && other.address().equals(wanted.address()))) {
             throw new IllegalArgumentException("a member with another data folder has the address " + wanted.address()
-                    + "; remove that one first");
+                    + "; move both in one call, or remove that one first");
         }
+    }
+
+    /** Takes hints, see {@link Routes}. Any member serves it. */
+    void locate(RespConnection connection, byte[][] args, Reply reply) {
+        self.routes().hint(addressesIn(args, 1));
+        gossip.exchange();
+        reply.send(RespValue.ok());
+    }
+
+    /** Stores several addresses in one roster, because members may have swapped theirs. */
+    void move(RespConnection connection, byte[][] args, Reply reply) {
+        RaftGroup group = steward.leader();
+        Roster roster = steward.roster();
+        Map<Long, HostPort> addresses = addressesIn(args, 1);
+        addresses.keySet().forEach(id -> memberOf(roster, id));
+        Roster next = roster.next(roster.members().stream()
+                .map(member -> member.at(addresses.getOrDefault(member.id(), member.address())))
+                .toList());
+        if (!next.members().equals(roster.members())) {
+            next.active().forEach(member -> checkAddress(next, member));
+            propose(group, next, reply);
+            return;
+        }
+        List<HostPort> missing = roster.active().stream()
+                .filter(member -> addresses.containsKey(member.id()) && !isInPlace(member))
+                .map(Roster.Member::address)
+                .toList();
+        step(reply, missing.isEmpty(), "the leader waits for a reply from " + missing);
+    }
+
+    private static Map<Long, HostPort> addressesIn(byte[][] args, int first) {
+        Map<Long, HostPort> addresses = new LinkedHashMap<>();
+        for (int i = first; i + 1 < args.length; i += 2) {
+            addresses.put(Wire.number(args[i]), Roster.checked(HostPort.parse(Wire.text(args[i + 1]))));
+        }
+        if (first + 2 * addresses.size() != args.length) {
+            throw new IllegalArgumentException("name each member once, by its id and its address");
+        }
+        return addresses;
     }
 
     void remove(RespConnection connection, byte[][] args, Reply reply) {
         RaftGroup group = steward.leader();
         Roster roster = steward.roster();
-        Roster.Member member = memberOf(roster, args[1]);
+        Roster.Member member = memberOf(roster, Wire.number(args[1]));
         if (member.part() != Roster.Part.REMOVED) {
-            checkRemoval(roster, member);
-            propose(group, roster.with(new Roster.Member(member.id(), member.address(), Roster.Part.REMOVED)), reply);
+            checkRemoval(roster, member, group.status().configuration());
+            propose(group, roster.with(member.as(Roster.Part.REMOVED)), reply);
             return;
         }
         GroupStatus status = group.status();
         step(
                 reply,
-                !status.configuration().members().contains(member.replica()) && Steward.isSettled(status),
-                member.address() + " leaves when the other voters are up to date");
+                !status.configuration().members().contains(member.replicaIn(status.configuration()))
+                        && Steward.isSettled(status),
+                obstacleOr(member.address() + " is leaving"));
     }
 
     /** A removal cannot be undone, so it must be able to complete. */
-    private void checkRemoval(Roster roster, Roster.Member leaving) {
-        List<Roster.Member> voters = roster.active().stream()
-                .filter(member -> member.part() == Roster.Part.VOTER && !member.equals(leaving))
-                .toList();
-        List<HostPort> down =
-                voters.stream().filter(this::isDown).map(Roster.Member::address).toList();
-        if (voters.isEmpty()) {
+    private void checkRemoval(Roster roster, Roster.Member leaving, Configuration configuration) {
+        if (roster.voters().equals(List.of(leaving))) {
             throw new IllegalArgumentException(leaving.address() + " is the last voter; add another one first");
-        } else if (!isDown(leaving) && 2 * down.size() >= voters.size()) {
-            throw new IllegalArgumentException("without " + leaving.address()
-                    + ", no majority of the voters would run; start or remove " + down + " first");
+        }
+        List<Roster.Member> others = roster.voters().stream()
+                .filter(member -> !member.equals(leaving))
+                .toList();
+        List<Roster.Member> down = others.stream().filter(this::isDown).toList();
+        // A new voter that is down does not count, see GroupGoal.
+        long missingVotes =
+                down.stream().filter(member -> member.votesIn(configuration)).count();
+        if (!isDown(leaving) && others.size() - down.size() <= missingVotes) {
+            throw new IllegalArgumentException(
+                    "without " + leaving.address() + ", no majority of the voters would run; start or remove "
+                            + down.stream().map(Roster.Member::address).toList() + " first");
         }
     }
 
@@ -142,19 +223,19 @@ final class MemberCommands {
 
     void lead(RespConnection connection, byte[][] args, Reply reply) {
         RaftGroup group = steward.leader();
-        Roster.Member target = memberOf(steward.roster(), args[1]);
+        Roster.Member target = memberOf(steward.roster(), Wire.number(args[1]));
         if (target.part() != Roster.Part.VOTER || isDown(target)) {
             throw new IllegalArgumentException(target.address() + " cannot lead, because it is no running voter");
         } else if (target.id() != self.id()) {
-            group.transferLeadership(target.replica());
+            group.transferLeadership(target.replicaIn(group.status().configuration()));
         }
         step(reply, target.id() == self.id(), "the leader transfers its leadership to " + target.address());
     }
 
-    private static Roster.Member memberOf(Roster roster, byte[] id) {
-        Roster.Member member = roster.find(Wire.number(id));
+    private static Roster.Member memberOf(Roster roster, long id) {
+        Roster.Member member = roster.find(id);
         if (member == null) {
-            throw new IllegalArgumentException("no member has the id " + Wire.text(id));
+            throw new IllegalArgumentException("no member has the id " + id);
         }
         return member;
     }
@@ -165,7 +246,17 @@ final class MemberCommands {
                 ServiceState.command(next), Wire.replying(reply, none -> RespValue.bulk("the change has begun")));
     }
 
-    private static void step(Reply reply, boolean isDone, String otherwise) {
+    private String obstacleOr(String otherwise) {
+        String obstacle = steward.obstacle();
+        return obstacle.isEmpty() ? otherwise : obstacle;
+    }
+
+    private void step(Reply reply, boolean isDone, String otherwise) {
+        if (!isDone) {
+            // The next step then finds fresh reports.
+            gossip.exchange();
+            steward.advance();
+        }
         reply.send(isDone ? RespValue.ok() : RespValue.bulk(otherwise));
     }
 }

@@ -37,7 +37,7 @@ final class MemberHandler implements RespHandler {
         this.loop = loop;
         this.gossip = new Gossip(self, state.name(), loop, key);
         this.steward = new Steward(self, state, gossip);
-        this.snapshots = new SnapshotCommands(self, transfers);
+        this.snapshots = new SnapshotCommands(self, state, transfers);
         CallCommands calls = new CallCommands(self, state, steward);
         MemberCommands members = new MemberCommands(self, state.name(), steward, gossip);
 
@@ -49,8 +49,11 @@ final class MemberHandler implements RespHandler {
         add("meet", 3, "Passes the list of members on.", members::meet);
         add("found", -4, "Founds a service.", members::found);
         add("add", 4, "Adds a member.", members::add);
+        add("locate", -3, "Names the addresses of members that have moved.", members::locate);
+        add("move", -3, "Stores new addresses.", members::move);
         add("remove", 2, "Removes a member.", members::remove);
         add("lead", 2, "Moves the leader.", members::lead);
+        add("snapshot", 1, "Replaces the log by a snapshot.", snapshots::snapshot);
         add("export", 1, "Takes a snapshot.", snapshots::export);
         add("download", 2, "Returns the next part of the snapshot.", snapshots::download);
         add("upload", 3, "Stores a part of the snapshot for FOUND.", snapshots::upload);

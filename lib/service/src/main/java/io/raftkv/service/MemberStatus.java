@@ -7,10 +7,18 @@ package io.raftkv.service;
  * @param id the random number in its data folder, in hexadecimal; empty if it is unknown
  * @param appliedIndex the last entry of the log that it has applied
  * @param codecVersion the version of its newest codecs; 0 if it is unreachable
- * @param problem why it has no leader, has stopped or is unreachable; empty otherwise
+ * @param problem why it is unreachable, has stopped, or has no leader or no snapshot, or what a change of the members waits for; empty
+ *     otherwise
+ * @param oldestInLog the oldest version of the codecs that a command in its log may have; 0 if there is no command, or if it is
+ *     unreachable. All members must {@linkplain RaftService.Builder#alsoAccept accept} this version
  */
 public record MemberStatus(
-        String address, String id, State state, long appliedIndex, int codecVersion, String problem) {
+        String address, String id, State state, long appliedIndex, int codecVersion, String problem, int oldestInLog) {
+    /** Creates a status without {@link #oldestInLog}. */
+    public MemberStatus(String address, String id, State state, long appliedIndex, int codecVersion, String problem) {
+        this(address, id, state, appliedIndex, codecVersion, problem, 0);
+    }
+
     /** What a member does. */
     public enum State {
         /** Executes the commands. */
@@ -21,7 +29,7 @@ public record MemberStatus(
         READ_ONLY,
         /** Receives the state. */
         JOINING,
-        /** Has an empty folder, and waits until it is added or founds a service. */
+        /** Has an empty folder, and waits until it is added or founds a service. Or has a copy of the folder of a running member. */
         WAITING,
         /** Has left the service, or is leaving. */
         REMOVED,

@@ -168,7 +168,7 @@ public final class RaftService implements AutoCloseable {
 
         LocalMember self = new LocalMember(folder, path, state, files, ended);
         NettyTransport transport = new NettyTransport(
-                        state.name(), self.id(), loops, self::addressOf, settings.options.electionMaxMs)
+                        state.name(), self.id(), loops, self::raftAddressOf, settings.options.electionMaxMs)
                 .secure(key);
         RaftServer server = own(RaftServer.builder()
                 .clusterId(state.name())
@@ -243,7 +243,7 @@ public final class RaftService implements AutoCloseable {
             return this;
         }
 
-        /** Adds the codecs of another version, for its clients and for its commands in the log. */
+        /** Adds the codecs of another version, for its clients and its {@linkplain MemberStatus#oldestInLog commands in the logs}. */
         public Builder<C, Q, R> alsoAccept(Codecs<C, Q, R> other) {
             if (!other.service().equals(service) || codecs.putIfAbsent(other.version(), other) != null) {
                 throw new IllegalArgumentException("version " + other.version() + " of " + other.service()

@@ -32,14 +32,14 @@ public final class RaftServiceClient<C, Q, R> implements AutoCloseable {
     private final Codecs<C, Q, R> codecs;
     private final ClientCore core;
     private final ClientSession session;
-    private final @Nullable HostPort reader;
+    private final Queries queries;
     private final Completions completions = new Completions("raftkv-service-callback", ClientCore.MAX_OPEN);
 
     private RaftServiceClient(Builder<C, Q, R> settings) throws IOException {
         this.codecs = settings.codecs;
-        this.reader = settings.reader;
         this.core = new ClientCore(settings.seeds, codecs.service(), settings.peerKey, settings.timeoutMs);
         this.session = new ClientSession(core, codecs.version());
+        this.queries = new Queries(core, codecs.version(), settings.reader);
     }
 
     /** Like {@link #builder}, with the default settings. */
@@ -58,12 +58,12 @@ public final class RaftServiceClient<C, Q, R> implements AutoCloseable {
      * in any order. Blocks while 1,000 calls are open.
      */
     public CompletableFuture<R> submit(C command) {
-        return call(codecs.commands(), command, session::command);
+        return call(codecs.commands(), command, session::command, true);
     }
 
     /** Reads the state, which contains each command that was acknowledged before this call. Blocks while 1,000 calls are open. */
     public CompletableFuture<R> query(Q query) {
-        return call(codecs.queries(), query, Query::new);
+        return call(codecs.queries(), query, queries::query, false);
     }
 
     /** Returns the calls for operators. They use the connections of this client, and end with it. */
@@ -71,7 +71,8 @@ public final class RaftServiceClient<C, Q, R> implements AutoCloseable {
         return new ServiceAdmin(core, false);
     }
 
-    private <T> CompletableFuture<R> call(Codec<T> codec, T value, Function<byte[], ClientRequest> request) {
+    private <T> CompletableFuture<R> call(
+            Codec<T> codec, T value, Function<byte[], ClientRequest> request, boolean isCommand) {
         byte[] bytes;
         try {
             bytes = codec.encode(Objects.requireNonNull(value));
@@ -86,7 +87,6 @@ public final class RaftServiceClient<C, Q, R> implements AutoCloseable {
             return refused(ServiceException.BUSY, "more than " + ClientCore.MAX_OPEN + " callbacks have not returned");
         }
         ClientRequest started = request.apply(bytes);
-        boolean isCommand = !(started instanceof RaftServiceClient<?, ?, ?>.Query);
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(core.timeoutMs());
         CompletableFuture<R> result = new CompletableFuture<>();
         core.engine()
@@ -112,25 +112,6 @@ public final class RaftServiceClient<C, Q, R> implements AutoCloseable {
         } catch (Throwable e) {
             result.completeExceptionally(new ServiceException(
                     ServiceException.NO_RESULT, "the codec could not decode the reply: " + e, isCommand));
-        }
-    }
-
-    private final class Query extends ServiceRequest {
-        private boolean isFirstAttempt = true;
-
-        Query(byte[] query) {
-            super(core, Wire.words("QUERY", codecs.version(), query), false);
-        }
-
-        @Override
-        protected void attempt() {
-            boolean mayUseReader = isFirstAttempt;
-            isFirstAttempt = false;
-            if (mayUseReader && reader != null && core.search().reaches(reader)) {
-                attemptAt(reader);
-            } else {
-                super.attempt();
-            }
         }
     }
 
@@ -167,7 +148,8 @@ public final class RaftServiceClient<C, Q, R> implements AutoCloseable {
         }
 
         /**
-         * Sends queries to this member, for example a read-only one, and to the leader only if that fails. They stay linearizable.
+         * Sends queries to this member, for example a read-only one. They go to the leader if that member fails, or has not replied
+         * after a quarter of the {@link #timeout}. They stay linearizable.
          *
          * @param address as the service lists the member
          */

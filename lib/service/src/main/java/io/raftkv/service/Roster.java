@@ -1,14 +1,14 @@
 package io.raftkv.service;
 
 import io.raftkv.config.HostPort;
+import io.raftkv.raft.Configuration;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.SortedSet;
-import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -30,14 +30,30 @@ record Roster(long serviceId, long version, List<Member> members) {
     /** @param id the server id in its data folder */
     record Member(long id, HostPort address, Part part) {
         Member {
-            if (id == 0 || address.port() == 0 || address.isWildcard()) {
-                throw new IllegalArgumentException("the other members cannot reach member " + id + " at " + address);
+            checked(address);
+            if (id == 0) {
+                throw new IllegalArgumentException("0 is not the id of a member");
             }
         }
 
-        /** A server is a member only once. */
-        ReplicaId replica() {
-            return new ReplicaId(id, 1);
+        /** Returns its replica in a configuration, or else the one with which it joins. Only a recovery raises the incarnation. */
+        ReplicaId replicaIn(Configuration configuration) {
+            return configuration.members().stream()
+                    .filter(replica -> replica.server() == id)
+                    .findFirst()
+                    .orElse(new ReplicaId(id, 1));
+        }
+
+        boolean votesIn(Configuration configuration) {
+            return configuration.isVoter(replicaIn(configuration));
+        }
+
+        Member as(Part other) {
+            return new Member(id, address, other);
+        }
+
+        Member at(HostPort other) {
+            return new Member(id, other, part);
         }
     }
 
@@ -47,6 +63,13 @@ record Roster(long serviceId, long version, List<Member> members) {
                 || members.stream().noneMatch(member -> member.part() == Part.VOTER)) {
             throw new IllegalArgumentException("a service needs a voter, and each member once");
         }
+    }
+
+    static HostPort checked(HostPort address) {
+        if (address.port() == 0 || address.isWildcard()) {
+            throw new IllegalArgumentException("the other members cannot reach a member at " + address);
+        }
+        return address;
     }
 
     @Nullable
@@ -63,11 +86,39 @@ record Roster(long serviceId, long version, List<Member> members) {
         return active().stream().map(Member::address).collect(Collectors.toCollection(LinkedHashSet::new));
     }
 
-    SortedSet<ReplicaId> replicas(Part part) {
-        return members.stream()
-                .filter(member -> member.part() == part)
-                .map(Member::replica)
-                .collect(Collectors.toCollection(TreeSet::new));
+    List<Member> voters() {
+        return members.stream().filter(member -> member.part() == Part.VOTER).toList();
+    }
+
+    /** Returns whether the member with this id has this address. */
+    boolean lists(long id, HostPort address) {
+        Member member = find(id);
+        return member != null && member.address().equals(address);
+    }
+
+    /** Returns the next version. */
+    Roster next(List<Member> changed) {
+        return new Roster(serviceId, version + 1, changed);
+    }
+
+    /**
+     * Returns the members as far as a configuration allows them. A recovery changes the configuration alone: it retires the lost members,
+     * and its only voter may be a read-only member, or one that was leaving.
+     */
+    List<Member> allowedBy(Configuration configuration) {
+        Predicate<Member> isLost = member -> !configuration.permits(member.replicaIn(configuration));
+        boolean hasNoVoter = voters().stream().allMatch(isLost);
+        List<Member> allowed = new ArrayList<>();
+        for (Member member : members) {
+            if (isLost.test(member)) {
+                allowed.add(member.as(Part.REMOVED));
+            } else if (member.votesIn(configuration) && (member.part() == Part.READONLY || hasNoVoter)) {
+                allowed.add(member.as(Part.VOTER));
+            } else {
+                allowed.add(member);
+            }
+        }
+        return allowed;
     }
 
     /** Returns the next version, with a new or changed member at the end. */
@@ -75,7 +126,7 @@ record Roster(long serviceId, long version, List<Member> members) {
         List<Member> next = new ArrayList<>(members);
         next.removeIf(member -> member.id() == changed.id());
         next.add(changed);
-        return new Roster(serviceId, version + 1, next);
+        return next(next);
     }
 
     boolean isNewerThan(Roster other) {

@@ -1,6 +1,9 @@
 package io.raftkv.service;
 
+import static io.raftkv.service.ServiceException.refusal;
+
 import io.raftkv.config.HostPort;
+import io.raftkv.config.Internal;
 import io.raftkv.resp.RespValue;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -17,16 +20,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -43,12 +41,14 @@ public final class ServiceAdmin implements AutoCloseable {
     private static final int POLL_MS = 25;
 
     private final ClientCore core;
+    private final AdminCalls calls;
     private final boolean ownsCore;
     private volatile Duration patience = Duration.ofHours(1);
     private volatile Consumer<String> progress = step -> {};
 
     ServiceAdmin(ClientCore core, boolean ownsCore) {
         this.core = core;
+        this.calls = new AdminCalls(core);
         this.ownsCore = ownsCore;
     }
 
@@ -84,7 +84,7 @@ public final class ServiceAdmin implements AutoCloseable {
      * @throws ServiceException if only some of them are
      */
     public boolean found() {
-        Map<HostPort, Report> founders = founders();
+        Map<HostPort, Report> founders = reportsOfSeeds();
         if (isNew(founders)) {
             return found(founders, 0);
         }
@@ -105,7 +105,7 @@ public final class ServiceAdmin implements AutoCloseable {
     /** Like {@link #found()}, with the state in a file from {@link #export}. Fails if one of the members belongs to a service. */
     public void found(Path snapshot) throws IOException {
         try (InputStream file = Files.newInputStream(snapshot)) {
-            Map<HostPort, Report> founders = founders();
+            Map<HostPort, Report> founders = reportsOfSeeds();
             long bytes = isNew(founders) ? upload(file, firstOf(founders)) : 0;
             if (isNew(founders) && bytes == 0) {
                 throw new IOException(snapshot + " is empty");
@@ -118,23 +118,23 @@ public final class ServiceAdmin implements AutoCloseable {
     private long upload(InputStream file, HostPort member) throws IOException {
         long bytes = 0;
         for (byte[] part = file.readNBytes(Wire.PART_BYTES); part.length > 0; part = file.readNBytes(Wire.PART_BYTES)) {
-            callAt(member, core.timeoutMs(), "UPLOAD", bytes, part);
+            calls.callAt(member, core.timeoutMs(), "UPLOAD", bytes, part);
             bytes += part.length;
             progress.accept("sent " + bytes + " bytes");
         }
         return bytes;
     }
 
-    private Map<HostPort, Report> founders() {
-        Map<HostPort, Report> founders = new LinkedHashMap<>();
-        core.seeds().forEach(address -> founders.put(address, reportOf(address)));
-        if (founders.values().stream().map(Report::id).distinct().count() < founders.size()) {
+    private Map<HostPort, Report> reportsOfSeeds() {
+        Map<HostPort, Report> reports = new LinkedHashMap<>();
+        core.seeds().forEach(address -> reports.put(address, calls.reportOf(address)));
+        if (reports.values().stream().map(Report::id).distinct().count() < reports.size()) {
             throw refusal(
-                    "two of the addresses " + founders.keySet() + " have the same member, or copies of one folder");
-        } else if (founders.values().stream().map(Report::service).distinct().count() > 1) {
-            throw refusal("the members " + founders.keySet() + " have the codecs of different services");
+                    "two of the addresses " + reports.keySet() + " have the same member, or copies of one folder");
+        } else if (reports.values().stream().map(Report::service).distinct().count() > 1) {
+            throw refusal("the members " + reports.keySet() + " have the codecs of different services");
         }
-        return founders;
+        return reports;
     }
 
     private static boolean isNew(Map<HostPort, Report> founders) {
@@ -149,10 +149,19 @@ public final class ServiceAdmin implements AutoCloseable {
     }
 
     private boolean found(Map<HostPort, Report> founders, long uploadedBytes) {
+        int version =
+                Objects.requireNonNull(founders.get(firstOf(founders))).codecs().get(0);
+        founders.forEach((address, report) -> {
+            if (report.newestCodecs() < version) {
+                throw refusal("the service would begin with the codecs of version " + version + ", and " + address
+                        + " has " + report.codecs() + "; upgrade it");
+            }
+        });
         List<Object> words = new ArrayList<>(List.of("FOUND", uploadedBytes));
         founders.forEach((address, report) -> words.addAll(List.of(report.id(), address)));
         int limitMs = uploadedBytes == 0 ? core.timeoutMs() : (int) patience.toMillis();
-        boolean isNew = callAt(firstOf(founders), limitMs, words.toArray()).asLong() == 1;
+        boolean isNew =
+                calls.callAt(firstOf(founders), limitMs, words.toArray()).asLong() == 1;
         if (isNew) {
             founders.forEach((address, report) -> repeat("ADD", report.id(), address, Roster.Part.VOTER));
         }
@@ -161,72 +170,82 @@ public final class ServiceAdmin implements AutoCloseable {
 
     /** Returns all members, and the other addresses of this client that reply. Needs no leader. */
     public List<MemberStatus> status() {
-        Map<HostPort, MemberStatus> all = new LinkedHashMap<>();
-        ask(core.seeds(), all);
-        Roster roster = known(LeaderSearch::roster).orElse(null);
-        if (roster == null) {
-            return List.copyOf(all.values());
-        }
-        // The candidates include a leader that is being removed. They may be newer than the roster.
-        Set<HostPort> candidates = known(LeaderSearch::candidates).orElseThrow();
-        candidates.addAll(roster.addresses());
-        candidates.removeAll(all.keySet());
-        ask(List.copyOf(candidates), all);
-        List<MemberStatus> rows = new ArrayList<>();
-        for (Roster.Member member : roster.active()) {
-            MemberStatus found = Objects.requireNonNull(all.get(member.address()));
-            String id = Long.toHexString(member.id());
-            String problem =
-                    found.id().isEmpty() ? found.problem() : "a member with another data folder has this address";
-            rows.add(found.id().equals(id) ? found : unreachable(member.address(), id, problem));
-        }
-        Set<String> listed = rows.stream().map(MemberStatus::id).collect(Collectors.toSet());
-        all.values().stream()
-                .filter(other -> !other.id().isEmpty() && listed.add(other.id()))
-                .forEach(rows::add);
-        return rows;
-    }
-
-    private void ask(List<HostPort> addresses, Map<HostPort, MemberStatus> all) {
-        Map<HostPort, CompletableFuture<MemberStatus>> replies = new LinkedHashMap<>();
-        for (HostPort address : addresses) {
-            replies.put(address, onLoop(() -> core.search()
-                    .ask(address)
-                    .handle((report, failure) -> failure == null
-                            ? report.toStatus(address)
-                            : unreachable(address, "", Links.reason(failure)))));
-        }
-        replies.forEach((address, reply) -> all.put(address, get(reply)));
-    }
-
-    private static MemberStatus unreachable(HostPort address, String id, String problem) {
-        return new MemberStatus(address.toString(), id, MemberStatus.State.UNREACHABLE, 0, 0, problem);
+        return calls.survey().rows();
     }
 
     /**
-     * Adds the member that runs at this address as a voter. It needs an empty folder. The call also makes a read-only member a voter,
-     * and stores the new address of a voter that has moved with its folder.
+     * Adds the member that runs at this address as a voter. It needs an empty folder. The call also makes a read-only member a voter.
+     * For a member that has moved with its folder, it only stores the new address, as {@link #move} does.
      */
     public void add(String address) {
-        add(HostPort.parse(address), Roster.Part.VOTER);
+        addOrMove(address, false);
     }
 
     /** Like {@link #add}, for a member that serves queries, but never votes or leads. */
     public void addReadOnly(String address) {
-        add(HostPort.parse(address), Roster.Part.READONLY);
+        addOrMove(address, true);
     }
 
-    private void add(HostPort address, Roster.Part part) {
-        Report leader = Report.of(call("STATUS"));
-        Report added = reportOf(address);
+    /** Like {@link #add} or {@link #addReadOnly}. Returns whether the member votes. */
+    @Internal
+    public boolean addOrMove(String member, boolean isReadOnly) {
+        HostPort address = HostPort.parse(member);
+        Report leader = Report.of(calls.call("STATUS"));
+        Report added = calls.reportOf(address);
+        Roster roster = Objects.requireNonNull(leader.roster());
         Roster theirs = added.roster();
         if (!added.service().equals(leader.service())) {
             throw refusal(address + " has the codecs of " + added.service() + ", not of " + leader.service());
-        } else if (theirs != null
-                && theirs.serviceId() != Objects.requireNonNull(leader.roster()).serviceId()) {
+        } else if (theirs != null && theirs.serviceId() != roster.serviceId()) {
             throw refusal(address + " belongs to another service; start it with an empty folder");
         }
+        Roster.Part part = isReadOnly ? Roster.Part.READONLY : Roster.Part.VOTER;
+        Roster.Member listed = roster.find(added.id());
+        if (listed != null
+                && listed.part() != Roster.Part.REMOVED
+                && !listed.address().equals(address)) {
+            refuseCopy(address, added, listed, calls.probe(listed.address()).orElse(null));
+            part = isReadOnly ? part : listed.part();
+        }
         repeat("ADD", added.id(), address, part);
+        return part == Roster.Part.VOTER;
+    }
+
+    /** @param original the reply at the listed address */
+    private static void refuseCopy(HostPort address, Report moved, Roster.Member listed, @Nullable Report original) {
+        if (original != null && original.id() == moved.id() && !original.isOfSameProcess(moved)) {
+            throw refusal(address + " " + Report.copyOf(listed.address()));
+        }
+    }
+
+    /**
+     * Stores the addresses of this client as those of the members that reply there. Each member keeps its role. The call needs no leader,
+     * so all members may have moved with their folders. A majority of the voters must run, at these addresses or at their listed ones.
+     */
+    public void move() {
+        Map<HostPort, Report> moved = reportsOfSeeds();
+        Survey survey = calls.survey();
+        survey.reports().forEach(ServiceAdmin::refuseFirstRelease);
+        Roster roster = survey.roster();
+        List<Object> words = new ArrayList<>(List.of("LOCATE"));
+        moved.forEach((address, report) -> {
+            Roster.Member listed = roster == null ? null : roster.find(report.id());
+            // A member that is being removed may move too, because the others may still need its vote.
+            if (listed == null) {
+                throw refusal(address + " is no member of this service; leave it out, and add it with an empty folder");
+            }
+            refuseCopy(address, report, listed, survey.reportOf(listed));
+            words.addAll(List.of(report.id(), address));
+        });
+        survey.reports().keySet().forEach(member -> calls.callAt(member, core.timeoutMs(), words.toArray()));
+        words.set(0, "MOVE");
+        repeat(words.toArray());
+    }
+
+    private static void refuseFirstRelease(HostPort address, Report report) {
+        if (report.isOfFirstRelease()) {
+            throw refusal(address + " runs RaftKV 0.4, which does not have this command; upgrade it");
+        }
     }
 
     /** Removes a member for good. It may be down. Its {@link RaftService#awaitEnd} returns, and its folder can be deleted. */
@@ -242,12 +261,38 @@ public final class ServiceAdmin implements AutoCloseable {
     /** Returns the present member at an address, or else the last one. */
     private long idOf(String text) {
         HostPort address = HostPort.parse(text);
-        Roster roster = Objects.requireNonNull(Report.of(call("STATUS")).roster());
+        Roster roster = Objects.requireNonNull(Report.of(calls.call("STATUS")).roster());
         return Stream.concat(roster.members().stream(), roster.active().stream())
                 .filter(member -> member.address().equals(address))
                 .reduce((earlier, later) -> later)
                 .orElseThrow(() -> refusal(address + " is no member; the members are " + roster.addresses()))
                 .id();
+    }
+
+    /**
+     * Lets each member take a snapshot, and delete its log before it. Afterwards no log has a command that was acknowledged before this
+     * call, see {@link MemberStatus#oldestInLog}. All members must run.
+     */
+    public void snapshot() throws IOException {
+        Report leader = Report.of(calls.call("STATUS"));
+        List<Roster.Member> members =
+                new ArrayList<>(Objects.requireNonNull(leader.roster()).active());
+        for (Roster.Member member : members) {
+            Report report = calls.reportOf(member.address());
+            refuseFirstRelease(member.address(), report);
+            if (report.id() != member.id()) {
+                throw refusal(
+                        "a member with another data folder has the address " + member.address() + "; see the status");
+            }
+        }
+        // The leader comes last, when no member needs its old entries.
+        members.sort(Comparator.comparing(member -> member.id() == leader.id()));
+        for (Roster.Member member : members) {
+            progress.accept(member.address() + " takes a snapshot");
+            try (ServiceAdmin apart = new ServiceAdmin(core.apart(member.address()), true)) {
+                apart.calls.callAt(member.address(), (int) patience.toMillis(), "SNAPSHOT");
+            }
+        }
     }
 
     /**
@@ -257,9 +302,7 @@ public final class ServiceAdmin implements AutoCloseable {
     public void export(Path file) throws IOException {
         Path partial = file.resolveSibling(file.getFileName() + ".partial");
         try {
-            call("STATUS");
-            HostPort source =
-                    known(LeaderSearch::leader).orElseThrow(() -> refusal("the leader has changed; repeat the export"));
+            HostPort source = sourceOfExport();
             try (FileOutputStream out = new FileOutputStream(partial.toFile());
                     ServiceAdmin apart = new ServiceAdmin(core.apart(source), true)) {
                 apart.patience(patience).onProgress(progress).download(source, out);
@@ -271,10 +314,25 @@ public final class ServiceAdmin implements AutoCloseable {
         }
     }
 
+    /** Returns the leader. During an upgrade it may be unable to write the old version, so a member with the old program is preferred. */
+    private HostPort sourceOfExport() {
+        Report leader = Report.of(calls.call("STATUS"));
+        Map<HostPort, Report> all = leader.codecs().size() > 1 ? calls.survey().reports() : Map.of();
+        Set<MemberStatus.State> serving = Set.of(MemberStatus.State.FOLLOWER, MemberStatus.State.READ_ONLY);
+        return all.entrySet().stream()
+                .filter(member -> serving.contains(member.getValue().state())
+                        && member.getValue().problem().isEmpty()
+                        && member.getValue().newestCodecs() < leader.newestCodecs())
+                .map(Map.Entry::getKey)
+                .findFirst()
+                .or(() -> calls.known(LeaderSearch::leader))
+                .orElseThrow(() -> refusal("the leader has changed; repeat the export"));
+    }
+
     private void download(HostPort source, OutputStream out) throws IOException {
-        callAt(source, (int) patience.toMillis(), "EXPORT");
+        calls.callAt(source, (int) patience.toMillis(), "EXPORT");
         long bytes = 0;
-        while (callAt(source, core.timeoutMs(), "DOWNLOAD", bytes) instanceof RespValue.Bulk part
+        while (calls.callAt(source, core.timeoutMs(), "DOWNLOAD", bytes) instanceof RespValue.Bulk part
                 && part.bytes().length > 0) {
             out.write(part.bytes());
             bytes += part.bytes().length;
@@ -285,7 +343,7 @@ public final class ServiceAdmin implements AutoCloseable {
     /** Repeats a step of {@link MemberCommands} until it is done. */
     private void repeat(Object... words) {
         long end = System.nanoTime() + patience.toNanos();
-        for (RespValue reply = call(words); !reply.equals(RespValue.ok()); reply = call(words)) {
+        for (RespValue reply = calls.call(words); !reply.equals(RespValue.ok()); reply = calls.call(words)) {
             if (System.nanoTime() - end >= 0) {
                 throw new ServiceException(
                         ServiceException.TIMEOUT,
@@ -296,78 +354,6 @@ public final class ServiceAdmin implements AutoCloseable {
             progress.accept(reply.asText());
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
         }
-    }
-
-    private Report reportOf(HostPort address) {
-        try {
-            return Report.of(callAt(address, core.timeoutMs(), "STATUS"));
-        } catch (IllegalArgumentException e) {
-            throw refusal(address + ": " + e.getMessage());
-        }
-    }
-
-    private RespValue call(Object... words) {
-        return get(core.engine().startWaiting(new ServiceRequest(core, Wire.words(words), false)));
-    }
-
-    /** @param limitMs for the reply. The member must accept a connection within the usual limit */
-    private RespValue callAt(HostPort member, int limitMs, Object... words) {
-        long giveUpNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(core.timeoutMs());
-        return get(core.engine().startWaiting(new ServiceRequest(core, Wire.words(words), false, limitMs) {
-            @Override
-            protected void attempt() {
-                core.search().links().to(member).whenComplete((connection, failure) -> {
-                    if (failure == null) {
-                        attemptAt(member);
-                    } else {
-                        retryLater(Links.reason(failure));
-                    }
-                });
-            }
-
-            @Override
-            protected void retryLater(String reason) {
-                if (System.nanoTime() - giveUpNanos >= 0) {
-                    fail(ServiceException.TIMEOUT, "no reply to " + this + ": " + reason);
-                } else {
-                    super.retryLater(reason);
-                }
-            }
-        }));
-    }
-
-    /** Reads the search on its loop. */
-    private <T> Optional<T> known(Function<LeaderSearch, @Nullable T> fact) {
-        return get(onLoop(() -> CompletableFuture.completedFuture(Optional.ofNullable(fact.apply(core.search())))));
-    }
-
-    private <T> CompletableFuture<T> onLoop(Supplier<CompletableFuture<T>> step) {
-        try {
-            return CompletableFuture.supplyAsync(step, core.engine().loop()).thenCompose(Function.identity());
-        } catch (RejectedExecutionException e) {
-            throw new ServiceException(ServiceException.CLOSED, "the client was closed", false);
-        }
-    }
-
-    private static <T> T get(CompletableFuture<T> reply) {
-        try {
-            return reply.get();
-        } catch (ExecutionException e) {
-            throw e.getCause() instanceof ServiceException failure
-                    ? new ServiceException(
-                            failure.code(),
-                            String.valueOf(failure.getMessage()),
-                            !failure.code().equals(ServiceException.REFUSED))
-                    : new IllegalStateException(e.getCause());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            reply.cancel(false);
-            throw new ServiceException(ServiceException.INTERRUPTED, "interrupted while waiting for the service", true);
-        }
-    }
-
-    private static ServiceException refusal(String why) {
-        return new ServiceException(ServiceException.REFUSED, why, false);
     }
 
     /** Ends the thread of {@link #connect}. Has no effect on the result of {@link RaftServiceClient#admin}. */

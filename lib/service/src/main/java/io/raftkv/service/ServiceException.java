@@ -28,6 +28,10 @@ public final class ServiceException extends RuntimeException {
         this.mayHaveHappened = mayHaveHappened;
     }
 
+    static ServiceException refusal(String why) {
+        return new ServiceException(REFUSED, why, false);
+    }
+
     /** Returns one of the constants of this class. */
     public String code() {
         return code;

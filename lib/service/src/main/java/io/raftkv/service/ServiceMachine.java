@@ -33,6 +33,16 @@ public interface ServiceMachine<C, Q, R> {
     /** See {@link StateMachine#freeze}. */
     StateMachine.FrozenState freeze();
 
+    /**
+     * Like {@link #freeze}, in the format of an earlier {@link Codecs#version}. It takes the place of that method during an upgrade,
+     * until all members have the newest version.
+     *
+     * @return null if this program cannot write that format, which is the default. The member then takes no snapshot, and its log grows
+     */
+    default StateMachine.@Nullable FrozenState freezeAs(int version) {
+        return null;
+    }
+
     /** See {@link StateMachine#load}. */
     Runnable load(InputStream in) throws IOException;
 

@@ -27,10 +27,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * command:   u8 0 | roster                         u8 1 | u32 version of the codecs | command of the user
- * snapshot:  u32 newest version of the codecs | u32 length | roster, empty before the founding | state of the user
+ * snapshot:  u32 version of the codecs | u32 length | roster, empty before the founding | state of the user
  * </pre>
  *
- * <p>The features of the group name this layout and each version of the codecs, before the first command that needs them.
+ * <p>The features of the group name this layout and each version of the codecs, before the first command or snapshot that needs them.
  *
  * <p>Threads: the executor, unless stated otherwise.
  */
@@ -62,11 +62,15 @@ final class ServiceState<C, Q, R> implements StateMachine {
     private final NavigableMap<Integer, Codecs<C, Q, R>> codecs;
     private final String name;
     private final Executor executor;
+    private final LogVersions logVersions;
 
     private volatile Consumer<Roster> onRoster = next -> {};
     private volatile @Nullable Roster roster;
     private volatile Set<String> features = Set.of();
     private volatile boolean wasLoaded;
+    private volatile int enabledVersion;
+    /** The last version in which the machine could not write its state; -1 for none. */
+    private volatile int unwritable = -1;
 
     /** @param codecs by version; not empty */
     ServiceState(ServiceMachine<C, Q, R> machine, NavigableMap<Integer, Codecs<C, Q, R>> codecs, Executor executor) {
@@ -74,6 +78,7 @@ final class ServiceState<C, Q, R> implements StateMachine {
         this.codecs = codecs;
         this.name = codecs.firstEntry().getValue().service();
         this.executor = executor;
+        this.logVersions = new LogVersions(codecs.firstKey());
     }
 
     /** Returns why a session has kept no reply, without the words about {@link #REPLIES}. */
@@ -119,16 +124,42 @@ final class ServiceState<C, Q, R> implements StateMachine {
         return features.contains(featureOf(version));
     }
 
+    /** Returns the newest version of the codecs that the log has enabled; 0 before the founding. Threads: any. */
+    int enabledVersion() {
+        return enabledVersion;
+    }
+
+    /** Returns why the last snapshot was put off, if the reason still holds. Threads: any. */
+    @Nullable
+    String whyNoSnapshot() {
+        return unwritable != enabledVersion
+                ? null
+                : "this member takes no snapshot until all members run with version " + codecs.lastKey()
+                        + " of the codecs, because its state machine cannot write version " + unwritable;
+    }
+
+    /** Threads: any. */
+    LogVersions logVersions() {
+        return logVersions;
+    }
+
     @Override
     public boolean supports(String feature) {
+        long version = versionIn(feature);
+        return feature.equals(LAYOUT) || (version > 0 && version <= codecs.lastKey());
+    }
+
+    /** Returns 0 unless the feature names codecs of this service. */
+    private long versionIn(String feature) {
         String prefix = "codecs " + name + " ";
         String version = feature.startsWith(prefix) ? feature.substring(prefix.length()) : "";
-        return feature.equals(LAYOUT) || version.matches("[0-9]{1,10}") && Long.parseLong(version) <= codecs.lastKey();
+        return version.matches("[0-9]{1,10}") ? Long.parseLong(version) : 0;
     }
 
     @Override
     public void featuresChanged(Set<String> enabled) {
         features = enabled;
+        enabledVersion = (int) enabled.stream().mapToLong(this::versionIn).max().orElse(0);
     }
 
     @Override
@@ -220,9 +251,21 @@ final class ServiceState<C, Q, R> implements StateMachine {
             }
             return null;
         }
-        Codecs<C, Q, R> chosen = codecsOf(command.asByteBuffer().getInt(1));
+        int version = versionOf(command);
+        logVersions.note(version, entry.index());
+        Codecs<C, Q, R> chosen = codecs.get(version);
+        if (chosen == null) {
+            throw new IllegalStateException("the log has a command of version " + version
+                    + ", and this member has the codecs " + codecs.keySet()
+                    + "; start it with alsoAccept, and run raftkv service snapshot before you remove that");
+        }
         byte[] bytes = command.slice(COMMAND_AT, command.length()).toArray();
         return encode(chosen, machine.apply(entry, decode(chosen.commands(), bytes, "command")));
+    }
+
+    /** Returns the version of the codecs in a command of the user. Threads: any. */
+    static int versionOf(Bytes command) {
+        return command.asByteBuffer().getInt(1);
     }
 
     private void setRoster(@Nullable Roster next) {
@@ -236,12 +279,13 @@ final class ServiceState<C, Q, R> implements StateMachine {
     public FrozenState freeze() {
         Roster present = roster;
         byte[] members = present == null ? new byte[0] : present.toBytes();
-        FrozenState state = machine.freeze();
+        int version = enabledVersion == 0 ? codecs.firstKey() : enabledVersion;
+        FrozenState state = freezeAs(version);
         return new FrozenState() {
             @Override
             public void writeTo(OutputStream out) throws IOException {
                 DataOutputStream head = new DataOutputStream(out);
-                head.writeInt(codecs.lastKey());
+                head.writeInt(version);
                 head.writeInt(members.length);
                 out.write(members);
                 state.writeTo(out);
@@ -252,6 +296,19 @@ final class ServiceState<C, Q, R> implements StateMachine {
                 state.close();
             }
         };
+    }
+
+    /** After an exception, the replica keeps its log and tries again later. */
+    private FrozenState freezeAs(int version) {
+        if (version == codecs.lastKey()) {
+            return machine.freeze();
+        }
+        FrozenState state = machine.freezeAs(version);
+        unwritable = state == null ? enabledVersion : -1;
+        if (state == null) {
+            throw new IllegalStateException(whyNoSnapshot());
+        }
+        return state;
     }
 
     @Override

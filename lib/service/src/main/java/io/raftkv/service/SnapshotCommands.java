@@ -1,7 +1,6 @@
 package io.raftkv.service;
 
 import io.raftkv.raft.RaftException;
-import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.ReadMode;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespClient;
@@ -19,7 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends a snapshot to a client, and receives the one from which a service is founded. A connection has one part in memory at a time.
+ * Takes snapshots, sends them to clients, and receives the one from which a service is founded.
+ * A connection has one part in memory at a time.
  *
  * <p>Threads: the loop. The files are used by one other thread.
  */
@@ -36,24 +36,55 @@ final class SnapshotCommands {
     }
 
     private final LocalMember self;
+    private final ServiceState<?, ?, ?> state;
     private final Executor thread;
     /** By the id of the connection. Belongs to {@link #thread}. */
     private final Map<Long, Export> exports = new HashMap<>();
 
-    SnapshotCommands(LocalMember self, Executor thread) {
+    SnapshotCommands(LocalMember self, ServiceState<?, ?, ?> state, Executor thread) {
         this.self = self;
+        this.state = state;
         this.thread = thread;
     }
 
+    void snapshot(RespConnection connection, byte[][] args, Reply reply) {
+        withCurrentState(connection, reply, () -> {
+            self.server()
+                    .node()
+                    .trimLog(LocalMember.GROUP)
+                    .toCompletableFuture()
+                    .join();
+            self.server().node().sync();
+            return RespValue.ok();
+        });
+    }
+
     void export(RespConnection connection, byte[][] args, Reply reply) {
-        RaftGroup group = self.replica();
-        // So that the snapshot contains each acknowledged command.
-        CompletionStage<?> isCurrent = group.read(ReadMode.ANY, () -> null);
-        run(connection, reply, () -> {
-            isCurrent.toCompletableFuture().join();
+        withCurrentState(connection, reply, () -> {
             end(connection.id());
             exports.put(connection.id(), new Export(self.server().exportSnapshot(LocalMember.GROUP)));
             return RespValue.ok();
+        });
+    }
+
+    /** Takes a snapshot when the state contains each acknowledged command. The client repeats one that waits for an upgrade. */
+    private void withCurrentState(RespConnection connection, Reply reply, Callable<RespValue> snapshot) {
+        CompletionStage<?> isCurrent = self.replica().read(ReadMode.ANY, () -> null);
+        run(connection, reply, () -> {
+            isCurrent.toCompletableFuture().join();
+            String why = state.whyNoSnapshot();
+            if (why != null) {
+                return Wire.error(Wire.TRY_AGAIN, why);
+            }
+            int version = state.enabledVersion();
+            try {
+                return snapshot.call();
+            } catch (IOException e) {
+                if (state.whyNoSnapshot() == null && version == state.enabledVersion()) {
+                    throw e;
+                }
+                return Wire.error(Wire.TRY_AGAIN, Links.reason(e));
+            }
         });
     }
 

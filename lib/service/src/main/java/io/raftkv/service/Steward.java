@@ -1,18 +1,26 @@
 package io.raftkv.service;
 
 import io.raftkv.config.HostPort;
+import io.raftkv.raft.Completion;
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.GroupStatus;
+import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
+import io.raftkv.raft.ReplicaId;
+import io.raftkv.resp.RespClient;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Does the work of the leader that no client asks for: it writes the first entries of a service, and changes the Raft group to match
- * the roster. All progress is in the log, so each later leader continues. A failed step is repeated by the next {@link #advance}.
+ * Does the work of the leader that no client asks for: it writes the first entries of a service, makes the roster and the Raft group
+ * agree, and enables new codecs. All progress is in the log, so each later leader continues.
+ * A failed step is repeated by the next {@link #advance}.
  *
  * <p>Threads: the loop.
  */
@@ -24,8 +32,10 @@ final class Steward {
     private final Gossip gossip;
 
     private boolean isProposing;
-    /** The version of the roster whose change is in progress; 0 if there is none. */
-    private long changing;
+    /** The change of the group that is in progress. */
+    private @Nullable GroupGoal pending;
+    /** Why the last step has failed; null if it has not. */
+    private @Nullable String lastFailure;
 
     private boolean isFounded;
 
@@ -39,6 +49,7 @@ final class Steward {
         RaftGroup group = self.group();
         Roster first = self.roster();
         if (group == null || first == null || !group.isLeader()) {
+            lastFailure = null;
             return;
         }
         Roster roster = self.applied();
@@ -47,15 +58,91 @@ final class Steward {
                     .thenCompose(done ->
                             group.enable(state.featureOf(state.versions().get(0))))
                     .thenCompose(done -> group.propose(ServiceState.command(first))));
-        } else if (changing != roster.version() && !isReached(group, roster)) {
-            changing = roster.version();
-            group.changeMembers(
-                            roster.replicas(Roster.Part.VOTER), roster.replicas(Roster.Part.READONLY), roster.version())
-                    .whenComplete((done, failure) -> {
-                        changing = changing == roster.version() ? 0 : changing;
-                        note(failure);
-                    });
+            return;
         }
+        GroupStatus status = group.status();
+        if (isSettled(status)) {
+            align(group, roster, status.configuration());
+        }
+        for (int version : state.versions()) {
+            if (version > state.enabledVersion() && whyNotEnabled(roster, version) == null) {
+                propose(group, () -> group.enable(state.featureOf(version)));
+            }
+        }
+    }
+
+    private void align(RaftGroup group, Roster roster, Configuration configuration) {
+        List<Roster.Member> allowed = roster.allowedBy(configuration);
+        GroupGoal goal = GroupGoal.of(roster, configuration, gossip::hasFailed);
+        boolean isDue = !goal.isReachedBy(configuration) && !goal.hasMembersOf(pending);
+        if (!allowed.equals(roster.members()) || hasRival(roster) || (isDue && goal.isStale(configuration, pending))) {
+            propose(
+                    group,
+                    () -> Completion.stage(
+                            done -> group.proposeUsingReserve(ServiceState.command(roster.next(allowed)), done)));
+        } else if (isDue) {
+            pending = goal;
+            group.changeMembers(goal.voters(), goal.learners(), goal.version()).whenComplete((done, failure) -> {
+                if (goal.equals(pending)) {
+                    pending = null;
+                    note(failure);
+                }
+            });
+        }
+    }
+
+    /**
+     * Returns whether a member would not adopt the applied roster. It has one from entries that a recovery has given up, so the log must
+     * overtake that version. If the member has only applied an entry before the leader, the log ignores the further roster.
+     */
+    private boolean hasRival(Roster applied) {
+        return Stream.concat(
+                        Stream.ofNullable(self.roster()),
+                        gossip.reports().stream().map(Report::roster))
+                .anyMatch(other -> other != null
+                        && other.serviceId() == applied.serviceId()
+                        && other.version() >= applied.version()
+                        && !other.equals(applied));
+    }
+
+    /** Returns why the group of this leader differs from the roster, for people. Empty if it does not, or if this member does not lead. */
+    String obstacle() {
+        RaftGroup group = self.group();
+        Roster roster = self.applied();
+        if (group == null || roster == null || !group.isLeader()) {
+            return "";
+        }
+        GroupStatus status = group.status();
+        if (isReached(status, roster)) {
+            return "";
+        }
+        Configuration configuration = status.configuration();
+        List<String> reasons = new ArrayList<>();
+        for (Roster.Member member : roster.members()) {
+            ReplicaId replica = member.replicaIn(configuration);
+            if (member.part() == Roster.Part.REMOVED && configuration.members().contains(replica)) {
+                reasons.add(member.address() + " is leaving");
+            } else if (member.part() == Roster.Part.VOTER
+                    && (!configuration.isVoter(replica) || status.silent().contains(replica))) {
+                reasons.add(progressOf(member, status));
+            }
+        }
+        if (lastFailure != null) {
+            reasons.add("the last step has failed: " + lastFailure);
+        }
+        return String.join("; ", reasons);
+    }
+
+    /** Returns how far a member has followed this leader, for people. */
+    String progressOf(Roster.Member member, GroupStatus status) {
+        Long received = status.matchIndex().get(member.replicaIn(status.configuration()));
+        if (gossip.hasFailed(member)) {
+            return member.address() + " is down (start it, or remove it)";
+        }
+        return member.address()
+                + (received == null
+                        ? " waits for its turn"
+                        : " has received " + received + " of " + status.commitIndex() + " entries");
     }
 
     /** Returns whether the configuration is committed, and not joint. */
@@ -63,12 +150,9 @@ final class Steward {
         return !status.configuration().isJoint() && status.configurationIndex() <= status.commitIndex();
     }
 
-    private static boolean isReached(RaftGroup group, Roster roster) {
-        GroupStatus status = group.status();
-        Configuration configuration = status.configuration();
+    private static boolean isReached(GroupStatus status, Roster roster) {
         return isSettled(status)
-                && configuration.voters().equals(roster.replicas(Roster.Part.VOTER))
-                && configuration.learners().equals(roster.replicas(Roster.Part.READONLY));
+                && GroupGoal.of(roster, status.configuration(), member -> false).isReachedBy(status.configuration());
     }
 
     private void propose(RaftGroup group, Supplier<CompletionStage<?>> entries) {
@@ -84,10 +168,15 @@ final class Steward {
         }
     }
 
-    private static void note(@Nullable Throwable failure) {
-        if (failure != null) {
-            LOG.debug("a step of the leader has failed, and is repeated: {}", failure.toString());
+    private void note(@Nullable Throwable failure) {
+        // The next leader completes a step of unknown outcome.
+        String why = failure == null || RespClient.causeOf(failure) instanceof RaftException.OutcomeUnknown
+                ? null
+                : Links.reason(failure);
+        if (why != null && !why.equals(lastFailure)) {
+            LOG.warn("a step of the leader of {} has failed, and is repeated: {}", state.name(), why);
         }
+        lastFailure = why;
     }
 
     /** Returns the replica if it leads, or refuses the request. */
@@ -112,28 +201,44 @@ final class Steward {
     /** Like {@link #leader}. A new service takes commands only when all its founders vote, so that no command has a single copy. */
     RaftGroup leaderForCommands() {
         RaftGroup group = leader();
-        isFounded = isFounded || roster().version() > 1 || isReached(group, roster());
+        isFounded = isFounded || roster().version() > 1 || isReached(group.status(), roster());
         if (!isFounded) {
             throw new Wire.Refusal(Wire.TRY_AGAIN, "the service waits for its founders " + roster().addresses());
         }
         return group;
     }
 
-    /** Refuses the request unless the log has enabled this version of the codecs. Enables it if all members have it. */
+    /** Refuses the request unless all members can execute a command of this version of the codecs. */
     void requireCodecs(RaftGroup group, int version) {
-        if (state.isEnabled(version)) {
-            return;
-        }
-        for (Roster.Member member : roster().active()) {
-            Report report = gossip.reportOf(member);
-            if (report == null || !report.codecs().contains(version)) {
-                throw new Wire.Refusal(
-                        Wire.TRY_AGAIN,
-                        "the codecs of version " + version + " can be used when all members have them; "
-                                + member.address() + (report == null ? " is unreachable" : " has " + report.codecs()));
+        if (!state.isEnabled(version)) {
+            String why = whyNotEnabled(roster(), version);
+            if (why == null) {
+                propose(group, () -> group.enable(state.featureOf(version)));
+            }
+            throw new Wire.Refusal(
+                    Wire.TRY_AGAIN, why == null ? "the codecs of version " + version + " are being enabled" : why);
+        } else if (version < state.enabledVersion()) {
+            for (Report report : gossip.reports()) {
+                if (report.state() != MemberStatus.State.STOPPED
+                        && !report.codecs().contains(version)) {
+                    throw new Wire.Refusal(
+                            Wire.TRY_AGAIN,
+                            self.addressOf(report.id()) + " no longer accepts the codecs of version " + version
+                                    + "; upgrade this client");
+                }
             }
         }
-        propose(group, () -> group.enable(state.featureOf(version)));
-        throw new Wire.Refusal(Wire.TRY_AGAIN, "the codecs of version " + version + " are being enabled");
+    }
+
+    /** Returns null if all members have this version. */
+    private @Nullable String whyNotEnabled(Roster roster, int version) {
+        for (Roster.Member member : roster.active()) {
+            Report report = gossip.reportOf(member);
+            if (report == null || !report.codecs().contains(version)) {
+                return "the codecs of version " + version + " can be used when all members have them; "
+                        + member.address() + (report == null ? " is unreachable" : " has " + report.codecs());
+            }
+        }
+        return null;
     }
 }

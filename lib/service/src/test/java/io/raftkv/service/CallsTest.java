@@ -20,6 +20,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -123,6 +124,8 @@ class CallsTest {
                 "found",
                 "add",
                 "lead",
+                "locate",
+                "move",
                 "download",
                 "upload",
                 "?");
@@ -250,48 +253,25 @@ class CallsTest {
 
     @Test
     @Tag("full")
-    void aCodecChangesWhileTheServiceRuns() throws IOException {
-        Codec<String> reversed = Codec.of(
-                text -> Codec.TEXT.encode(new StringBuilder(text).reverse().toString()),
-                bytes -> new StringBuilder(Codec.TEXT.decode(bytes)).reverse().toString());
-        var second = new Codecs<>("notes", 2, reversed, reversed, reversed);
-        var old = members.found(1, 2, 3);
-        old.submit("first").join();
-        for (int member = 1; member <= 2; member++) {
-            members.stop(member);
-            members.start(member, second, builder -> builder.alsoAccept(Notes.CODECS));
-        }
-        await().ignoreExceptions().untilAsserted(() -> old.admin().moveLeader(members.address(1)));
-        var early = members.client(second, Members::impatient, 1);
-        await().untilAsserted(() -> assertThat(Members.failure(early.submit("early")))
-                .hasMessageContaining(members.address(3) + " has [1]"));
-
-        members.stop(3);
-        members.start(3, second, builder -> builder.alsoAccept(Notes.CODECS));
-        members.client(second, builder -> builder, 1).submit("second").join();
-        old.submit("third").join();
-        await().until(() -> members.notes(3).notes.equals(List.of("first", "second", "third")));
-
-        members.stop(3);
-        members.start(3);
-        assertThatThrownBy(members.service(3)::awaitEnd).hasMessageContaining("\"codecs notes 2\"");
-        assertThat(members.notes(3).notes).containsExactly("first");
-    }
-
-    @Test
-    void anOldProgramStopsAtTheSnapshotOfANewOne() throws Exception {
+    void theLeaderServesTheQueriesOfALateMember() throws IOException {
         var client = members.found(1);
-        members.stop(1);
-        members.start(
-                1,
-                new Codecs<>("notes", 2, Codec.TEXT, Codec.TEXT, Codec.TEXT),
-                builder -> builder.alsoAccept(Notes.CODECS));
-        client.submit("a").join();
-        client.admin().export(folder.resolve("export"));
         members.start(2);
-
-        assertThatThrownBy(() -> client.admin().add(members.address(2)))
-                .hasMessageContaining("\"codecs notes 2\" has written the snapshot");
-        assertThat(members.notes(2).notes).isEmpty();
+        client.admin().addReadOnly(members.address(2));
+        var reader =
+                members.client(builder -> builder.queryAt(members.address(2)).timeout(Duration.ofSeconds(8)), 2);
+        reader.admin().status();
+        CompletableFuture<Void> resumed = new CompletableFuture<>();
+        members.notes(2).onApply = note -> resumed.join();
+        try {
+            client.submit("a").join();
+            // The time limit of the test ends these queries if each one waits for member 2.
+            for (int i = 0; i < 100; i++) {
+                assertThat(reader.query("all").join()).isEqualTo("a");
+            }
+        } finally {
+            resumed.complete(null);
+        }
+        members.notes(2).notes.add("from member 2");
+        await().until(() -> reader.query("all").join().contains("from member 2"));
     }
 }

@@ -3,9 +3,17 @@ package io.raftkv.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.raft.RaftOptions;
+import io.raftkv.raft.log.Disk;
+import io.raftkv.raft.log.FileDisk;
+import io.raftkv.raft.repair.UnsafeRecovery;
 import io.raftkv.testkit.FreePorts;
 import io.raftkv.testkit.Patience;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Members in this process, by number, and their clients. */
 final class Members implements AutoCloseable {
@@ -83,6 +92,48 @@ final class Members implements AutoCloseable {
         }
     }
 
+    /** Gives members new addresses, from their next start on. */
+    void relocate(int... members) {
+        IntStream.of(members).forEach(addresses::remove);
+    }
+
+    void swapAddresses(int one, int other) {
+        addresses.put(one, addresses.put(other, address(one)));
+    }
+
+    void copyFolder(int stopped, int copy) throws IOException {
+        try (Stream<Path> files = Files.walk(folder(stopped))) {
+            for (Path file : files.toList()) {
+                Files.copy(file, folder(copy).resolve(folder(stopped).relativize(file)));
+            }
+        }
+    }
+
+    /** Does what {@code raftkv log recover} does. Returns the survivor that continues the log. */
+    int recover(int... survivors) throws IOException {
+        List<Disk> disks = new ArrayList<>();
+        for (int member : survivors) {
+            disks.add(new FileDisk(folder(member)));
+        }
+        UnsafeRecovery recovery = new UnsafeRecovery(disks);
+        UnsafeRecovery.Plan plan = recovery.plan(LocalMember.GROUP);
+        recovery.execute(List.of(plan));
+        return survivors[disks.indexOf(plan.source().folder())];
+    }
+
+    /** Sends one command without a client, and returns the first line of the reply. */
+    String send(int member, String command) throws IOException {
+        try (Socket socket = new Socket("127.0.0.1", service(member).port())) {
+            socket.getOutputStream().write((command + "\r\n").getBytes(StandardCharsets.UTF_8));
+            return new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8))
+                    .readLine();
+        }
+    }
+
+    ServiceAdmin admin(int... members) throws IOException {
+        return client(builder -> builder, members).admin().patience(Patience.LIMIT);
+    }
+
     /** Starts members, founds a service, and returns a client of it. */
     RaftServiceClient<String, String, String> found(int... members) throws IOException {
         start(members);
@@ -120,9 +171,14 @@ final class Members implements AutoCloseable {
         return (ServiceException) thrown;
     }
 
+    void closeClients() {
+        clients.forEach(RaftServiceClient::close);
+        clients.clear();
+    }
+
     @Override
     public void close() throws IOException {
-        clients.forEach(RaftServiceClient::close);
+        closeClients();
         for (RaftService member : running.values()) {
             member.close();
         }

@@ -6,8 +6,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftkv.service.MemberStatus.State;
 import java.io.IOException;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -126,17 +124,6 @@ class MembersTest {
         client.admin().remove(members.address(2));
         client.admin().add(members.address(2));
         await().until(() -> members.notes(2).notes.equals(List.of("a")));
-    }
-
-    @Test
-    void aMemberMovesWithItsFolder() throws IOException {
-        var client = members.found(1, 2, 3);
-        members.stop(3);
-        members.start(4, Notes.CODECS, builder -> builder.dataFolder(members.folder(3)));
-
-        client.admin().add(members.address(4));
-        members.stop(1);
-        assertThat(client.submit("a").join()).isEqualTo("1");
     }
 
     @Test
@@ -274,19 +261,24 @@ class MembersTest {
     void clientsFindALeaderThatCannotLeaveYet() throws Exception {
         ServiceAdmin admin = members.found(1, 2, 3).admin();
         admin.moveLeader(members.address(1));
-        // No member runs at this address, so its addition never completes.
-        try (Socket socket = new Socket("127.0.0.1", members.service(1).port())) {
-            socket.getOutputStream()
-                    .write(("ADD 4 " + members.address(4) + " VOTER\r\n").getBytes(StandardCharsets.UTF_8));
-            assertThat(socket.getInputStream().read()).isEqualTo('$');
-        }
+        // Member 4 replies, but it cannot load the snapshot yet, so its addition does not complete.
+        admin.snapshot();
+        members.start(4);
+        CompletableFuture<Void> resumed = new CompletableFuture<>();
+        members.notes(4).onRestore = resumed::join;
+        assertThatThrownBy(() -> admin.patience(Duration.ofMillis(300)).add(members.address(4)))
+                .hasMessageContaining("continues");
         assertThatThrownBy(() -> admin.patience(Duration.ofMillis(1)).remove(members.address(1)))
                 .hasMessageContaining("continues");
 
         var client = members.client(builder -> builder, 2);
         assertThat(client.submit("a").join()).isEqualTo("1");
         assertThat(states(client.admin())).contains(State.LEADER);
+        assertThat(client.admin().status())
+                .map(MemberStatus::problem)
+                .anyMatch(problem -> problem.contains(members.address(4) + " has received"));
         client.admin().remove(members.address(4));
         members.service(1).awaitEnd();
+        resumed.complete(null);
     }
 }

@@ -22,6 +22,8 @@ final class Notes implements SmallServiceMachine<String, String, String> {
 
     final List<String> notes = new CopyOnWriteArrayList<>();
     volatile Consumer<String> onApply = note -> {};
+    volatile Runnable onRestore = () -> {};
+    volatile boolean writesOldVersions;
 
     private static byte[] checked(String text) throws IOException {
         if (text.equals("unprintable")) {
@@ -58,7 +60,14 @@ final class Notes implements SmallServiceMachine<String, String, String> {
     }
 
     @Override
+    public boolean saveAs(int version, DataOutputStream out) throws IOException {
+        save(out);
+        return writesOldVersions;
+    }
+
+    @Override
     public void restore(DataInputStream in) throws IOException {
+        onRestore.run();
         List<String> loaded = new ArrayList<>();
         for (int left = in.readInt(); left > 0; left--) {
             loaded.add(Codec.TEXT.decode(in.readNBytes(in.readInt())));
