@@ -1,7 +1,10 @@
 package io.raftkv.system.released;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.raftkv.system.harness.Build;
 import io.raftkv.testkit.Releases;
+import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -20,6 +23,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.tools.ToolProvider;
 
 /** Finds the jars of the Java libraries, and runs programs with those of a release. */
 final class Jars {
@@ -56,11 +60,7 @@ final class Jars {
 
     /** Runs the {@code main} of a test class with the libraries of a release, in a process of its own. Returns its output. */
     static String run(String commit, Class<?> program, String... arguments) throws IOException, InterruptedException {
-        return run(
-                Stream.concat(released(commit).stream(), Stream.of(Path.of("target", "test-classes")))
-                        .toList(),
-                program.getName(),
-                arguments);
+        return run(with(released(commit), Path.of("target", "test-classes")), program.getName(), arguments);
     }
 
     /**
@@ -69,12 +69,39 @@ final class Jars {
      * @param program a class, or a source file
      */
     static String run(List<Path> own, String program, String... arguments) throws IOException, InterruptedException {
+        return Build.output(Path.of("").toAbsolutePath(), command(own, program, arguments));
+    }
 
+    /** Returns the command line of {@link #run}. */
+    static List<String> command(List<Path> own, String program, String... arguments) throws IOException {
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         List<String> command = new ArrayList<>(List.of(java, "-XX:TieredStopAtLevel=1", "-cp", classPath(own)));
         command.add(program);
         command.addAll(List.of(arguments));
-        return Build.output(Path.of("").toAbsolutePath(), command);
+        return command;
+    }
+
+    /** Compiles a class of these tests against the libraries of a release. */
+    static void compile(String commit, Class<?> program, Path classes) throws IOException {
+        String source = "src/test/java/" + program.getName().replace('.', '/') + ".java";
+        ByteArrayOutputStream messages = new ByteArrayOutputStream();
+        int code = ToolProvider.getSystemJavaCompiler()
+                .run(
+                        null,
+                        messages,
+                        messages,
+                        "-proc:none",
+                        "-cp",
+                        classPath(released(commit)),
+                        "-d",
+                        classes.toString(),
+                        source);
+        assertThat(code).as(messages.toString(StandardCharsets.UTF_8)).isZero();
+    }
+
+    /** Returns libraries and the classes of a program. */
+    static List<Path> with(List<Path> libraries, Path classes) {
+        return Stream.concat(libraries.stream(), Stream.of(classes)).toList();
     }
 
     /** Returns the class path with these jars and the present libraries of others. */

@@ -35,6 +35,29 @@ final class ServiceProgram implements SmallServiceMachine<Long, String, Long> {
         Runtime.getRuntime().halt(0); // As in a crash.
     }
 
+    /** Runs a member. Arguments: folder, address. */
+    static final class Member {
+        private Member() {}
+
+        public static void main(String[] args) throws Exception {
+            try (RaftService member = start(Path.of(args[0]), args[1])) {
+                member.awaitEnd();
+            }
+        }
+    }
+
+    /** Adds a member, and then the number 1. Arguments: the addresses of the service, that of the member. */
+    static final class Operator {
+        private Operator() {}
+
+        public static void main(String[] args) throws Exception {
+            try (var client = connect(args[0])) {
+                client.admin().add(args[1]);
+                System.out.println("sum " + client.submit(1L).get());
+            }
+        }
+    }
+
     static RaftService start(Path folder, String address) throws IOException {
         return RaftService.builder(new ServiceProgram(), CODECS)
                 .listen(address)
