@@ -55,7 +55,7 @@ final class Gossip {
         reports.keySet().retainAll(ids);
         unreachable.retainAll(ids);
         if (!ids.contains(self.id())) {
-            routes.checked(null);
+            routes.checked(routes.original());
         }
         for (Roster.Member member : all) {
             if (asked.add(member)) {
@@ -91,11 +91,15 @@ final class Gossip {
     }
 
     private void checkForOriginal(HostPort listed, @Nullable Report report) {
-        boolean isCopy = report != null && !report.isOfSameProcess(self.report());
-        if (isCopy && routes.original() == null) {
+        if (report == null) {
+            // A copy stays silent while its original restarts. Only a move lets it take that place.
+            routes.checked(routes.original());
+        } else if (report.isOfSameProcess(self.report())) {
+            routes.checked(null);
+        } else if (!listed.equals(routes.original())) {
             LOG.error("this process takes no part in {}: it {}", service, Report.copyOf(listed));
+            routes.checked(listed);
         }
-        routes.checked(isCopy ? listed : null);
     }
 
     /** Asks any address for its report. */

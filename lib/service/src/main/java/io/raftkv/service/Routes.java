@@ -45,7 +45,7 @@ final class Routes {
         return isChecked && original == null;
     }
 
-    /** Returns the address of the running member whose folder this process has a copy of, or null. */
+    /** Returns the address of the member whose folder this process has a copy of, or null. */
     @Nullable
     HostPort original() {
         return original;

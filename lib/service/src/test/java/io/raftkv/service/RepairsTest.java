@@ -22,6 +22,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,6 +63,7 @@ class RepairsTest {
     }
 
     @Test
+    @Tag("full")
     void aRecoveredServiceLeavesTheLostRostersAndSessionsBehind() throws IOException {
         var client = members.found(1);
         client.submit("kept").join();
@@ -125,6 +127,22 @@ class RepairsTest {
         }
     }
 
+    @Test
+    void aCopyTakesThePlaceOfItsOriginalOnlyByAMove() throws IOException {
+        members.found(1).submit("a").join();
+        members.stop(1);
+        members.copyFolder(1, 2);
+        members.start(1, 2);
+        await().until(() -> members.send(2, "QUERY 1 all").contains("has a copy"));
+        members.stop(1);
+
+        // LOCATE makes the copy call its listed address at once.
+        members.send(2, "LOCATE 9 " + members.address(9));
+        assertThat(members.admin(2).status()).singleElement().returns(MemberStatus.State.WAITING, MemberStatus::state);
+        members.admin(2).move();
+        assertThat(members.client(builder -> builder, 2).query("all").join()).isEqualTo("a");
+    }
+
     /** Gives a port a second address, as a container engine does. Each thread ends with its socket. */
     private static void forward(ServerSocket from, int port) {
         inBackground(() -> {
@@ -142,6 +160,7 @@ class RepairsTest {
     }
 
     @Test
+    @Tag("full")
     void aMemberThatMovesKeepsItsRole() throws IOException {
         var client = members.found(1, 2, 3);
         members.start(4);
