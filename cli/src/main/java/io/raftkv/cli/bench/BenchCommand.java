@@ -125,7 +125,7 @@ public final class BenchCommand implements Callable<Integer> {
             throws InterruptedException {
         Window window = Window.after(0, MAX_CHANGE_SECONDS);
         console.err().println("beginning the " + change.name() + " of shard " + change.shard());
-        // The default executor may have only one thread, and the measurement needs that one.
+        // The default executor may have only one thread, which the measurement uses.
         CompletableFuture<Void> end = CompletableFuture.runAsync(
                 () -> change.run(config, window), task -> new Thread(task, "raftkv-bench-change").start());
         Report during = measure(load, window);

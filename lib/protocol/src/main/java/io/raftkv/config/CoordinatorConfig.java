@@ -97,11 +97,11 @@ public record CoordinatorConfig(
 
         @Setting(
                 text =
-                        "The largest number of clients at a time. Further connections are refused. At most a quarter of the files that the"
+                        "The largest number of connections; a client may have two. Further ones are refused. At most a quarter of the files that the"
                                 + " process can open (`ulimit -n`).",
                 min = 1,
                 max = 1_000_000,
-                defaultValue = "10000")
+                defaultValue = "20000")
         @RedisName("maxclients")
         int maxConnections,
 
