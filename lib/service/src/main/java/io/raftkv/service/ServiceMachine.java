@@ -2,8 +2,11 @@ package io.raftkv.service;
 
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.StateMachine;
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,13 +37,28 @@ public interface ServiceMachine<C, Q, R> {
     StateMachine.FrozenState freeze();
 
     /**
-     * Like {@link #freeze}, in the format of an earlier {@link Codecs#version}. It takes the place of that method during an upgrade,
-     * until all members have the newest version.
+     * Writes the whole state in the format of an earlier {@link Codecs#version}. Snapshots use this method during an upgrade, until all
+     * members have the newest version.
      *
-     * @return null if this program cannot write that format, which is the default. The member then takes no snapshot, and its log grows
+     * @return false if this program cannot write that format, which is the default. The member then takes no snapshot, and its log grows
+     */
+    default boolean saveAs(int version, DataOutputStream out) throws IOException {
+        return false;
+    }
+
+    /**
+     * Like {@link #freeze}, for an earlier version. The default keeps the output of {@link #saveAs} in memory, so override it for a large
+     * state.
+     *
+     * @return null if this program cannot write that format
      */
     default StateMachine.@Nullable FrozenState freezeAs(int version) {
-        return null;
+        ByteArrayOutputStream state = new ByteArrayOutputStream();
+        try {
+            return saveAs(version, new DataOutputStream(state)) ? new SavedState(state) : null;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** See {@link StateMachine#load}. */

@@ -8,23 +8,12 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import org.jspecify.annotations.Nullable;
 
 /** The state of a service that is copied as a whole for each snapshot. Threads: see {@link ServiceMachine}. */
 public interface SmallServiceMachine<C, Q, R> extends ServiceMachine<C, Q, R> {
-    /** Writes the whole state. */
+    /** Writes the whole state. During an upgrade, {@link #saveAs} takes its place. */
     void save(DataOutputStream out) throws IOException;
-
-    /**
-     * Like {@link #save}, in the format of an earlier version; see {@link #freezeAs}.
-     *
-     * @return false if this program cannot write that format, which is the default
-     */
-    default boolean saveAs(int version, DataOutputStream out) throws IOException {
-        return false;
-    }
 
     /** Replaces the whole state by one that {@link #save} has written, perhaps in an earlier version of the program. Must read all bytes. */
     void restore(DataInputStream in) throws IOException;
@@ -37,29 +26,7 @@ public interface SmallServiceMachine<C, Q, R> extends ServiceMachine<C, Q, R> {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return frozen(state);
-    }
-
-    @Override
-    default StateMachine.@Nullable FrozenState freezeAs(int version) {
-        ByteArrayOutputStream state = new ByteArrayOutputStream();
-        try {
-            return saveAs(version, new DataOutputStream(state)) ? frozen(state) : null;
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    private static StateMachine.FrozenState frozen(ByteArrayOutputStream state) {
-        return new StateMachine.FrozenState() {
-            @Override
-            public void writeTo(OutputStream out) throws IOException {
-                state.writeTo(out);
-            }
-
-            @Override
-            public void close() {}
-        };
+        return new SavedState(state);
     }
 
     @Override
