@@ -69,11 +69,14 @@ final class AcrossRequest extends ClientRequest implements SlotOrder.Entrant {
 
     @Override
     protected void attempt() {
-        if (awaitedSlots < 0 && !step.slots().isEmpty()) {
-            awaitedSlots = step.slots().cardinality();
-            long turn = dispatcher.order().nextTurn();
-            step.slots().stream().forEach(slot -> dispatcher.order().enter(slot, turn, this));
-            return;
+        if (awaitedSlots < 0) {
+            BitSet slots = holdsSlots ? step.slots() : dispatcher.order().inUse(step.slots());
+            awaitedSlots = slots.cardinality();
+            if (awaitedSlots > 0) {
+                long turn = dispatcher.order().nextTurn();
+                slots.stream().forEach(slot -> dispatcher.order().enter(slot, turn, this));
+                return;
+            }
         }
         Loan current = link.current();
         if (step.kind() == Kind.EXEC && link.hasLostWatches()) {
@@ -177,7 +180,11 @@ final class AcrossRequest extends ClientRequest implements SlotOrder.Entrant {
         RespValue.Error error = firstError != null && isConsequence ? firstError : last;
         ErrorCode code = ErrorCode.of(error);
         String reason = from + ": " + error.message();
-        if (code.isSafeToRepeat() && code != ErrorCode.MOVED) {
+        boolean isCommand = step.kind() == Kind.COMMAND;
+        if (isCommand && isWrite && step.firstSlot() < 0 && code == ErrorCode.TRYAGAIN) {
+            notePossibleEffect(); // FLUSHALL may have reached some shards.
+        }
+        if (code.isSafeToRepeat() && (isCommand || code != ErrorCode.MOVED)) {
             notExecuted(from, reason);
         } else if (code == ErrorCode.UNKNOWN || code == ErrorCode.REPLYDROPPED && !isWrite) {
             outcomeUnknown(error.code(), reason);

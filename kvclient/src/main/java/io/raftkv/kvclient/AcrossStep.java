@@ -52,11 +52,14 @@ record AcrossStep(Kind kind, List<byte[][]> before, byte[][] last, boolean isWri
         int firstSlot = -1;
         boolean isWrite = false;
         for (byte[][] command : kind == Kind.EXEC ? before : List.<byte[][]>of(last)) {
-            isWrite |= !CommandInfo.of(command).readOnly();
-            for (byte[] key : keysOf(command)) {
-                int slot = KeySlot.of(key);
-                firstSlot = slots.isEmpty() ? slot : firstSlot;
-                slots.set(slot);
+            CommandInfo info = CommandInfo.of(command);
+            isWrite |= !info.readOnly();
+            firstSlot = firstSlot < 0 ? info.slot() : firstSlot;
+            if (info.reach() == CommandInfo.Reach.ALL_KEYS) {
+                slots.set(0, KeySlot.SLOTS);
+            } else if (info.slot() >= 0) {
+                slots.set(info.slot());
+                keysOf(command).forEach(key -> slots.set(KeySlot.of(key)));
             }
         }
         return new AcrossStep(kind, before, last, isWrite, slots, firstSlot);

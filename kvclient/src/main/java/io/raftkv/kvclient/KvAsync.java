@@ -151,7 +151,7 @@ public final class KvAsync {
     }
 
     /**
-     * Sends any command to the leader of the first key's shard, or to any server if the command has no key. An error reply is a
+     * Sends any command, as {@link KvClient#command(byte[]...)} does. An error reply is a
      * result of the type {@link RespValue.Error}, and does not fail the future. A command that needs a connection of its own, such as MULTI, fails
      * with {@link KvException#REFUSED}.
      */
@@ -166,9 +166,10 @@ public final class KvAsync {
     }
 
     CompletableFuture<RespValue> uncheckedCommand(byte[][] args) {
-        CompletableFuture<RespValue> reply = send(args);
+        CommandInfo info = CommandInfo.of(args);
+        CompletableFuture<RespValue> reply = send(args, info);
         CompletableFuture<RespValue> mine = forCaller(reply, Function.identity());
-        if (CommandInfo.of(args).waits()) {
+        if (info.waits()) {
             // Withdraws the command also after orTimeout. Otherwise its element would be lost.
             mine.whenComplete((value, failure) -> reply.cancel(false));
         }
@@ -197,18 +198,16 @@ public final class KvAsync {
     }
 
     private <T extends @Nullable Object> CompletableFuture<T> typed(Function<RespValue, T> reader, byte[]... args) {
-        return forCaller(send(args), reply -> ReplyTypes.read(args, reply, reader));
+        return forCaller(send(args, CommandInfo.of(args)), reply -> ReplyTypes.read(args, reply, reader));
     }
 
-    private CompletableFuture<RespValue> send(byte[][] args) {
-        if (completions == null) {
-            return dispatcher.callWaiting(args);
-        } else if (completions.isFull()) {
+    private CompletableFuture<RespValue> send(byte[][] args, CommandInfo info) {
+        if (completions != null && completions.isFull()) {
             String text =
                     "too many callbacks of this client's futures have not returned; move their work to an executor";
             return CompletableFuture.failedFuture(new KvException(KvException.BUSY, text, false));
         }
-        return dispatcher.call(args);
+        return dispatcher.call(args, info, completions == null);
     }
 
     // The caller gets another future, which does not complete on the event loop. So user code cannot block the loop.

@@ -321,10 +321,11 @@ public final class KvClient implements AutoCloseable {
     }
 
     /**
-     * Sends any command to the leader of the first key's shard, or to any server if the command has no key. RKV.SCAN goes to the
-     * shard of its cursor. Returns error replies as a {@link RespValue.Error}.
+     * Sends any command to the leader of the first key's shard. DBSIZE, KEYS, SCAN, RANDOMKEY, FLUSHALL and FLUSHDB cover all shards. A command
+     * about a server, such as INFO, goes to any one. Returns error replies as a {@link RespValue.Error}.
      *
-     * @throws KvException with the code REFUSED if the command needs a connection of its own, such as MULTI, SUBSCRIBE or AUTH
+     * @throws KvException with the code REFUSED if the command needs a connection of its own, such as MULTI, SUBSCRIBE or AUTH, or if
+     *     its reply would cover only a part of the cluster, such as that of PUBSUB
      */
     public RespValue command(byte[]... args) {
         return await(waiting.command(args));

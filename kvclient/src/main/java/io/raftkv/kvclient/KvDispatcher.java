@@ -7,18 +7,20 @@ import io.raftkv.client.Backoff;
 import io.raftkv.client.ClientRequest;
 import io.raftkv.client.RequestEngine;
 import io.raftkv.config.HostPort;
+import io.raftkv.kvclient.CommandInfo.Reach;
 import io.raftkv.net.SocketIo;
-import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespLimits;
 import io.raftkv.resp.RespValue;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Starts requests to the KV servers, and owns what they share: the event loop, the engine, the connections and the routing.
@@ -45,6 +47,7 @@ final class KvDispatcher implements AutoCloseable {
     private final Routing routing;
     private final SlotOrder order;
     private final ServerConnections connections;
+    private final ScriptMarks marks = new ScriptMarks();
 
     private final OwnConnections waitingConnections;
     private final OwnConnections acrossConnections;
@@ -121,6 +124,10 @@ final class KvDispatcher implements AutoCloseable {
         return connections;
     }
 
+    ScriptMarks marks() {
+        return marks;
+    }
+
     OwnConnections waitingConnections() {
         return waitingConnections;
     }
@@ -148,24 +155,45 @@ final class KvDispatcher implements AutoCloseable {
         return queues.computeIfAbsent(shard, number -> new ShardQueue(this, number));
     }
 
-    /** Sends a command to the leader of its key's shard. Refuses it at once if too many requests are open. */
-    CompletableFuture<RespValue> call(byte[][] args) {
-        return engine.start(routed(args, false));
+    /** Returns why the reply to a command would cover only a part of the cluster, and what to use instead; or null. */
+    @Nullable
+    String whyPartial(byte[][] args, CommandInfo info) {
+        String remedy;
+        if (info.reach() == Reach.ALL_SERVERS) {
+            remedy = "ask each server with a Redis client";
+        } else if (info.reach() == Reach.ALL_KEYS && info.readOnly() && !canSpanSlots()) {
+            remedy = "use KvClient.scan, or upgrade all servers and run: raftkv ctl upgrade finish";
+        } else {
+            return null;
+        }
+        return routing.hasOneServer()
+                ? null
+                : new String(args[0], StandardCharsets.UTF_8)
+                        + " was not sent, because its reply would cover only one of the servers; " + remedy;
     }
 
-    /** Sends a command to the leader of its key's shard. Blocks while too many requests are open. */
+    /** Sends a command. Blocks while too many requests are open. */
     CompletableFuture<RespValue> callWaiting(byte[][] args) {
-        return engine.startWaiting(routed(args, true));
+        return call(args, CommandInfo.of(args), true);
     }
 
-    private ClientRequest routed(byte[][] args, boolean isBlocking) {
-        CommandInfo info = CommandInfo.of(args);
-        if (info.spansSlots() && canSpanSlots() && KvCommands.whyNotShared(args) == null) {
+    /** Sends a command. While too many requests are open, it blocks or refuses the command. */
+    CompletableFuture<RespValue> call(byte[][] args, CommandInfo info, boolean isBlocking) {
+        String refusal = whyPartial(args, info);
+        if (refusal != null) {
+            return CompletableFuture.failedFuture(new KvException(KvException.REFUSED, refusal, false));
+        }
+        ClientRequest request = routed(args, info, isBlocking);
+        return isBlocking ? engine.startWaiting(request) : engine.start(request);
+    }
+
+    private ClientRequest routed(byte[][] args, CommandInfo info, boolean isBlocking) {
+        boolean isAcross = info.reach() == Reach.ACROSS || info.reach() == Reach.ALL_KEYS;
+        if (isAcross && canSpanSlots() && KvCommands.whyNotShared(args) == null) {
             AcrossLink link = new AcrossLink(acrossConnections, Long.MAX_VALUE);
             return new AcrossRequest(this, AcrossStep.command(args), link, !isBlocking);
         }
-        int slot = info.keyIndex() == 0 ? Scan.slotOf(args) : KeySlot.of(args[info.keyIndex()]);
-        return new KvRequest(this, args, info, slot, -1);
+        return new KvRequest(this, args, info, info.slot(), -1);
     }
 
     /** Sends a command to the leader of a shard, unless too many requests are open. */

@@ -5,6 +5,7 @@ import io.raftkv.config.HostPort;
 import io.raftkv.kvclient.OwnConnections.Loan;
 import io.raftkv.protocol.ErrorCode;
 import io.raftkv.protocol.Moved;
+import io.raftkv.protocol.ScriptError;
 import io.raftkv.protocol.SlotRange;
 import io.raftkv.protocol.WrongShard;
 import io.raftkv.resp.RespValue;
@@ -55,6 +56,8 @@ final class KvRequest extends ClientRequest implements SlotOrder.Entrant {
     private @Nullable WriteSession session;
 
     private long number;
+    /** Of the attempt that is on its way; null unless it needs marks. */
+    private ScriptMarks.@Nullable Question marks;
     /** The connection of a command that may wait for its keys. */
     private @Nullable Loan ownConnection;
     /** When a command without a time limit was last at a server. */
@@ -108,6 +111,7 @@ final class KvRequest extends ClientRequest implements SlotOrder.Entrant {
 
     @Override
     protected void attempt() {
+        marks = null;
         giveConnectionBack();
         if (slot >= 0 && info.waits()) {
             shard = dispatcher.routing().owners().shardOf(slot); // No later request waits for this one.
@@ -133,6 +137,7 @@ final class KvRequest extends ClientRequest implements SlotOrder.Entrant {
                 notSent(server, failure == null ? "no connection" : String.valueOf(failure.getMessage()));
             } else if (!isEnded()
                     && (shard < 0 || admitted || dispatcher.queue(shard).admits(this, connection, server))) {
+                marks = info.needsMarks() ? dispatcher.marks().ask(server, connection) : null;
                 send(
                         connection,
                         server,
@@ -211,10 +216,15 @@ final class KvRequest extends ClientRequest implements SlotOrder.Entrant {
 
     @Override
     protected void refused(RespValue.Error error, HostPort from) {
-        ErrorCode code = CommandInfo.isScript(args) ? ErrorCode.ofScript(error) : ErrorCode.of(error);
+        boolean mayBeResult = marks != null && !marks.isGranted();
+        if (!mayBeResult && ScriptError.isMarked(error)) {
+            received(ScriptError.unmarked(error));
+            return;
+        }
+        ErrorCode code = mayBeResult ? ScriptMarks.guess(error) : ErrorCode.of(error);
         String reason = from + ": " + error.message();
         SlotRange owner = WrongShard.parse(error);
-        if (isWrite && CommandInfo.mayWriteBefore(code, args)) {
+        if (isWrite && (mayBeResult || info.mayWriteBefore(code))) {
             notePossibleEffect();
         }
         if (code == ErrorCode.MOVED) {

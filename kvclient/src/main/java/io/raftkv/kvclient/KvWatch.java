@@ -106,7 +106,7 @@ public final class KvWatch implements AutoCloseable {
     private @Nullable ChangePage next() throws InterruptedException {
         for (boolean hasWarned = false; isOpen(); hasWarned = true) {
             byte[][] command = place.toCommand(BLOCK_MS);
-            CompletableFuture<RespValue> reply = dispatcher.call(command);
+            CompletableFuture<RespValue> reply = dispatcher.call(command, CommandInfo.of(command), false);
             call = reply;
             if (!isOpen()) {
                 reply.cancel(false);

@@ -59,6 +59,12 @@ public final class OpenTransaction implements AutoCloseable {
      * @return an array of replies. Or, if nothing was executed: an error, or a null reply if a watched key has changed or may have
      */
     public RespValue exec(List<byte[][]> commands) {
+        for (byte[][] command : commands) {
+            String refusal = dispatcher.whyPartial(command, CommandInfo.of(command));
+            if (refusal != null) {
+                return RespValue.error(KvException.REFUSED + " " + refusal);
+            }
+        }
         return take(AcrossStep.exec(commands));
     }
 

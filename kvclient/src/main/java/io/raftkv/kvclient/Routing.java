@@ -153,6 +153,11 @@ final class Routing {
         return Feature.ONE_KEYSPACE.isIn(map.level());
     }
 
+    /** Returns whether one server has all shards. Threads: any. */
+    boolean hasOneServer() {
+        return map.servers().size() == 1;
+    }
+
     /** Stores the slots that a WRONGSHARD reply named. */
     void moved(SlotRange slots) {
         map = map.with(slots);

@@ -38,7 +38,7 @@ final class ServerConnections {
     ServerConnections(EventLoop loop, RespClient.Options options, int maxCommands) {
         this.loop = loop;
         this.options = options;
-        this.maxCommands = maxCommands;
+        this.maxCommands = (int) Math.min(Integer.MAX_VALUE, maxCommands + 1L); // One more for ScriptMarks.
     }
 
     Link commands(HostPort server) {

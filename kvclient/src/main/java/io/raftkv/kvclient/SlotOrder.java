@@ -1,5 +1,6 @@
 package io.raftkv.kvclient;
 
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -47,6 +48,13 @@ final class SlotOrder {
     /** Returns the place of a new request among the others. */
     long nextTurn() {
         return ++lastTurn;
+    }
+
+    /** Returns those of some slots that have open requests. */
+    BitSet inUse(BitSet slots) {
+        BitSet used = new BitSet();
+        slots.stream().filter(lines::containsKey).forEach(used::set);
+        return used;
     }
 
     /** Calls {@link Entrant#pass} now or later. */

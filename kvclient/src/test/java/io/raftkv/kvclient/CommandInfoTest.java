@@ -2,6 +2,8 @@ package io.raftkv.kvclient;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftkv.protocol.KvCommands;
+import io.raftkv.resp.CommandSpec;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
@@ -39,10 +41,30 @@ class CommandInfoTest {
 
     @Test
     void leavesSessionsToThoseWhoOpenThem() {
-        assertThat(of("RKV.SESSION", "OPEN", "k")).isEqualTo(new CommandInfo(2, false, true, CommandInfo.NEVER, false));
-        assertThat(of("RKV.ONCE", "k", "1-1", "1", "1", "INCR", "k"))
-                .isEqualTo(new CommandInfo(1, false, true, CommandInfo.NEVER, false));
-        assertThat(of("RKV.ONCE", "k", "1-1", "1", "1", "INCR", "k").isWrite()).isFalse();
+        assertThat(List.of(of("RKV.SESSION", "OPEN", "k"), of("RKV.ONCE", "k", "1-1", "1", "1", "INCR", "k")))
+                .allMatch(info -> info.isNumbered() && !info.readOnly() && !info.isWrite() && !info.waits())
+                .map(CommandInfo::keyIndex)
+                .containsExactly(2, 1);
+    }
+
+    @Test
+    void findsTheWritesInOtherCommands() {
+        assertThat(of("FUNCTION", "LOAD", "code").repeatable()).isFalse();
+        assertThat(of("FUNCTION", "LIST").repeatable()).isTrue();
+        assertThat(of("RKV.PLAIN", "0", "INCR", "k").repeatable()).isFalse();
+        assertThat(of("RKV.PLAIN", "0", "GET", "k").repeatable()).isTrue();
+    }
+
+    @Test
+    void aCommandOnDataWithoutKeysCoversAllShards() {
+        assertThat(KvCommands.all())
+                .filteredOn(row -> row.firstKey() == 0 && row.finder() == null)
+                .filteredOn(
+                        row -> row.flags().contains("readonly") || row.flags().contains("write"))
+                .map(CommandSpec::name)
+                .filteredOn(name -> of(name).reach() != CommandInfo.Reach.ALL_KEYS)
+                .as("decide on the reach of a new command")
+                .containsExactlyInAnyOrder("lolwut", "swapdb", "rkv.scan", "rkv.changes", "rkv.bigkeys", "rkv.forward");
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftkv.config.HostPort;
 import io.raftkv.protocol.KeySlot;
+import io.raftkv.protocol.ScriptError;
 import io.raftkv.protocol.WrongShard;
 import io.raftkv.resp.ConnectionCommands;
 import io.raftkv.resp.Reply;
@@ -61,6 +62,8 @@ final class FakeCluster implements AutoCloseable {
     volatile Script coordinatorScript = (server, command) -> null;
     /** The feature level in the reply to ROUTING. */
     volatile int level;
+    /** The reply to RKV.MARK; at first that of release 0.4. */
+    volatile RespValue markReply = RespValue.error("ERR unknown command 'RKV.MARK'");
     /** Whether the coordinator has no leader. */
     volatile boolean coordinatorIsStale;
     /** Servers that never reply, as if their hosts were cut off. */
@@ -185,6 +188,10 @@ final class FakeCluster implements AutoCloseable {
         List<String> words = words(args);
         if (words.get(0).equals("ROUTING")) {
             reply.send(routing(true));
+            return;
+        }
+        if (words.get(0).equals(ScriptError.ASK)) {
+            reply.send(markReply);
             return;
         }
         boolean once = words.get(0).equals("RKV.ONCE");

@@ -477,4 +477,14 @@ class KvClientTest {
                     .hasMessageContaining("shard 3 has no leader"));
         }
     }
+
+    @Test
+    void refusesWhatWouldCoverOnlyOneServer() {
+        for (String line : List.of("DBSIZE", "KEYS *", "SCAN 0", "RANDOMKEY", "PUBSUB NUMSUB news")) {
+            assertThatThrownBy(() -> client.command(line.split(" ")))
+                    .hasMessageContaining(line.startsWith("PUBSUB") ? "each server" : "KvClient.scan");
+            assertThat(client.async().command(line.split(" "))).isCompletedExceptionally();
+        }
+        assertThat(cluster.log).isEmpty();
+    }
 }

@@ -5,6 +5,7 @@ import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.pubsub.PlainCache;
+import io.raftkv.protocol.ScriptError;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;
 import io.raftkv.resp.ConnectionLost;
@@ -134,6 +135,10 @@ final class LeaderConnection {
             if (client == null) {
                 replied(work, null, failure, completion);
                 return;
+            }
+            if (work instanceof ShardWork.Once once && once.command().command().isScript()) {
+                // All other work returns its results in an array. An older leader refuses, and sends no mark.
+                client.send(ScriptError.ASK);
             }
             client.send(work.toArgs(sender.shard()))
                     .whenComplete((value, lost) -> replied(work, value, lost, completion));

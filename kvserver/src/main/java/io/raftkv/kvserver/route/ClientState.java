@@ -20,6 +20,7 @@ import io.raftkv.kvserver.shard.request.DatabaseKey;
 import io.raftkv.ledger.Account;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.KvCommands;
+import io.raftkv.protocol.ScriptError;
 import io.raftkv.raft.Bytes;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.ForwardedReply;
@@ -86,6 +87,8 @@ public final class ClientState implements MeasuredClient {
     public long watchedBytes;
     /** Whether the client has sent RKV.ACROSS. */
     public boolean spansSlots;
+    /** Whether the client has sent RKV.MARK. */
+    public boolean readsMarks;
     /** Whether the client has a session, and knows only the founding shards. See {@link ForeignWrites}. */
     public boolean knowsNoSplits;
     /** The writes that go to another shard than that of their session, by hash slot. The first of each is on its way. */
@@ -204,6 +207,19 @@ public final class ClientState implements MeasuredClient {
                         });
                     }
                 };
+    }
+
+    /** Returns the reply for a command. It removes the mark of a {@link ScriptError}, unless the client reads marks. */
+    public Reply replyTo(Command command, Reply reply) {
+        if (readsMarks || !command.isScript()) {
+            return reply;
+        }
+        return new ForwardedReply(reply) {
+            @Override
+            public void send(RespValue value) {
+                reply.send(ScriptError.unmarked(value));
+            }
+        };
     }
 
     /** Returns whether a user has the right to what the client still receives because of its earlier commands. */

@@ -12,6 +12,7 @@ import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.plain.ShardClient;
 import io.raftkv.kvserver.pubsub.PlainCache;
 import io.raftkv.protocol.ErrorCode;
+import io.raftkv.protocol.ScriptError;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
@@ -173,7 +174,10 @@ final class PlainBatch {
 
     private void ended(int count, RespValue result) {
         if (result instanceof RespValue.Array array) {
-            array.items().forEach(value -> replies.get(ended++).send(value));
+            for (RespValue value : array.items()) {
+                boolean isScript = commands.get(ended).command().isScript();
+                replies.get(ended++).send(isScript ? ScriptError.marked(value) : value);
+            }
         } else if (count > 1 && result.equals(Errors.NO_MEMORY_REPLY)) {
             narrow(count, 1); // Some of the commands may need no memory.
         } else if (count > 1 && shared.contains(commands.get(ended).database()) && isRefusal(result)) {

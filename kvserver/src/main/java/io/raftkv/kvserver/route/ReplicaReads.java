@@ -12,6 +12,7 @@ import io.raftkv.kvserver.shard.delivery.Delivery;
 import io.raftkv.kvserver.shard.request.ShardTask;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.KeySlot;
+import io.raftkv.protocol.ScriptError;
 import io.raftkv.protocol.SlotRange;
 import io.raftkv.protocol.WrongShard;
 import io.raftkv.resp.ForwardedReply;
@@ -113,7 +114,7 @@ final class ReplicaReads {
             if (next == null) {
                 result.accept(
                         value instanceof RespValue.Array replies
-                                ? replies.items().get(0)
+                                ? ScriptError.marked(replies.items().get(0))
                                 : value);
             } else if (turns < Delivery.MAX_TURNS) {
                 ask(next.shard(), reply, request, result, turns + 1);

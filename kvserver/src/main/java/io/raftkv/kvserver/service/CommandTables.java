@@ -125,7 +125,7 @@ final class CommandTables {
                 Reply result = client.cacheWithoutNotes(shards.levels.level()) == null
                         ? reply
                         : client.uncached(script, args, reply);
-                (logged == args ? unrestricted : restricted).command(connection, logged, result);
+                (logged == args ? unrestricted : restricted).command(connection, logged, client.replyTo(script, result));
             });
         }
     }

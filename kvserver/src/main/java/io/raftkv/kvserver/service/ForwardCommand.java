@@ -71,7 +71,11 @@ final class ForwardCommand implements CommandHandler {
                 reply.willBeCopied();
                 boolean mayBeLate =
                         connection.protocol() == 3 && RequestSize.of(args).heapBytes() <= MAX_LATE_BYTES;
-                leader.execute(Integer.parseInt(shard), work, cache, new Result(reply, cache != null, mayBeLate));
+                Reply result = new Result(reply, cache != null, mayBeLate);
+if (work instanceof ShardWork.Once once) {
+result = ClientState.of(connection).replyTo(once.command().command(), result);
+}
+leader.execute(Integer.parseInt(shard), work, cache, result);
             }
         } catch (CommandException e) {
             reply.send(e.reply());

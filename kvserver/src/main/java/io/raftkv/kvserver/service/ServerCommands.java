@@ -30,6 +30,10 @@ final class ServerCommands {
     /** Adds the commands that only cluster clients have in this form. */
     void registerForCluster(CommandTable rows) {
         Handlers.add(rows, "routing", this::routing);
+        Handlers.add(rows, "rkv.mark", (connection, args, reply) -> {
+            ClientState.of(connection).readsMarks = true;
+            reply.ok();
+        });
 
         for (String name : List.of("move", "swapdb")) {
             String refusal = "ERR " + name.toUpperCase(Locale.ROOT) + " is not allowed in cluster mode";

@@ -158,7 +158,7 @@ final class SessionCommands {
                 forwarding = foreign.of(
                         new ShardWork.Once(token, sequence, ackedBelow, new Queued(0, command, inner)), slot, reply);
             }
-            shards.writeInOrder(write, forwarding, reply);
+            shards.writeInOrder(write, forwarding, ClientState.of(connection).replyTo(command, reply));
         } catch (CommandException e) {
             reply.send(e.reply());
         }

@@ -3,6 +3,7 @@ package io.raftkv.kvserver.shard;
 import io.raftkv.kvserver.apply.AcrossEntries;
 import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.apply.Footprint;
+import io.raftkv.kvserver.apply.WriteParts;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.loop.LongWriteThread;
@@ -15,6 +16,7 @@ import io.raftkv.kvserver.shard.request.Request;
 import io.raftkv.kvserver.shard.state.ShardIds;
 import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.kvserver.shard.upkeep.KeyEviction;
+import io.raftkv.protocol.ScriptError;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;
@@ -319,7 +321,7 @@ public final class ShardService {
         }
         if (result instanceof RespValue value) {
             if (!isTurnedAway(request, value)) {
-                reply(request, value);
+                reply(request, marked(request, value));
             }
         } else if (result instanceof SessionReply sessionReply) {
             RespValue value = SessionToken.toReply(sessionReply, group.id());
@@ -329,7 +331,7 @@ public final class ShardService {
             if (request.task.blocking() != null) {
                 blocked.executed(request.task.blocking(), !value.isNull());
             }
-            request.replyWith(value);
+            request.replyWith(sessionReply.result() instanceof RespValue ? marked(request, value) : value);
         } else {
             throw new IllegalStateException(
                     "a write of shard " + shard() + " returned " + result + ", which is no reply");
@@ -337,6 +339,13 @@ public final class ShardService {
         if (onWritten != null) {
             onWritten.accept(request.reply().connection());
         }
+    }
+
+    /** See {@link ScriptError}. The log itself refuses a large script whose parts are missing. */
+    private static RespValue marked(Request request, RespValue result) {
+        return result.isError() && result != WriteParts.INCOMPLETE && CommandEncoder.isScript(request.kind())
+                ? ScriptError.marked(result)
+                : result;
     }
 
     private boolean isTurnedAway(Request request, RespValue result) {

@@ -11,6 +11,7 @@ import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.Handlers;
 import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.kvserver.shard.request.ShardTask;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.CommandHandler;
@@ -115,10 +116,14 @@ final class ClusterCommands {
 
     /**
      * Reads the replica of this server, as Redis does, even if another server leads the shard. Earlier writes of the connection are
-     * finished before.
+     * finished before. After RKV.ACROSS, the client expects the whole cluster, so only the leader replies.
      */
     private void read(
             RespConnection connection, int slot, Reply reply, RespValue nothing, Function<View, RespValue> read) {
+        if (ClientState.of(connection).spansSlots) {
+            shards.inOrder(ShardTask.readShard(slot, 0, read::apply), reply).submit();
+            return;
+        }
         ClientState.orderOf(connection).barrier(reply::nil, done -> {
             ShardGroup group = table.groupOf(slot);
             Consumer<RespValue> result = value -> connection.eventLoop().execute(() -> {

@@ -2,7 +2,6 @@ package io.raftkv.kvserver.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.protocol.ErrorCode;
 import io.raftkv.raft.session.SessionReply;
 import io.raftkv.raft.session.SessionReply.Status;
 import io.raftkv.resp.RespValue;
@@ -38,16 +37,6 @@ class SessionTokenTest {
             assertThat(SessionToken.parse(text.getBytes(StandardCharsets.UTF_8)))
                     .as(text)
                     .isNull();
-        }
-    }
-
-    @Test
-    void clientsCanTellARefusalFromTheErrorOfAScript() {
-        for (Status status : List.of(Status.NO_SESSION, Status.WINDOW_FULL, Status.GROUP_FULL)) {
-            RespValue reply = SessionToken.toReply(new SessionReply(status, 0, null), 1);
-            assertThat(ErrorCode.ofScript((RespValue.Error) reply))
-                    .as(status.toString())
-                    .isEqualTo(ErrorCode.of(reply));
         }
     }
 

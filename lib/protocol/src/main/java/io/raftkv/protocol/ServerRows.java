@@ -330,6 +330,14 @@ final class ServerRows {
                         "fast")
                 .categories("@connection")
                 .keyless(
+                        "rkv.mark",
+                        1,
+                        SHARED,
+                        "Lets this connection tell the errors of scripts from refusals.",
+                        "noscript",
+                        "fast")
+                .categories("@connection")
+                .keyless(
                         "rkv.share",
                         -3,
                         SHARED,

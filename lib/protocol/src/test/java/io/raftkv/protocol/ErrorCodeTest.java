@@ -38,7 +38,7 @@ class ErrorCodeTest {
                 .skip(2)
                 .toList()) {
             for (ErrorCode code : codesIn(row.substring(0, row.indexOf(" | ")))) {
-                assertThat(code.isPerhapsExecuted()).as(row).isEqualTo(!row.endsWith("| no |"));
+                assertThat(code.isSafeToRepeat()).as(row).isEqualTo(code.isTemporary() && row.endsWith("| no |"));
                 missing.remove(code);
             }
         }

@@ -6,12 +6,15 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.kvclient.KvClientConfig;
+import io.raftkv.kvclient.KvClientConfig.Writes;
 import io.raftkv.kvclient.KvException;
 import io.raftkv.protocol.AcrossSlots;
+import io.raftkv.protocol.KeySlot;
 import io.raftkv.resp.RespValue;
 import io.raftkv.system.harness.FixedShards;
 import io.raftkv.system.harness.TestCluster;
 import io.raftkv.testkit.Patience;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -34,7 +37,9 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import redis.clients.jedis.Jedis;
 
 /** {@link KvClient} with keys of four shards on three servers. */
 @Timeout(300)
@@ -44,6 +49,19 @@ class ClientAcrossShardsTest {
     private static final int SERVERS = 3;
     /** Each in another shard. */
     private static final String[] KEYS = {"a", "b", "c", "d"};
+
+    private static final String FAILS = "return redis.error_reply(ARGV[1])";
+    private static final List<String> LIKE_REFUSALS = List.of(
+            "TRYAGAIN later",
+            "CLUSTERDOWN now",
+            "LOADING data",
+            "UNKNOWN user",
+            "MOVED 1 127.0.0.1:0",
+            "BUSY now; nothing was executed",
+            "SESSIONEXPIRED now; nothing was executed",
+            "REPLYDROPPED here",
+            "ALREADYACKED job",
+            "RKV.RESULT own");
 
     private TestCluster cluster;
     private KvClient client;
@@ -204,5 +222,79 @@ class ClientAcrossShardsTest {
             assertThat(e.mayHaveHappened()).as(e.getMessage()).isTrue();
             return false;
         }
+    }
+
+    @ParameterizedTest
+    @EnumSource(Writes.class)
+    void theErrorOfAScriptIsItsResult(Writes writes) throws Exception {
+        String body = "redis.call('INCR', KEYS[1]) return redis.error_reply(ARGV[1])";
+        client.command(
+                "FUNCTION",
+                "LOAD",
+                "REPLACE",
+                "#!lua name=l\nredis.register_function('f', function(KEYS, ARGV) " + body + " end)");
+        try (KvClient own =
+                KvClient.connect(KvClientConfig.of(cluster.address(0).toString())
+                        .withRequestTimeoutMs(60_000)
+                        .withWrites(writes))) {
+            for (String text : LIKE_REFUSALS) {
+                RespValue error = RespValue.error(text);
+                assertThat(own.command("EVAL", body, "1", "a", text)).isEqualTo(error);
+                assertThat(own.command("FCALL", "f", "1", "b", text)).isEqualTo(error);
+                assertThat(own.transaction(tx -> tx.queue("EVAL", body, "1", "c", text)))
+                        .containsExactly(error);
+                assertThat(own.command("EVAL_RO", FAILS, "0", text)).isEqualTo(error);
+                assertThat(own.command("RKV.PLAIN", "0", "EVAL", FAILS, "0", text))
+                        .isEqualTo(error);
+            }
+        }
+        assertThat(client.getAll("a", "b", "c")).containsOnly(String.valueOf(LIKE_REFUSALS.size()));
+    }
+
+    @Test
+    void otherClientsGetTheErrorOfAScriptUnchangedFromEachServer() {
+        for (int server = 0; server < SERVERS; server++) {
+            for (String mode : List.of("READONLY", "RKV.ACROSS")) {
+                try (Jedis redis =
+                        new Jedis("127.0.0.1", cluster.address(server).port(), 60_000)) {
+                    redis.sendCommand(() -> mode.getBytes(StandardCharsets.UTF_8));
+                    LIKE_REFUSALS.forEach(
+                            text -> assertThatThrownBy(() -> redis.evalReadonly(FAILS, List.of("a"), List.of(text)))
+                                    .hasMessage(text));
+                }
+            }
+        }
+    }
+
+    @Test
+    void commandsOnAllKeysCoverAllShardsInTheOrderOfTheCalls() throws Exception {
+        client.async().put("before", "x");
+        client.async().command("FLUSHDB");
+        List.of(KEYS).forEach(key -> client.async().put(key, "x"));
+        CompletableFuture<RespValue> size = client.async().command("DBSIZE");
+        CompletableFuture<RespValue> keys = client.async().command("KEYS", "*");
+        CompletableFuture<RespValue> page = client.async().command("SCAN", "0");
+        client.async().command("FLUSHALL");
+        client.async().put("d", "x");
+
+        assertThat(command("DBSIZE").asLong()).isEqualTo(1);
+        assertThat(Patience.get(size).asLong()).isEqualTo(KEYS.length);
+        assertThat(Patience.get(keys).asList(RespValue::asText)).containsExactlyInAnyOrder(KEYS);
+        assertThat(Patience.get(page).asList().get(1).asList(RespValue::asText)).containsExactlyInAnyOrder(KEYS);
+        assertThat(command("RANDOMKEY").asText()).isEqualTo("d");
+        assertThat(command("CLUSTER COUNTKEYSINSLOT " + KeySlot.of("d")).asLong())
+                .isEqualTo(1);
+        assertThat(command("CLUSTER GETKEYSINSLOT " + KeySlot.of("d") + " 9").asList())
+                .hasSize(1);
+        assertThat(command("CLUSTER COUNTKEYSINSLOT 16384").errorMessage()).isEqualTo("ERR Invalid slot");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"DBSIZE", "KEYS *", "SCAN 0", "RANDOMKEY", "FLUSHALL", "PUBSUB NUMPAT"})
+    void transactionsAndScriptsRefuseWhatWouldCoverAPart(String line) {
+        assertThatThrownBy(() -> client.transaction(tx -> tx.queue(line.split(" "))))
+                .isInstanceOf(KvException.class);
+        assertThat(command("EVAL return(redis.call(unpack(ARGV))) 1 a " + line).errorMessage())
+                .contains("not allowed from script");
     }
 }

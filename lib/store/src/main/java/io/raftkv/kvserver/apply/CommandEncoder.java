@@ -123,6 +123,11 @@ public final class CommandEncoder {
         return FIRST_SCRIPT + Math.floorMod(in.hashOf(script), KINDS - FIRST_SCRIPT);
     }
 
+    /** Returns whether the writes of a {@linkplain #kindOf kind} are single scripts. */
+    public static boolean isScript(int kind) {
+        return kind >= FIRST_SCRIPT;
+    }
+
     /** Encodes a transaction: all its commands are executed together, or none if a watched key has changed. */
     public static Bytes transaction(int level, List<Watched> watched, List<Queued> commands, Limits limits)
             throws CommandException {
