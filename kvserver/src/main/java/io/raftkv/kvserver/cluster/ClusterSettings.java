@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.cluster;
 
 import io.raftkv.callback.CoordinatorClient;
+import io.raftkv.kvserver.resources.SideThread;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.SettingValues;
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
@@ -28,6 +30,7 @@ public final class ClusterSettings implements SharedSettings {
     private final ClusterFile file;
     private final CoordinatorClient coordinator;
     private final Consumer<Exception> onFatal;
+    private final Executor writer = SideThread.named("settings");
     /** Values that are in use here, and that the coordinator has not confirmed. */
     private final Map<String, String> unstored = new ConcurrentHashMap<>();
 
@@ -78,14 +81,18 @@ public final class ClusterSettings implements SharedSettings {
 
     private CompletableFuture<Void> read() {
         // Not on the loop of the connection, because the values are written to the disk.
-        return coordinator.call("SETTINGS").thenAcceptAsync(reply -> {
-            try {
-                received(SettingValues.of(reply));
-            } catch (IOException e) {
-                onFatal.accept(e);
-                throw new CompletionException(e);
-            }
-        });
+        return coordinator
+                .call("SETTINGS")
+                .thenAcceptAsync(
+                        reply -> {
+                            try {
+                                received(SettingValues.of(reply));
+                            } catch (IOException e) {
+                                onFatal.accept(e);
+                                throw new CompletionException(e);
+                            }
+                        },
+                        writer);
     }
 
     /** Reads the settings, in case this server has missed a change, and sends those again that are not stored. Blocks. */

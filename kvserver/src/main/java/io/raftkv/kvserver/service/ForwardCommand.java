@@ -9,6 +9,7 @@ import io.raftkv.kvserver.plain.ShardWork;
 import io.raftkv.kvserver.pubsub.ChangeNotifier;
 import io.raftkv.kvserver.pubsub.PlainCache;
 import io.raftkv.kvserver.pubsub.TrackedClient;
+import io.raftkv.kvserver.resources.SideThread;
 import io.raftkv.kvserver.route.ClientState;
 import io.raftkv.kvserver.route.LocalLeader;
 import io.raftkv.kvserver.route.LocalShards;
@@ -20,7 +21,7 @@ import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
@@ -34,6 +35,7 @@ final class ForwardCommand implements CommandHandler {
     private static final long MAX_LATE_BYTES = 1 << 20;
 
     private final AtomicLong lateIds = new AtomicLong();
+    private final Executor encoder = SideThread.named("large-replies");
     private final ShardTable table;
     private final Limits limits;
     private final ChangeNotifier notifier;
@@ -72,10 +74,10 @@ final class ForwardCommand implements CommandHandler {
                 boolean mayBeLate =
                         connection.protocol() == 3 && RequestSize.of(args).heapBytes() <= MAX_LATE_BYTES;
                 Reply result = new Result(reply, cache != null, mayBeLate);
-if (work instanceof ShardWork.Once once) {
-result = ClientState.of(connection).replyTo(once.command().command(), result);
-}
-leader.execute(Integer.parseInt(shard), work, cache, result);
+                if (work instanceof ShardWork.Once once) {
+                    result = ClientState.of(connection).replyTo(once.command().command(), result);
+                }
+                leader.execute(Integer.parseInt(shard), work, cache, result);
             }
         } catch (CommandException e) {
             reply.send(e.reply());
@@ -122,7 +124,7 @@ leader.execute(Integer.parseInt(shard), work, cache, result);
                 connection().messageBehindReplies(message(id, value));
             } else if (!isForCache && value.heapBytes() > Limits.ENTRY_BYTES) {
                 // Too long for the loop. For a cache, replies and invalidations must keep their order.
-                CompletableFuture.runAsync(() -> reply.send(encoded(value)));
+                encoder.execute(() -> reply.send(encoded(value)));
             } else {
                 reply.send(encoded(value));
             }

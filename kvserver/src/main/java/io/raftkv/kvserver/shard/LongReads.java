@@ -1,16 +1,13 @@
 package io.raftkv.kvserver.shard;
 
-import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.kvserver.resources.SideThread;
 import io.raftkv.kvserver.shard.request.Request;
 import io.raftkv.kvserver.shard.request.ShardRead;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.resp.RespValue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,25 +25,13 @@ final class LongReads {
     private static final RespValue TOO_MANY =
             RespValue.error("TRYAGAIN " + MAX_WAITING + " long reads wait for this shard; nothing was executed");
 
-    private static final Executor BACKGROUND = background();
+    private static final Executor BACKGROUND = SideThread.named("long-reads");
 
     private final EventLoop loop;
     private int waiting;
 
     LongReads(EventLoop loop) {
         this.loop = loop;
-    }
-
-    private static Executor background() {
-        ThreadPoolExecutor executor = new ThreadPoolExecutor(
-                1,
-                1,
-                10,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(),
-                new DefaultThreadFactory("raftkv-kvserver-long-reads", true));
-        executor.allowCoreThreadTimeOut(true);
-        return executor;
     }
 
     /** Returns whether another read can start. */

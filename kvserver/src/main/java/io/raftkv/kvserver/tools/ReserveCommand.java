@@ -2,11 +2,13 @@ package io.raftkv.kvserver.tools;
 
 import io.raftkv.kvserver.cluster.ArrivingShards;
 import io.raftkv.kvserver.cluster.RoomRequest;
+import io.raftkv.kvserver.resources.SideThread;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -22,6 +24,7 @@ final class ReserveCommand implements CommandHandler {
 
     private final ArrivingShards arriving;
     private final AtomicBoolean isUpdateDue = new AtomicBoolean();
+    private final Executor thread = SideThread.named("reservations");
 
     ReserveCommand(ArrivingShards arriving) {
         this.arriving = arriving;
@@ -42,7 +45,7 @@ final class ReserveCommand implements CommandHandler {
     }
 
     private void reserve(RoomRequest request, ScheduledExecutorService loop, Reply reply) {
-        CompletableFuture.supplyAsync(() -> arriving.reserve(request, System.nanoTime()))
+        CompletableFuture.supplyAsync(() -> arriving.reserve(request, System.nanoTime()), thread)
                 .whenComplete((verdict, failure) -> {
                     reply.send(failure == null ? verdict.toReply() : RespValue.error("ERR internal error: " + failure));
                     updateSoon(loop);

@@ -13,6 +13,7 @@ import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.kvserver.metrics.Monitors;
 import io.raftkv.kvserver.metrics.ServerActivity;
 import io.raftkv.kvserver.pubsub.PubSub;
+import io.raftkv.kvserver.resources.SideThread;
 import io.raftkv.kvserver.route.ClientCounts;
 import io.raftkv.kvserver.route.ClientMessages;
 import io.raftkv.kvserver.route.ClientState;
@@ -26,10 +27,13 @@ import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandTable;
 import io.raftkv.resp.ConnectionCommands;
+import io.raftkv.resp.Reply;
+import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +43,7 @@ public final class ToolCommands {
 
     private final LocalShards shards;
     private final ShardTable table;
+    private final Executor metricsThread = SideThread.named("metrics");
     private final ServerConfig config;
     private final CommandStatistics statistics;
     private final ServerActivity activity;
@@ -99,6 +104,12 @@ public final class ToolCommands {
         metrics = text;
     }
 
+    private void sendMetrics(RespConnection connection, byte[][] args, Reply reply) {
+        CompletableFuture.supplyAsync(metrics, metricsThread)
+                .whenComplete((text, failure) -> reply.send(
+                        failure == null ? RespValue.bulk(text) : RespValue.error("ERR internal error: " + failure)));
+    }
+
     /** Returns the source of the free bytes of the disk; null if new shards are kept in memory. */
     private @Nullable LongSupplier freeDisk() {
         return config.engine() == StorageEngine.ROCKSDB ? config.data().toFile()::getUsableSpace : null;
@@ -124,11 +135,7 @@ public final class ToolCommands {
         Handlers.add(rows, "rkv.hotkeys", Handlers.checked(hot::hotKeys));
         Handlers.add(rows, "rkv.traffic", hot::traffic);
         Handlers.add(rows, "rkv.bigkeys", new BigKeysCommand(table));
-        Handlers.add(
-                rows,
-                "rkv.metrics",
-                (connection, args, reply) ->
-                        CompletableFuture.runAsync(() -> reply.send(RespValue.bulk(metrics.get()))));
+        Handlers.add(rows, "rkv.metrics", this::sendMetrics);
         Handlers.add(rows, "module", (connection, args, reply) -> reply.send(RespValue.array()));
         Handlers.add(rows, "lolwut", new Lolwut());
         Handlers.add(

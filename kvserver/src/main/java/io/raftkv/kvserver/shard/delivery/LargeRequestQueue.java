@@ -2,11 +2,13 @@ package io.raftkv.kvserver.shard.delivery;
 
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.RequestSize;
+import io.raftkv.kvserver.resources.SideThread;
 import io.raftkv.kvserver.shard.ShardFinder;
 import io.raftkv.resp.ForwardedReply;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,6 +25,7 @@ public final class LargeRequestQueue {
     private static final Logger LOG = LoggerFactory.getLogger(LargeRequestQueue.class);
 
     private final ShardFinder directory;
+    private final Executor encoder = SideThread.named("large-writes");
 
     /** Completes when all writes have their reply. Guarded by this object. */
     private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
@@ -56,10 +59,12 @@ public final class LargeRequestQueue {
     /** Executes a write. The caller keeps the order of the client's commands. */
     public synchronized void submit(ShardWrite write, Reply reply) {
         CompletableFuture<Void> replied = new CompletableFuture<>();
-        last.thenRunAsync(() -> {
-            Runnable start = prepare(write, andThen(reply, () -> replied.complete(null)));
-            reply.connection().eventLoop().execute(start);
-        });
+        last.thenRunAsync(
+                () -> {
+                    Runnable start = prepare(write, andThen(reply, () -> replied.complete(null)));
+                    reply.connection().eventLoop().execute(start);
+                },
+                encoder);
         last = replied;
     }
 
