@@ -106,16 +106,16 @@ public record ClientConfig(
      *   <li>the file that the system property {@code raftkv.config} names
      *   <li>the file that the environment variable {@code RAFTKV_CONFIG} names
      *   <li>the defaults, with the coordinators in the environment variable {@code RAFTKV_COORDINATORS}
-     *   <li>the defaults, with the coordinators of {@code FastTest/start.sh}
+     *   <li>the defaults, with the coordinators of {@code FastTest/start.sh}; or with that of {@code raftkv node}, if only that runs on this machine
      * </ol>
      *
      * @throws ConfigException if the file or the variable is not valid
      */
     public static ClientConfig fromEnvironment() {
-        return fromEnvironment(System.getProperty("raftkv.config", ""), System.getenv());
+        return fromEnvironment(System.getProperty("raftkv.config", ""), System.getenv(), LocalCoordinator.OF_PROCESS);
     }
 
-    static ClientConfig fromEnvironment(String property, Map<String, String> variables) {
+    static ClientConfig fromEnvironment(String property, Map<String, String> variables, LocalCoordinator local) {
         String file = variables.getOrDefault("RAFTKV_CONFIG", "").strip();
         String addresses = variables.getOrDefault("RAFTKV_COORDINATORS", "").strip();
         if (!property.isEmpty()) {
@@ -125,7 +125,8 @@ public record ClientConfig(
         } else if (!addresses.isEmpty()) {
             return of(addresses).logged("RAFTKV_COORDINATORS");
         }
-        return of(":50000,:50001,:50002").logged("the defaults; set RAFTKV_CONFIG or RAFTKV_COORDINATORS for others");
+        return of(local.find(LoggerFactory.getLogger(ClientConfig.class)::warn))
+                .logged("the defaults; set RAFTKV_CONFIG or RAFTKV_COORDINATORS for others");
     }
 
     private ClientConfig logged(String source) {

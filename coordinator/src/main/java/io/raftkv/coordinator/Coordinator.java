@@ -22,6 +22,7 @@ import io.raftkv.ledger.Ledger;
 import io.raftkv.net.tls.PeerKey;
 import io.raftkv.overview.dashboard.Dashboard;
 import io.raftkv.protocol.FeatureLevel;
+import io.raftkv.protocol.WrongPort;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.log.FileDisk;
@@ -160,7 +161,9 @@ public final class Coordinator implements AutoCloseable {
                     resources.add("the dashboard", new Dashboard(address::toString, threads.group(), toMembers));
             Map<String, Page> pages = new HashMap<>(dashboard.pages(new DashboardGuard(gate), config.dashboardKeys()));
             pages.putAll(reports.byPath(threads.group(), gate));
-            resources.add("the port for operators", AdminServer.start(operators.host(), operators.port(), pages));
+            resources.add(
+                    "the port for operators",
+                    AdminServer.start(operators.host(), operators.port(), pages, WrongPort.advice(List.of(address))));
         }
         startup.open(new ClientCommands(node.service(), reports, config.sessionTimeoutMs(), security));
         channel.connect(node);

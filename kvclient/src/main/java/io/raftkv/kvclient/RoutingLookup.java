@@ -47,7 +47,7 @@ final class RoutingLookup {
     static final class NoMap extends IOException {
         private static final long serialVersionUID = 1L;
 
-        /** Whether no node accepted a connection. Waiting then only helps if a node is being started. */
+        /** Whether no coordinator or cluster port accepted a connection. Waiting then only helps if a node is being started. */
         final boolean allUnreachable;
         /** Whether a node did not accept the password or the certificate. */
         final boolean hasNoAccess;
@@ -96,7 +96,7 @@ final class RoutingLookup {
         try {
             ClusterMap map = reply.isError() ? ClusterMap.EMPTY : ClusterMap.of(ShardRouting.of(reply));
             if (map.shards().isEmpty()) {
-                allUnreachable = false;
+                allUnreachable &= isOfWrongPort(reply);
                 failures.add(node + (reply.isError() ? " replied " + reply.errorMessage() : " has no shards yet"));
             } else if (map.isStale()) {
                 stale = map;
@@ -107,5 +107,11 @@ final class RoutingLookup {
             allUnreachable = false;
             failures.add(node + " sent an unexpected reply: " + e.getMessage());
         }
+    }
+
+    private static boolean isOfWrongPort(RespValue reply) {
+        return reply instanceof RespValue.Error error
+                && (error.code().equals(RespClient.WRONG_PORT)
+                        || error.message().startsWith("ERR unknown command"));
     }
 }

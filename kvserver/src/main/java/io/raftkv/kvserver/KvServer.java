@@ -29,12 +29,14 @@ import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.firstformat.OldKvServer;
 import io.raftkv.kvserver.migration.Migrator;
 import io.raftkv.kvserver.resources.ServerMemory;
+import io.raftkv.kvserver.resources.SideThread;
 import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.service.KvHandler;
 import io.raftkv.kvserver.survey.ServerSurvey;
 import io.raftkv.ledger.Ledger;
 import io.raftkv.net.SocketIo;
 import io.raftkv.protocol.FeatureLevel;
+import io.raftkv.protocol.WrongPort;
 import io.raftkv.raft.log.FileDisk;
 import io.raftkv.raft.server.ServerFolder;
 import io.raftkv.raft.transport.netty.NettyTransport;
@@ -63,7 +65,7 @@ import org.slf4j.LoggerFactory;
  * assigns them. If the server cannot continue, {@link #failure} completes; close the server then, and end the process with an
  * error.
  *
- * <p>Threads: any; {@link #close} not on one of the server's loops.
+ * <p>Threads: any; {@link #close} not on one of the server's loops. A server keeps the JVM alive unless a daemon thread has started it.
  */
 public final class KvServer implements AutoCloseable {
     /** The owner in the identity of a data folder. */
@@ -120,7 +122,10 @@ public final class KvServer implements AutoCloseable {
         this.table = new ShardTable(folder.serverId(), config.announce(), peers);
         this.shards = new LocalShards(table, memory, Limits.of(config, heapBytes));
         memory.cache().begin(config.eviction(), () -> table.state().level(), config.engine() == StorageEngine.ROCKSDB);
-        this.loops = SocketIo.newLoops(loopCount(config), new DefaultThreadFactory("raftkv-kvserver-loop"));
+        this.loops = SocketIo.newLoops(
+                loopCount(config),
+                new DefaultThreadFactory(
+                        "raftkv-kvserver-loop", Thread.currentThread().isDaemon()));
         this.control = new ScheduledThreadPoolExecutor(1, new DefaultThreadFactory("raftkv-kvserver-control", true));
         control.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         this.replicas = new ReplicaManager(config, security.peerKey(), folder, shards, loops, control, this::fail);
@@ -212,7 +217,7 @@ public final class KvServer implements AutoCloseable {
         if (operators != null) { // First, because it takes a while to open many shards.
             Map<String, Page> all = new HashMap<>(pages.byPath(loops, PageGate.of(security)));
             all.putAll(inNode == null ? Map.of() : inNode.pages(security, loops));
-            admin = AdminServer.start(operators.host(), operators.port(), all);
+            admin = AdminServer.start(operators.host(), operators.port(), all, WrongPort.advice(config));
         }
         ClusterState known = link.load();
         if (known.level() > FeatureLevel.own()) {
@@ -330,7 +335,7 @@ public final class KvServer implements AutoCloseable {
             LOG.error("KV server {} must stop", address(), why);
         }
         // On another thread, because close() may wait for this one.
-        failure.completeAsync(() -> why);
+        failure.completeAsync(() -> why, SideThread.named("failure"));
     }
 
     /**

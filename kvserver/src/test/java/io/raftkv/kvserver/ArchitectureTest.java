@@ -12,6 +12,8 @@ import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import io.raftkv.testkit.ReplayedCode;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -86,6 +88,16 @@ class ArchitectureTest {
                         "protocol.KvCommands: hash order",
                         "raft.session.SessionMachine: hash order",
                         "raft.session.SessionTable: hash order");
+    }
+
+    @Test
+    void nothingRunsInTheCommonPool() {
+        assertThat(classes.stream().flatMap(type -> type.getMethodCallsFromSelf().stream()))
+                .filteredOn(call -> call.getTargetOwner().isAssignableTo(CompletableFuture.class)
+                        && call.getName().endsWith("Async"))
+                .isNotEmpty()
+                .allMatch(call -> call.getTarget().getRawParameterTypes().stream()
+                        .anyMatch(type -> type.isEquivalentTo(Executor.class)));
     }
 
     @Test

@@ -177,7 +177,8 @@ public final class CombinedCommand implements Callable<Integer> {
         HostPort admin = plan.server().admin().listen();
         console.err()
                 .println("listening on " + plan.ports() + "; nodes and cluster clients use "
-                        + plan.founding().address());
+                        + plan.founding().address() + ", and the Java clients "
+                        + plan.founding().address().coordinator());
         console.err().println("data in " + folder.path() + (state == null ? "" : " (" + state + ")"));
         if (admin == null) {
             console.err().println("no dashboard, because admin is off");

@@ -1,6 +1,7 @@
 package io.raftkv.cli.options;
 
 import io.raftkv.callback.ClientConfig;
+import io.raftkv.callback.LocalCoordinator;
 import io.raftkv.cli.console.Console;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.units.Times;
@@ -39,8 +40,7 @@ public final class ClusterOptions {
                     "Nodes of the coordinator. To read and write keys, KV servers are enough. Default: the addresses in"
                             + " --config, else $" + VARIABLE + ", else those of a running node with its data in ./"
                             + LocalNode.FOLDER + " or of the package, else those in " + DEFAULT_FILE + ", else "
-                            + DEFAULT
-                            + ".")
+                            + DEFAULT + ", or 127.0.0.1:8379 if only a node runs.")
     private @Nullable String coordinators;
 
     @Option(
@@ -66,11 +66,12 @@ public final class ClusterOptions {
                 console,
                 LocalNode.clientConfig(LocalNode.FOLDERS)
                         .or(() -> LocalNode.ofPackage(LocalNode.OF_PACKAGES, defaultFile))
-                        .orElse(defaultFile));
+                        .orElse(defaultFile),
+                LocalCoordinator.OF_PROCESS);
     }
 
-    ClientConfig resolve(Console console, Path defaultFile) {
-        ClientConfig base = base(console, defaultFile);
+    ClientConfig resolve(Console console, Path defaultFile, LocalCoordinator local) {
+        ClientConfig base = base(console, defaultFile, local);
         if (coordinators != null) {
             base = base.withCoordinators(addresses("--coordinators", coordinators));
         }
@@ -81,7 +82,7 @@ public final class ClusterOptions {
     }
 
     /** The default file counts only if no addresses are given, because its keys belong to its own cluster. */
-    private ClientConfig base(Console console, Path defaultFile) {
+    private ClientConfig base(Console console, Path defaultFile, LocalCoordinator local) {
         String file = variable(console, FILE_VARIABLE);
         if (config != null || !file.isEmpty()) {
             return ClientConfig.load(config != null ? config : Path.of(file));
@@ -90,12 +91,17 @@ public final class ClusterOptions {
         if (!addresses.isEmpty()) {
             return ClientConfig.of(addresses("$" + VARIABLE, addresses));
         }
-        if (coordinators != null || Files.notExists(defaultFile)) {
+        if (coordinators != null) {
             return ClientConfig.of(DEFAULT);
         }
         if (!Files.isReadable(defaultFile)) {
-            console.err().println("raftkv: this user may not read " + defaultFile + "; trying " + DEFAULT);
-            return ClientConfig.of(DEFAULT);
+            List<HostPort> found = local.find(warning -> console.err().println("raftkv: " + warning));
+            if (!Files.notExists(defaultFile)) {
+                console.err().println("raftkv: this user may not read " + defaultFile + "; trying " + found);
+            } else if (!found.equals(HostPort.parseList(DEFAULT))) {
+                console.err().println("raftkv: using the node at " + found.get(0));
+            }
+            return ClientConfig.of(found);
         }
         ClientConfig installed = ClientConfig.load(defaultFile);
         // The peer key would give all rights, whichever user is named.

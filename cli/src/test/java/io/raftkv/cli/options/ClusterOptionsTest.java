@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftkv.callback.ClientConfig;
+import io.raftkv.callback.LocalCoordinator;
 import io.raftkv.cli.console.Console;
 import io.raftkv.client.ClientAccess;
 import java.io.ByteArrayInputStream;
@@ -85,6 +86,7 @@ class ClusterOptionsTest {
                         false,
                         0,
                         environment::get),
-                folder.resolve("client.yaml"));
+                folder.resolve("client.yaml"),
+                new LocalCoordinator(address -> address.port() == 50000));
     }
 }

@@ -16,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 final class ClientRecipes {
     private ClientRecipes() {}
 
-    static void hello(String addresses) {
-        try (KvClient client = KvClient.connect(addresses)) { // For example "127.0.0.1:50000".
+    static void hello() {
+        try (KvClient client = KvClient.connect()) {
             client.put("hello", "world");
             System.out.println(client.get("hello"));
         }

@@ -26,13 +26,19 @@ class KeyValueTest {
     void runsWithTheAddressOfAnyNode(TestingCluster cluster) {
         String coordinator = cluster.coordinator().addresses();
         assertThat(run(coordinator)).isEqualTo(printed(1));
+        System.setProperty("raftkv.config", cluster.coordinator().configFile().toString());
+        try {
+            ClientRecipes.hello();
+        } finally {
+            System.clearProperty("raftkv.config");
+        }
         followTheManual(coordinator);
         cluster.coordinator().stopLeader();
         assertThat(run(cluster.serverAddresses().get(0).toString())).isEqualTo(printed(2));
     }
 
     private static void followTheManual(String addresses) {
-        ClientRecipes.hello(addresses);
+
         try (KvClient client = ClientRecipes.connectWithSettings(addresses)) {
             assertThat(client.get("hello")).isEqualTo("world");
             assertThat(ClientRecipes.useAnyCommand(client)).isEqualTo("Ada");

@@ -20,12 +20,14 @@ import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.route.PlainRoute;
 import io.raftkv.kvserver.route.Route;
 import io.raftkv.kvserver.tools.ToolCommands;
+import io.raftkv.protocol.CoordinatorCommands;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.protocol.RedisNames;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.CommandTable;
 import io.raftkv.resp.Reply;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
@@ -89,6 +91,15 @@ final class CommandTables {
         }
     }
 
+    /** Lets the errors for the commands of another port name that port. Commands that a port has are not affected. */
+    void explainWrongPorts(String advice) {
+        List<String> names = new ArrayList<>(List.of("rkv.status", "rkv.across", "rkv.share", "rkv.mark"));
+        CoordinatorCommands.all().forEach(row -> names.add(row.name()));
+        cluster.commands.explain(names, "this is the cluster port of a KV server; " + advice);
+        plain.commands.explain(names, "this is the plain port; " + advice);
+        sentinel.commands.explain(names, "this is the Sentinel port; " + advice);
+    }
+
     private static CommandHandler on(Route route, Command command) {
         return Handlers.checked(
                 (connection, args, reply) -> route.execute(ClientState.of(connection), command, args, reply));
@@ -125,7 +136,8 @@ final class CommandTables {
                 Reply result = client.cacheWithoutNotes(shards.levels.level()) == null
                         ? reply
                         : client.uncached(script, args, reply);
-                (logged == args ? unrestricted : restricted).command(connection, logged, client.replyTo(script, result));
+                (logged == args ? unrestricted : restricted)
+                        .command(connection, logged, client.replyTo(script, result));
             });
         }
     }
@@ -185,9 +197,7 @@ final class CommandTables {
         Handlers.add(rows, "readwrite", noCluster);
         CommandSpec row = KvCommands.get("cluster");
         rows.register(CommandSpec.keyless(row.name(), row.arity(), row.group(), row.summary()), noCluster);
-        rows.explain(
-                List.of("routing", "rkv.status", "rkv.across", "rkv.share"),
-                "this is the plain port; KvClient and raftkv need the cluster port of the server");
+
         messages.plain().register(rows, messages.commands());
     }
 }

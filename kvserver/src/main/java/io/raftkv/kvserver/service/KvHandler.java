@@ -26,6 +26,7 @@ import io.raftkv.kvserver.shard.delivery.PipelineOrder;
 import io.raftkv.kvserver.shard.request.BlockingCall;
 import io.raftkv.kvserver.tools.ClientPause;
 import io.raftkv.kvserver.tools.ToolCommands;
+import io.raftkv.protocol.WrongPort;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.OpenConnections;
 import io.raftkv.resp.Reply;
@@ -85,6 +86,7 @@ public final class KvHandler implements RespHandler {
         sharedDatabase = new SharedDatabase(table, config.operation().sharedDatabase(), values -> shared.store(values)
                 .thenCompose(stored -> messages.peers().ask(READ_SETTINGS)));
         tables = new CommandTables(shards, messages, tools, statistics, monitors, gate, sharedDatabase);
+        tables.explainWrongPorts(WrongPort.advice(config));
     }
 
     /** Closes a connection that waits for something to which its user has no right any more. Redis does so for messages. */

@@ -1,9 +1,13 @@
 package io.raftkv.admin;
 
 import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
@@ -14,6 +18,7 @@ import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.HttpServerKeepAliveHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.net.SocketIo;
+import io.raftkv.resp.RespClient;
 import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.util.Map;
@@ -56,6 +61,12 @@ public final class AdminServer implements AutoCloseable {
      * @throws BindException if the address is not available; the message names it
      */
     public static AdminServer start(String host, int port, Map<String, Page> pages) throws BindException {
+        return start(host, port, pages, "use a browser");
+    }
+
+    /** @param advice names the right port for a client of the Redis protocol */
+    public static AdminServer start(String host, int port, Map<String, Page> pages, String advice)
+            throws BindException {
         EventLoopGroup loop = SocketIo.newLoops(1, new DefaultThreadFactory("raftkv-admin-loop", true));
         ConnectionLimit limit = new ConnectionLimit(MAX_CONNECTIONS, MAX_IDLE_SECONDS);
         Map<String, Page> sorted = new TreeMap<>(pages);
@@ -68,6 +79,7 @@ public final class AdminServer implements AutoCloseable {
                     @Override
                     protected void initChannel(Channel channel) {
                         channel.pipeline()
+                                .addLast(new WithoutResp(advice))
                                 .addLast(new HttpServerCodec(new HttpDecoderConfig()
                                         .setMaxInitialLineLength(MAX_LINE_BYTES)
                                         .setMaxHeaderSize(MAX_HEADER_BYTES)))
@@ -105,6 +117,27 @@ public final class AdminServer implements AutoCloseable {
         @Override
         protected void handleOversizedMessage(ChannelHandlerContext ctx, HttpMessage oversized) {
             ctx.close();
+        }
+    }
+
+    /** Refuses a client of the Redis protocol with an error that it can read. */
+    private static final class WithoutResp extends ChannelInboundHandlerAdapter {
+        private final String advice;
+
+        WithoutResp(String advice) {
+            this.advice = advice;
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext ctx, Object message) {
+            if (message instanceof ByteBuf bytes && bytes.isReadable() && bytes.getByte(bytes.readerIndex()) == '*') {
+                bytes.release();
+                String error = "-" + RespClient.WRONG_PORT + " this is the HTTP port for operators; " + advice + "\r\n";
+                ctx.writeAndFlush(ByteBufUtil.writeUtf8(ctx.alloc(), error)).addListener(ChannelFutureListener.CLOSE);
+            } else {
+                ctx.fireChannelRead(message);
+            }
+            ctx.pipeline().remove(this);
         }
     }
 }

@@ -42,6 +42,9 @@ import org.jspecify.annotations.Nullable;
  * dependent stages must not block.
  */
 public final class RespClient implements AutoCloseable {
+    /** The code of the error by which a port of another protocol refuses a client. */
+    public static final String WRONG_PORT = "WRONGPORT";
+
     /** The codes of the errors for a wrong or missing password. */
     private static final Set<String> LOGIN_ERRORS = Set.of("WRONGPASS", "NOAUTH", "DENIED");
 
@@ -228,6 +231,8 @@ public final class RespClient implements AutoCloseable {
         if (reply instanceof RespValue.Error error && error.message().equals(ProtocolSniffer.ONLY_TLS)) {
             return new NoAccess(
                     server + " accepts only TLS connections; name the peer key or the certificate of the CA", null);
+        } else if (reply instanceof RespValue.Error error && error.code().equals(WRONG_PORT)) {
+            return new ConnectException(server + " replied " + error.message());
         }
         String command = options.protocol() == 2 ? "AUTH" : "HELLO 3";
         String why = failure == null ? reply.errorMessage() : String.valueOf(failure.getMessage());

@@ -3,17 +3,21 @@ package io.raftkv.system.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftkv.callback.ClientConfig;
+import io.raftkv.callback.ServiceClient;
 import io.raftkv.system.harness.Build;
 import io.raftkv.system.harness.NodeProcess;
 import io.raftkv.system.harness.Processes;
 import io.raftkv.system.harness.Run;
 import io.raftkv.testkit.FreePorts;
+import io.raftkv.testkit.OwnThread;
 import io.raftkv.testkit.Peer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -77,9 +81,12 @@ class NodeIT {
         assertThat(node.call("SET", "k", "v")).isEqualTo("OK");
         assertThat(node.call("ACL", "SETUSER", "ada", "on", ">x", "+@all")).isEqualTo("OK");
         assertThat(node.ctl("status").succeeded()).contains("2 shards");
+        assertWrongPortsNameTheRightOne(node);
         assertThat(Files.readAllLines(node.log))
                 .satisfiesExactly(
-                        line -> assertThat(line).startsWith("listening on 127.0.0.1:" + node.plainPort),
+                        line -> assertThat(line)
+                                .startsWith("listening on 127.0.0.1:" + node.plainPort)
+                                .endsWith(node.coordinator()),
                         line -> assertThat(line).contains(node.data.toString(), "no copy"),
                         line -> assertThat(line)
                                 .isEqualTo("dashboard at http://127.0.0.1:" + (node.clusterPort + 2_000) + "/"));
@@ -215,5 +222,30 @@ class NodeIT {
         nodes.get(1).close();
         assertThat(first.call("GET", "k")).isEqualTo("v");
         Processes.patiently().until(() -> first.call("ACL", "SETUSER", "ada").equals("OK"));
+    }
+
+    private static void assertWrongPortsNameTheRightOne(Node node) {
+        String right = "at port " + (node.clusterPort + 1_000);
+        List<Runnable> checks = new ArrayList<>();
+        for (int port : List.of(node.plainPort, node.clusterPort, node.clusterPort + 2_000)) {
+            ClientConfig wrong = ClientConfig.of(":" + port).withRequestTimeoutMs(60_000);
+            checks.add(() -> assertThatThrownBy(() -> ServiceClient.connect(wrong))
+                    .hasMessageContaining(right)
+                    .hasMessageNotContaining("60000 ms"));
+            for (String line :
+                    port == node.clusterPort ? List.of("ctl status") : List.of("ctl status", "shell DBSIZE")) {
+                String[] words = line.split(" ", 2);
+                checks.add(() -> assertThat(
+                                Run.with(words[1] + "\n", words[0], "--coordinators", ":" + port, "--timeout", "60s")
+                                        .err())
+                        .contains(right)
+                        .doesNotContain("60000 ms"));
+            }
+        }
+        // Side by side, because a client gives the node a second to start.
+        CompletableFuture.allOf(checks.stream()
+                        .map(check -> CompletableFuture.runAsync(check, OwnThread::start))
+                        .toArray(CompletableFuture<?>[]::new))
+                .join();
     }
 }

@@ -1,0 +1,33 @@
+package io.raftkv.protocol;
+
+import io.raftkv.config.HostPort;
+import io.raftkv.config.Internal;
+import io.raftkv.config.ServerConfig;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * Names the right ports for a client that has reached another one. The texts contain no hosts, because clients receive them before a login.
+ *
+ * <p>Threads: any; no state.
+ */
+@Internal
+public final class WrongPort {
+    private WrongPort() {}
+
+    /** Returns the advice at a port of a KV server. */
+    public static String advice(ServerConfig server) {
+        int port = server.announce().port();
+        return advice(server.coordinators()) + "; KvClient and the shell also take the cluster port"
+                + (port == 0 ? "" : " " + port);
+    }
+
+    /** Returns the advice that names these coordinators. */
+    public static String advice(List<HostPort> coordinators) {
+        return coordinators.stream()
+                .map(address -> Integer.toString(address.port()))
+                .distinct()
+                .collect(Collectors.joining(
+                        " or ", "connect the Java clients and raftkv to a coordinator, at port ", ""));
+    }
+}
