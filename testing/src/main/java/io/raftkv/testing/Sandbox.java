@@ -11,6 +11,7 @@ import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -51,6 +52,25 @@ final class Sandbox implements AutoCloseable {
             try (sandbox) {
                 throw e;
             }
+        }
+    }
+
+    /** Like {@link #open}. Also closes the owner at the end of the JVM, unless it was closed before. */
+    static <T> T openUntilExit(Function<Sandbox, T> owner, Consumer<T> closer) {
+        return open(sandbox -> {
+            T started = owner.apply(sandbox);
+            Thread hook = new Thread(() -> closer.accept(started), "raftkv-testing-exit");
+            sandbox.owned.addLast(() -> remove(hook));
+            Runtime.getRuntime().addShutdownHook(hook);
+            return started;
+        });
+    }
+
+    private static void remove(Thread hook) {
+        try {
+            Runtime.getRuntime().removeShutdownHook(hook);
+        } catch (IllegalStateException exiting) {
+            // The hook runs already, and a second close has no effect.
         }
     }
 

@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -25,6 +26,12 @@ final class Servers<S> {
     static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private static final int POLL_MS = 5;
+    /** The threads of a server are daemons if a daemon has started it. So a server that is never closed lets the JVM end. */
+    private static final Executor DAEMONS = task -> {
+        Thread thread = new Thread(task, "raftkv-testing-server");
+        thread.setDaemon(true);
+        thread.start();
+    };
 
     interface Starter<S> {
         S start(HostPort address) throws IOException;
@@ -55,11 +62,22 @@ final class Servers<S> {
         for (HostPort address : addresses) {
             if (!running.containsKey(address)) {
                 try {
-                    running.put(address, starter.start(address));
-                } catch (IOException e) {
-                    throw new UncheckedIOException("cannot start the server at " + address + ": " + e.getMessage(), e);
+                    running.put(
+                            address,
+                            CompletableFuture.supplyAsync(() -> start(address), DAEMONS)
+                                    .join());
+                } catch (CompletionException e) {
+                    throw e.getCause() instanceof RuntimeException cause ? cause : e;
                 }
             }
+        }
+    }
+
+    private S start(HostPort address) {
+        try {
+            return starter.start(address);
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot start the server at " + address + ": " + e.getMessage(), e);
         }
     }
 
@@ -72,9 +90,9 @@ final class Servers<S> {
 
     /** Stops the servers together. One after the other, each would wait for a successor as leader. */
     private void stopAll() {
-        Executor threads = task -> new Thread(task, "raftkv-testing-stop").start();
+
         CompletableFuture<?>[] stopped = running.values().stream()
-                .map(server -> CompletableFuture.runAsync(() -> stopper.accept(server), threads))
+                .map(server -> CompletableFuture.runAsync(() -> stopper.accept(server), DAEMONS))
                 .toArray(CompletableFuture<?>[]::new);
         running.clear();
         CompletableFuture.allOf(stopped).join();

@@ -52,7 +52,8 @@ public final class TestingCluster implements AutoCloseable {
     private TestingCluster(Sandbox sandbox, Builder builder) {
         this.sandbox = sandbox;
         settings = Map.copyOf(builder.settings);
-        coordinator = sandbox.own(TestingCoordinator.start(builder.coordinators, builder.shards));
+        coordinator =
+                sandbox.own(Sandbox.open(inner -> new TestingCoordinator(inner, builder.coordinators, builder.shards)));
         loop = SocketIo.newLoops(1, new DefaultThreadFactory("raftkv-testing-loop", true));
         sandbox.own(() -> loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly());
         for (int i = 0; i < builder.servers; i++) {
@@ -224,7 +225,7 @@ public final class TestingCluster implements AutoCloseable {
 
         /** Starts the cluster. Returns when all shards serve clients. */
         public TestingCluster start() {
-            return Sandbox.open(sandbox -> new TestingCluster(sandbox, this));
+            return Sandbox.openUntilExit(sandbox -> new TestingCluster(sandbox, this), TestingCluster::close);
         }
     }
 }

@@ -54,7 +54,11 @@ public final class TestingCoordinator implements AutoCloseable {
     private final Path configFile;
     private final CoordinatorClient operator;
 
-    private TestingCoordinator(Sandbox sandbox, int size, int shards) {
+    TestingCoordinator(Sandbox sandbox, int size, int shards) {
+        if (size < 1 || size > MAX_NODES) {
+            throw new IllegalArgumentException(
+                    "a coordinator cannot have " + size + " nodes; allowed: 1 to " + MAX_NODES);
+        }
         this.sandbox = sandbox;
         members = Stream.generate(sandbox::freeAddress).limit(size).toList();
         nodes = new Servers<>(
@@ -85,15 +89,7 @@ public final class TestingCoordinator implements AutoCloseable {
      * @param nodes 1 to 9. With three, the coordinator survives {@link #stopLeader}
      */
     public static TestingCoordinator start(int nodes) {
-        return start(nodes, 1);
-    }
-
-    static TestingCoordinator start(int nodes, int shards) {
-        if (nodes < 1 || nodes > MAX_NODES) {
-            throw new IllegalArgumentException(
-                    "a coordinator cannot have " + nodes + " nodes; allowed: 1 to " + MAX_NODES);
-        }
-        return Sandbox.open(sandbox -> new TestingCoordinator(sandbox, nodes, shards));
+        return Sandbox.openUntilExit(sandbox -> new TestingCoordinator(sandbox, nodes, 1), TestingCoordinator::close);
     }
 
     private Coordinator startNode(HostPort address, int shards) throws IOException {

@@ -52,10 +52,16 @@ class RaftKvExtensionTest {
             see(coordinator);
         }
 
-        @RepeatedTest(2)
+        @Test
         void fails(TestingCoordinator coordinator) {
             see(coordinator);
             throw new AssertionError("planted");
+        }
+
+        @Test
+        void failsWithTheCoordinatorOfItsCluster(TestingCoordinator coordinator, TestingCluster cluster) {
+            assertThat(cluster.coordinator()).isSameAs(coordinator);
+            fails(coordinator);
         }
     }
 

@@ -13,10 +13,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.Jedis;
 
 @Timeout(180)
@@ -62,7 +65,8 @@ class TestingClusterTest {
         }
         await().untilAsserted(() -> assertThat(Thread.getAllStackTraces().keySet())
                 .filteredOn(thread -> !before.contains(thread))
-                .filteredOn(thread -> !thread.isDaemon() || thread.getName().startsWith("raftkv-testing"))
+                .filteredOn(thread -> !thread.isDaemon()
+                        || thread.getName().matches("raftkv-(testing|kvserver-(loop|data)).*|.*,testing-.*|jgroups.*"))
                 .filteredOn(thread -> !thread.getName().startsWith("awaitility"))
                 .isEmpty());
     }
@@ -85,5 +89,36 @@ class TestingClusterTest {
                     .isThrownBy(() -> TestingCluster.builder().set(name, ":1"))
                     .withMessageContaining(name);
         }
+    }
+
+    static final class NeverCloses {
+        public static void main(String[] args) {
+            KvClient.connect(TestingCluster.start().clientConfig()).put("k", "v");
+            TestingCoordinator.start();
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void unclosedServersLetTheJvmEndAndLeaveNoFolder(@TempDir Path temporary, @TempDir Path logs) throws Exception {
+        Path log = logs.resolve("log");
+        Process program = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-XX:+UseSerialGC",
+                        "-Djava.io.tmpdir=" + temporary,
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        NeverCloses.class.getName())
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
+        try {
+            assertThat(program.waitFor(60, TimeUnit.SECONDS)).as("the JVM ends").isTrue();
+            assertThat(program.exitValue()).as(Files.readString(log)).isZero();
+        } finally {
+            program.destroyForcibly().onExit().join();
+        }
+        assertThat(temporary).isEmptyDirectory();
     }
 }

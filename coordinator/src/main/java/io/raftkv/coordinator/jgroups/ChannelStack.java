@@ -27,6 +27,7 @@ import org.jgroups.protocols.pbcast.STABLE;
 import org.jgroups.stack.IpAddress;
 import org.jgroups.stack.Protocol;
 import org.jgroups.stack.ProtocolStack;
+import org.jgroups.util.DefaultThreadFactory;
 import org.jspecify.annotations.Nullable;
 
 /** Configures the protocols of the channel. Comments give the reason for settings that differ from the default. */
@@ -82,6 +83,9 @@ final class ChannelStack {
         tcp.tcpNodelay(true);
         tcp.setSockConnTimeout(CONNECT_TIMEOUT_MS);
         tcp.useVirtualThreads(false);
+        if (Thread.currentThread().isDaemon()) {
+            tcp.setThreadFactory(new Daemons());
+        }
         tcp.getThreadPool().setMaxThreads(20);
         PerDestinationBundler bundler = new PerDestinationBundler();
         // One thread per peer. A single thread would block on each connection to an unreachable host, and delay the
@@ -130,5 +134,20 @@ final class ChannelStack {
         listed.setInitialHosts2(physical(peers));
         listed.setPortRange(0);
         return listed.asyncDiscovery(true);
+    }
+
+    /** A node that a daemon thread has started must not keep the JVM alive. */
+    private static final class Daemons extends DefaultThreadFactory {
+        Daemons() {
+            super("jgroups", true, true);
+        }
+
+        @Override
+        protected Thread newThread(Runnable task, String name, String address, String cluster) {
+            // A subclass, because the bundler of JGroups clears the flag of a plain Thread.
+            Thread thread = new Thread(task, getThreadName(name, address, cluster)) {};
+            thread.setDaemon(true);
+            return thread;
+        }
     }
 }

@@ -21,7 +21,7 @@ public final class DataLoops implements AutoCloseable {
 
     private final EventLoopGroup threads = SocketIo.newLoopsWithoutSockets(
             Math.max(LEAST, PER_CORE * Runtime.getRuntime().availableProcessors()),
-            new DefaultThreadFactory("raftkv-kvserver-data"));
+            new DefaultThreadFactory("raftkv-kvserver-data", true));
     private final List<EventLoop> loops = NettyLoop.all(threads);
 
     /** Returns the loop for the data of a shard. */

@@ -39,13 +39,13 @@ public final class ShardStores implements AutoCloseable {
     private final Map<Long, RocksPageStore> stores = new ConcurrentHashMap<>();
 
     private final ExecutorService writers =
-            Executors.newFixedThreadPool(WRITERS, new DefaultThreadFactory("raftkv-kvserver-pages"));
+            Executors.newFixedThreadPool(WRITERS, new DefaultThreadFactory("raftkv-kvserver-pages", true));
     /** Deletes files. That can take seconds, in which the pages of other shards must be written. */
     private final ExecutorService deletions =
-            Executors.newSingleThreadExecutor(new DefaultThreadFactory("raftkv-kvserver-deletions"));
+            Executors.newSingleThreadExecutor(new DefaultThreadFactory("raftkv-kvserver-deletions", true));
     /** Returns the space of deleted data, one shard at a time, because a compaction needs space itself. */
     private final ExecutorService compactions =
-            Executors.newSingleThreadExecutor(new DefaultThreadFactory("raftkv-kvserver-compactions"));
+            Executors.newSingleThreadExecutor(new DefaultThreadFactory("raftkv-kvserver-compactions", true));
 
     /** Opens the folder, with a cache of a fixed size. */
     public ShardStores(Path folder, long cacheBytes) throws IOException {
