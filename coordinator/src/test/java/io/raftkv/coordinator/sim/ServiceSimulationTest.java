@@ -116,13 +116,13 @@ class ServiceSimulationTest {
     @Tag("full")
     @CsvSource({
         "session-ids-from-one, 1, both",
-        "leave-of-a-shared-address, 17, member",
-        "loss-behind-slow-callbacks, 26, both act as the leader by epoch",
-        "lease-from-the-reply, 7, both",
-        "heartbeat-of-an-ending-session, 1, both",
-        "no-list-after-a-gap, 16, should be",
+        "leave-of-a-shared-address, 19, member",
+        "loss-behind-slow-callbacks, 35, both act as the leader by epoch",
+        "lease-from-the-reply, 8, both",
+        "heartbeat-of-an-ending-session, 5, both",
+        "no-list-after-a-gap, 21, should be",
         "try-without-a-reply, 1, the number of locks",
-        "period-that-is-not-given-back, 1, without its run",
+        "period-that-is-not-given-back, 7, without its run",
         "resignation-before-the-end-of-work, 1, both run the work",
         "limit-of-the-newcomer-alone, 1, the semaphore has given"
     })
