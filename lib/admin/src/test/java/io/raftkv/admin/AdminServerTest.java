@@ -115,7 +115,8 @@ class AdminServerTest {
                 .isEmpty();
         assertThat(exchange("POST /hello HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n5\r\n12345\r\n"))
                 .isEmpty();
-        assertThat(exchange("*1\r\n$4\r\nPING\r\n\r\n")).startsWith("HTTP/1.1 400 ");
+        assertThat(exchange("nonsense\r\n")).startsWith("HTTP/1.1 400 ");
+        assertThat(exchange("*1\r\n$4\r\nPING\r\n\r\n")).startsWith("-WRONGPORT ");
         assertThat(exchange("GET /%zz HTTP/1.1\r\n\r\n")).startsWith("HTTP/1.1 400 ");
         assertThat(exchange("GET /" + "a".repeat(5_000) + " HTTP/1.1\r\n\r\n")).startsWith("HTTP/1.1 400 ");
         assertThat(exchange("GET /hello HTTP/1.1\r\nX: " + "a".repeat(9_000) + "\r\n\r\n"))

@@ -294,6 +294,11 @@ class SplitTest {
         assertThat(client.call(cluster.servers.get(1), "RKV.ONCE", MOVING, "+" + session, "4", "1", "INCR", MOVING)
                         .errorMessage())
                 .startsWith("WRONGSHARD");
+        String script = "return {err='TRYAGAIN own'}";
+        for (HostPort server : cluster.servers) {
+            assertThat(client.ask(server, "RKV.ONCE", MOVING, session, "5", "1", "EVAL", script, "1", MOVING))
+                    .isEqualTo(RespValue.error("TRYAGAIN own"));
+        }
         cluster.mergeBack();
 
         for (HostPort server : cluster.servers) {
