@@ -1,5 +1,6 @@
 package io.raftkv.cli.role;
 
+import io.raftkv.callback.CoordinatorException;
 import io.raftkv.callback.FencedLock;
 import io.raftkv.callback.ServiceClient;
 import io.raftkv.cli.console.Console;
@@ -35,6 +36,7 @@ public final class LockCommand extends RoleCommand {
     private @Nullable String onceIn;
 
     private boolean hasBegunPeriod;
+    private boolean mayHaveBegunPeriod;
 
     public LockCommand(Console console) {
         super(console);
@@ -52,10 +54,24 @@ public final class LockCommand extends RoleCommand {
         }
     }
 
+    private boolean beginPeriod(ServiceClient client, Duration length) {
+        try {
+            return client.beginPeriod(name, length);
+        } catch (CoordinatorException e) {
+            mayHaveBegunPeriod |= e.mayHaveHappened();
+            throw e;
+        }
+    }
+
     @Override
     int run(ServiceClient client, String holder, Duration patience) throws InterruptedException {
         // Before the lock, or all who wait for a slow job would run it after its period.
-        if (onceIn != null && !hasBegunPeriod && !client.beginPeriod(name, period(onceIn))) {
+        if (onceIn != null && !hasBegunPeriod && !beginPeriod(client, period(onceIn))) {
+            if (mayHaveBegunPeriod) {
+                say("a request without a reply may have begun the period of " + name
+                        + "; check whether the program has run elsewhere");
+                return NO_COORDINATOR;
+            }
             return 0; // Silently, because cron sends each output by mail.
         }
         hasBegunPeriod = true;

@@ -38,7 +38,7 @@ import picocli.CommandLine.Spec;
 @Command(showEndOfOptionsDelimiterInUsageHelp = true)
 abstract class RoleCommand implements Callable<Integer> {
     // Beside the codes that timeout(1) and env(1) use for failures of their own. bin/role.sh has 127.
-    private static final int NO_COORDINATOR = 123;
+    static final int NO_COORDINATOR = 123;
     static final int NOT_IN_TIME = 124;
     static final int LOST = 125;
 

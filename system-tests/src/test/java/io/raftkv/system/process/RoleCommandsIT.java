@@ -5,13 +5,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.ServiceClient;
+import io.raftkv.resp.ConnectionCommands;
+import io.raftkv.resp.RespHandler;
+import io.raftkv.resp.RespServer;
+import io.raftkv.resp.RespValue;
 import io.raftkv.system.harness.Build;
 import io.raftkv.system.harness.Processes;
+import io.raftkv.testkit.FreePorts;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -57,7 +66,11 @@ class RoleCommandsIT {
     }
 
     private Process raftkv(String command, String... more) {
-        List<String> args = new ArrayList<>(List.of(command, "--coordinators", cluster.coordinators()));
+        return raftkvAt(cluster.coordinators(), command, more);
+    }
+
+    private Process raftkvAt(String coordinators, String command, String... more) {
+        List<String> args = new ArrayList<>(List.of(command, "--coordinators", coordinators));
         args.addAll(List.of(more));
         Process process = Build.PRESENT.start(folder.resolve(started.size() + ".out"), "", args.toArray(String[]::new));
         started.add(process);
@@ -109,6 +122,37 @@ class RoleCommandsIT {
             Process lock = raftkv("lock", "--once-in", "30d", "quick", "--", "echo", "ran");
             assertThat(exitCode(lock)).isZero();
             assertThat(output(lock)).isEqualTo(expected);
+        }
+    }
+
+    /** The coordinator begins the period for the first client, and never says so. */
+    @Test
+    void aPeriodWhoseReplyIsLostIsNoSuccess() throws Exception {
+        ConnectionCommands hello = new ConnectionCommands(Map.of());
+        AtomicReference<String> first = new AtomicReference<>();
+        RespHandler coordinator = (connection, args, reply) -> {
+            List<String> words = Stream.of(args)
+                    .map(arg -> new String(arg, StandardCharsets.UTF_8))
+                    .toList();
+            RespValue zero = RespValue.integer(0);
+            if (words.contains("SESSION.OPEN")) {
+                reply.send(RespValue.array(RespValue.integer(1), zero, zero, zero));
+            } else if (words.contains("PERIOD.BEGIN")) {
+                first.compareAndSet(null, words.get(1));
+                reply.send(
+                        words.get(1).equals(first.get())
+                                ? RespValue.error("TIMEOUT no reply")
+                                : RespValue.array(zero, RespValue.integer(1_000)));
+            } else if (!hello.handle(connection, args, reply)) {
+                reply.send(RespValue.array());
+            }
+        };
+        try (RespServer server =
+                RespServer.builder().port(FreePorts.next()).handler(coordinator).start()) {
+            Process lock = raftkvAt(
+                    "127.0.0.1:" + server.port(), "lock", "--timeout", "3s", "--once-in", "1d", "job", "--", "true");
+            assertThat(exitCode(lock)).isEqualTo(123);
+            assertThat(output(lock)).contains("may have begun the period");
         }
     }
 
