@@ -502,7 +502,10 @@ fi
 start() { # name, raftkv's arguments
     name=$1
     shift
-    "$raftkv" "$@" </dev/null >"$logs/$name.log" 2>&1 &
+    options=$RAFTKV_JAVA_OPTS
+    # These coordinators have little to do. Their optimizing compilers would only delay the start.
+    [ "$1" != coordinator ] || options="-XX:TieredStopAtLevel=1 $options"
+    RAFTKV_JAVA_OPTS=$options "$raftkv" "$@" </dev/null >"$logs/$name.log" 2>&1 &
     pids="$!:$name $pids"
 }
 
