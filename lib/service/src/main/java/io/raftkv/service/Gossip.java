@@ -6,10 +6,10 @@ import io.raftkv.net.tls.PeerKey;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -47,32 +47,54 @@ final class Gossip {
         if (roster == null) {
             return;
         }
-        List<Roster.Member> all = roster.active().stream()
-                .map(member -> member.at(routes.to(member)))
-                .toList();
-        Set<Long> ids = all.stream().map(Roster.Member::id).collect(Collectors.toSet());
-        links.retain(all.stream().map(Roster.Member::address).collect(Collectors.toSet()));
+        Set<Long> ids = roster.active().stream().map(Roster.Member::id).collect(Collectors.toSet());
+        links.retain(roster.active().stream().map(routes::to).collect(Collectors.toSet()));
         reports.keySet().retainAll(ids);
         unreachable.retainAll(ids);
-        if (!ids.contains(self.id())) {
-            routes.checked(routes.original());
+        Roster.Member own = roster.find(self.id());
+        if (own != null) {
+            // Not MEET, because a copy must not pass its roster on.
+            call(own, Wire.words("STATUS"));
         }
-        for (Roster.Member member : all) {
-            if (asked.add(member)) {
-                links.ask(member.address(), Wire.words("MEET", service, roster.toBytes()))
-                        .whenComplete((report, failure) -> {
-                            asked.remove(member);
-                            if (member.address().equals(self.addressOf(member.id()))) {
-                                replied(member, roster, report != null && report.id() == member.id() ? report : null);
-                            }
-                        });
-            }
+        meet(member -> true);
+    }
+
+    /** Calls the members that get no Raft messages yet. */
+    void meetStrangers() {
+        meet(routes::mustMeet);
+    }
+
+    private void meet(Predicate<Roster.Member> isDue) {
+        Roster roster = self.roster();
+        if (roster != null && self.takesPart()) {
+            roster.active().stream()
+                    .filter(member -> member.id() != self.id() && isDue.test(member))
+                    .forEach(member -> call(member, Wire.words("MEET", service, roster.toBytes())));
         }
     }
 
-    private void replied(Roster.Member member, Roster sent, @Nullable Report report) {
+    private void call(Roster.Member listed, byte[][] request) {
+        Roster.Member member = listed.at(routes.to(listed));
+        if (asked.add(member)) {
+            links.ask(member.address(), request).whenComplete((report, failure) -> {
+                asked.remove(member);
+                if (member.address().equals(self.addressOf(member.id()))) {
+                    replied(member, report != null && report.id() == member.id() ? report : null);
+                }
+            });
+        }
+    }
+
+    private void replied(Roster.Member member, @Nullable Report report) {
+        Roster theirs = report == null ? null : report.roster();
+        if (report == null) {
+            routes.failed(member.id(), member.address());
+        } else if (theirs == null || !self.hear(theirs)) {
+            routes.met(member);
+        }
         if (member.id() == self.id()) {
             checkForOriginal(member.address(), report);
+            meetStrangers();
         } else if (report == null) {
             reports.remove(member.id());
             unreachable.add(member.id());
@@ -80,25 +102,17 @@ final class Gossip {
             reports.put(member.id(), report);
             unreachable.remove(member.id());
         }
-        if (report == null) {
-            routes.failed(member.id(), member.address());
-            return;
-        }
-        Roster theirs = report.roster();
-        if (theirs != null && theirs.isNewerThan(sent)) {
-            self.learn(theirs);
-        }
     }
 
     private void checkForOriginal(HostPort listed, @Nullable Report report) {
         if (report == null) {
             // A copy stays silent while its original restarts. Only a move lets it take that place.
-            routes.checked(routes.original());
+            routes.checked(listed, routes.original());
         } else if (report.isOfSameProcess(self.report())) {
-            routes.checked(null);
+            routes.checked(listed, null);
         } else if (!listed.equals(routes.original())) {
             LOG.error("this process takes no part in {}: it {}", service, Report.copyOf(listed));
-            routes.checked(listed);
+            routes.checked(listed, listed);
         }
     }
 

@@ -46,6 +46,9 @@ final class LeaderSearch {
     /** The leader that a member has named last. One that is being removed leads until the others can do without it. */
     private @Nullable HostPort named;
 
+    /** The highest one that a leader has reported. Members that a recovery has given up stay below it. */
+    private long generation;
+
     private boolean isSearching;
 
     /** @param service the name that members must report; null for any */
@@ -158,11 +161,22 @@ final class LeaderSearch {
             throw new IllegalArgumentException(
                     "it belongs to a service of this name that was founded apart or anew; only a new client can use it");
         }
+        if (report.generation() < generation && !report.isOfFirstRelease()) {
+            members.remove(address);
+            obstacles.put(address, "it has missed a recovery of the service");
+            return report;
+        } else if (report.generation() > generation && report.state() == MemberStatus.State.LEADER) {
+            generation = report.generation();
+            members.clear();
+        }
         RespClient connection = links.open(address);
         if (theirs != null && connection != null) {
             members.put(address, connection);
             named = report.leader() == null ? named : report.leader();
-            roster = roster == null || theirs.isNewerThan(roster) ? theirs : roster;
+            // After a recovery, the roster of the leader may have a lower version than a lost one.
+            if (roster == null || theirs.isNewerThan(roster) || report.state() == MemberStatus.State.LEADER) {
+                roster = theirs;
+            }
         }
         obstacles.put(address, report.problem().isEmpty() ? "it does not lead" : report.problem());
         if (report.state() == MemberStatus.State.LEADER && reaches(address)) {

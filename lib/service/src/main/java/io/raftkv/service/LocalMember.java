@@ -150,8 +150,20 @@ final class LocalMember {
     /** Returns where the Raft messages for a member go; null for nowhere. */
     @Nullable
     InetSocketAddress raftAddressOf(long id) {
-        HostPort address = routes.maySend() ? addressOf(id) : null;
+        HostPort address = addressOf(id);
         return address == null ? null : InetSocketAddress.createUnresolved(address.host(), address.port());
+    }
+
+    /** Returns whether a member may get Raft messages from this process. */
+    boolean maySendTo(long id) {
+        Roster.Member member = listed(id);
+        return takesPart() && (member == null || !routes.mustMeet(member));
+    }
+
+    /** Returns whether this process may call other members, see {@link Routes}. */
+    boolean takesPart() {
+        Roster.Member self = listed(id());
+        return self == null || routes.actsAs(self);
     }
 
     /** Returns the address of the leader, or null if it is unknown. */
@@ -164,13 +176,28 @@ final class LocalMember {
 
     @Nullable
     HostPort addressOf(long id) {
-        Roster known = roster;
-        Roster.Member member = known == null ? null : known.find(id);
+        Roster.Member member = listed(id);
         return member == null ? null : routes.to(member);
     }
 
+    private Roster.@Nullable Member listed(long id) {
+        Roster known = roster;
+        return known == null ? null : known.find(id);
+    }
+
+    /** Takes the roster of another member. Returns whether it will replace the present one. Threads: the loop. */
+    boolean hear(Roster theirs) {
+        RaftGroup replica = group;
+        boolean isTaken = isNews(theirs)
+                && (replica == null || theirs.canFollow(replica.status().configuration()));
+        if (isTaken) {
+            learn(theirs);
+        }
+        return isTaken;
+    }
+
     /** Adopts a roster if it is newer, or if it adds this member. */
-    void learn(Roster next) {
+    private void learn(Roster next) {
         if (isNews(next)) {
             try {
                 files.execute(() -> adopt(next));
@@ -330,6 +357,7 @@ final class LocalMember {
                 state.name(),
                 id(),
                 process,
+                status == null ? 0 : UnsafeRecovery.generationOf(status.term()),
                 stateOf(replica),
                 status == null ? 0 : status.lastApplied(),
                 state.versions(),
@@ -356,8 +384,7 @@ final class LocalMember {
     }
 
     private MemberStatus.State stateOf(@Nullable RaftGroup replica) {
-        Roster known = roster;
-        Roster.Member self = known == null ? null : known.find(id());
+        Roster.Member self = listed(id());
         if (failure != null) {
             return MemberStatus.State.STOPPED;
         } else if (replica == null || self == null || routes.original() != null) {

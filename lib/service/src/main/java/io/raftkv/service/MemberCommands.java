@@ -42,7 +42,7 @@ final class MemberCommands {
 
     void meet(RespConnection connection, byte[][] args, Reply reply) {
         if (Wire.text(args[1]).equals(service)) {
-            self.learn(Roster.ofBytes(args[2]));
+            self.hear(Roster.ofBytes(args[2]));
         }
         status(connection, args, reply);
     }

@@ -57,6 +57,7 @@ final class MemberHandler implements RespHandler {
         add("export", 1, "Takes a snapshot.", snapshots::export);
         add("download", 2, "Returns the next part of the snapshot.", snapshots::download);
         add("upload", 3, "Stores a part of the snapshot for FOUND.", snapshots::upload);
+        loop.scheduleWithFixedDelay(gossip::meetStrangers, ADVANCE_MS, ADVANCE_MS, TimeUnit.MILLISECONDS);
         loop.scheduleWithFixedDelay(steward::advance, ADVANCE_MS, ADVANCE_MS, TimeUnit.MILLISECONDS);
     }
 

@@ -169,6 +169,7 @@ public final class RaftService implements AutoCloseable {
         LocalMember self = new LocalMember(folder, path, state, files, ended);
         NettyTransport transport = new NettyTransport(
                         state.name(), self.id(), loops, self::raftAddressOf, settings.options.electionMaxMs)
+                .sendOnlyTo(self::maySendTo)
                 .secure(key);
         RaftServer server = own(RaftServer.builder()
                 .clusterId(state.name())

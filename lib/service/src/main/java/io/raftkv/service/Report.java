@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param service the name in its {@link Codecs}
  * @param process random for each start; 0 from release 0.4
+ * @param generation rises with each recovery from a lost majority; 0 from release 0.4
  * @param codecs the versions of its codecs, ascending
  * @param oldestInLog see {@link MemberStatus#oldestInLog}
  * @param leader null if it knows none
@@ -22,6 +23,7 @@ record Report(
         String service,
         long id,
         long process,
+        long generation,
         MemberStatus.State state,
         long appliedIndex,
         List<Integer> codecs,
@@ -50,6 +52,8 @@ record Report(
                 roster == null ? RespValue.nil() : roster.toValue(),
                 RespValue.bulk("process"),
                 RespValue.integer(process),
+                RespValue.bulk("generation"),
+                RespValue.integer(generation),
                 RespValue.bulk("oldest"),
                 RespValue.integer(oldestInLog));
     }
@@ -69,6 +73,7 @@ record Report(
                     field.apply("service").asText(),
                     field.apply("id").asLong(),
                     fields.getOrDefault("process", RespValue.integer(0)).asLong(),
+                    fields.getOrDefault("generation", RespValue.integer(0)).asLong(),
                     MemberStatus.State.valueOf(field.apply("state").asText()),
                     field.apply("applied").asLong(),
                     codecs,
@@ -106,7 +111,18 @@ record Report(
     Report withProblem(String other) {
         return other.isEmpty()
                 ? this
-                : new Report(service, id, process, state, appliedIndex, codecs, oldestInLog, other, leader, roster);
+                : new Report(
+                        service,
+                        id,
+                        process,
+                        generation,
+                        state,
+                        appliedIndex,
+                        codecs,
+                        oldestInLog,
+                        other,
+                        leader,
+                        roster);
     }
 
     MemberStatus toStatus(HostPort address) {

@@ -74,7 +74,13 @@ record Roster(long serviceId, long version, List<Member> members) {
 
     @Nullable
     Member find(long id) {
-        return members.stream().filter(member -> member.id() == id).findFirst().orElse(null);
+        // No stream, because this runs for each Raft message.
+        for (Member member : members) {
+            if (member.id() == id) {
+                return member;
+            }
+        }
+        return null;
     }
 
     /** Returns the members that are not removed. */
@@ -119,6 +125,15 @@ record Roster(long serviceId, long version, List<Member> members) {
             }
         }
         return allowed;
+    }
+
+    /**
+     * Returns whether this roster can come after a configuration. That of a lost member cannot, whatever its version: it keeps members
+     * that the recovery has retired, or lacks those that were added since.
+     */
+    boolean canFollow(Configuration configuration) {
+        return active().stream().allMatch(member -> configuration.permits(member.replicaIn(configuration)))
+                && configuration.members().stream().allMatch(replica -> find(replica.server()) != null);
     }
 
     /** Returns the next version, with a new or changed member at the end. */

@@ -224,6 +224,11 @@ public final class ServiceAdmin implements AutoCloseable {
      */
     public void move() {
         Map<HostPort, Report> moved = reportsOfSeeds();
+        Stream<Roster> rosters = moved.values().stream().map(Report::roster).filter(Objects::nonNull);
+        if (rosters.map(Roster::serviceId).distinct().count() > 1) {
+            throw refusal(
+                    "the members " + moved.keySet() + " belong to different services; move each service by itself");
+        }
         Survey survey = calls.survey();
         survey.reports().forEach(ServiceAdmin::refuseFirstRelease);
         Roster roster = survey.roster();

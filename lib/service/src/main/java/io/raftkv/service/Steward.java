@@ -9,7 +9,9 @@ import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.resp.RespClient;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -30,6 +32,8 @@ final class Steward {
     private final LocalMember self;
     private final ServiceState<?, ?, ?> state;
     private final Gossip gossip;
+    /** By version of the codecs, the commit index since which all members have it. */
+    private final Map<Integer, Long> upgradedAt = new HashMap<>();
 
     private boolean isProposing;
     /** The change of the group that is in progress. */
@@ -50,6 +54,7 @@ final class Steward {
         Roster first = self.roster();
         if (group == null || first == null || !group.isLeader()) {
             lastFailure = null;
+            upgradedAt.clear();
             return;
         }
         Roster roster = self.applied();
@@ -65,7 +70,7 @@ final class Steward {
             align(group, roster, status.configuration());
         }
         for (int version : state.versions()) {
-            if (version > state.enabledVersion() && whyNotEnabled(roster, version) == null) {
+            if (version > state.enabledVersion() && whyNotEnabled(group, roster, version) == null) {
                 propose(group, () -> group.enable(state.featureOf(version)));
             }
         }
@@ -211,9 +216,11 @@ final class Steward {
     /** Refuses the request unless all members can execute a command of this version of the codecs. */
     void requireCodecs(RaftGroup group, int version) {
         if (!state.isEnabled(version)) {
-            String why = whyNotEnabled(roster(), version);
+            String why = whyNotEnabled(group, roster(), version);
             if (why == null) {
                 propose(group, () -> group.enable(state.featureOf(version)));
+            } else {
+                gossip.exchange();
             }
             throw new Wire.Refusal(
                     Wire.TRY_AGAIN, why == null ? "the codecs of version " + version + " are being enabled" : why);
@@ -230,15 +237,22 @@ final class Steward {
         }
     }
 
-    /** Returns null if all members have this version. */
-    private @Nullable String whyNotEnabled(Roster roster, int version) {
+    /** Returns null if all members have this version, and have applied the log with it. Until then, one that fails can go back. */
+    private @Nullable String whyNotEnabled(RaftGroup group, Roster roster, int version) {
+        String rule = "the codecs of version " + version + " can be used when all members have them; ";
+        long index = upgradedAt.computeIfAbsent(version, none -> group.status().commitIndex());
+        String late = null;
         for (Roster.Member member : roster.active()) {
             Report report = gossip.reportOf(member);
             if (report == null || !report.codecs().contains(version)) {
-                return "the codecs of version " + version + " can be used when all members have them; "
-                        + member.address() + (report == null ? " is unreachable" : " has " + report.codecs());
+                upgradedAt.remove(version);
+                return rule + member.address() + (report == null ? " is unreachable" : " has " + report.codecs());
+            } else if (report.state() == MemberStatus.State.STOPPED) {
+                late = rule + member.address() + " has stopped";
+            } else if (report.appliedIndex() < index) {
+                late = rule + member.address() + " has applied " + report.appliedIndex() + " of " + index + " entries";
             }
         }
-        return null;
+        return late;
     }
 }

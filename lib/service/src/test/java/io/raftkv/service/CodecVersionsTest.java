@@ -93,6 +93,26 @@ class CodecVersionsTest {
     }
 
     @Test
+    @Tag("full")
+    void theLastMemberCanGoBackIfItsNewProgramFails() throws IOException {
+        var client = members.found(1);
+        members.start(2);
+        client.admin().addReadOnly(members.address(2));
+        client.submit("a").join();
+        upgrade(1);
+        members.stop(2);
+        members.start(2, SECOND, builder -> builder);
+        assertThatThrownBy(members.service(2)::awaitEnd).hasMessageContaining("alsoAccept");
+
+        await().untilAsserted(() ->
+                assertThat(members.send(1, "SUBMIT 2 1 1 1 b")).contains(members.address(2) + " has stopped"));
+        members.stop(2);
+        members.start(2);
+        client.submit("b").join();
+        await().until(() -> members.notes(2).notes.size() == 2);
+    }
+
+    @Test
     void anOldProgramCannotJoinAfterTheSwitch() throws Exception {
         var client = members.found(1);
         upgrade(1);

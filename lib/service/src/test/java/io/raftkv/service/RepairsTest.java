@@ -1,13 +1,15 @@
 package io.raftkv.service;
 
-import static io.raftkv.service.ServiceException.refusal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftkv.config.HostPort;
+import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.ReplicaId;
+import io.raftkv.raft.log.AtomicFile;
+import io.raftkv.raft.log.FileDisk;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -88,6 +90,109 @@ class RepairsTest {
         assertThat(client.admin().status())
                 .map(MemberStatus::address)
                 .containsExactly(members.address(2), members.address(4));
+
+        // The lost voters return while nobody can tell them, and elect a leader.
+        var wary = members.client(Members::impatient, 1, 2, 3);
+        await().ignoreExceptions().until(() -> wary.query("all").join().equals("kept,new"));
+        members.stop(2, 4);
+        members.start(1, 3);
+        assertThat(members.client(builder -> builder, 1).query("all").join()).isEqualTo("kept");
+        wary.admin().status();
+        assertThat(Members.failure(wary.query("all"))).hasMessageContaining("missed a recovery");
+    }
+
+    @Test
+    @Tag("full")
+    void theRosterOfALostMemberDisplacesNoOther() throws Exception {
+        var client = members.found(1, 2);
+        Roster first = rosterOf(1);
+        Roster lost = new Roster(first.serviceId(), 1_000_000, first.members());
+        members.stop(1, 2);
+        new AtomicFile(new FileDisk(members.folder(2)), "members").write(Bytes.wrap(lost.toBytes()));
+        members.recover(1);
+        members.start(2);
+        client.admin().status();
+
+        members.start(1, 3);
+        members.service(2).awaitEnd();
+        members.stop(2);
+        members.admin(1).add(members.address(3));
+        assertThat(client.admin().status())
+                .map(MemberStatus::address)
+                .containsExactly(members.address(1), members.address(3));
+    }
+
+    private Roster rosterOf(int member) throws IOException {
+        AtomicFile file = new AtomicFile(new FileDisk(members.folder(member)), "members");
+        return Roster.ofBytes(file.read().orElseThrow().toArray());
+    }
+
+    @Test
+    @Tag("full")
+    void aRecoveredCopyDoesNotChangeTheServiceOfItsOriginal() throws IOException {
+        var client = members.found(1, 2);
+        members.stop(1);
+        members.copyFolder(1, 3);
+        members.recover(3);
+        members.start(1, 3);
+
+        await().until(() -> rosterOf(3).version() > 1);
+        client.submit("a").join();
+        assertThat(rosterOf(1).version()).isEqualTo(1);
+    }
+
+    @Test
+    @Tag("full")
+    void originalsThatReturnAfterAMoveDisturbNoMember() throws IOException {
+        members.found(1, 2, 3);
+        members.stop(1, 2);
+        members.copyFolder(1, 4);
+        members.copyFolder(2, 5);
+        members.start(4, 5);
+        members.admin(4, 5).move();
+        var client = members.client(builder -> builder, 4);
+        client.submit("a").join();
+        await().until(() -> members.notes(3).notes.size() == 1);
+
+        members.stop(3);
+        members.start(1, 2);
+        members.client(builder -> builder, 1).query("all").join();
+        members.start(3);
+        for (int original : List.of(1, 2)) {
+            await().until(() -> members.send(original, "OPEN").contains("has a copy"));
+        }
+        members.stop(4);
+        client.submit("b").join();
+        await().until(() -> members.notes(3).notes.equals(List.of("a", "b")));
+    }
+
+    @Test
+    @Tag("full")
+    void aMemberThatFindsItsPlaceTakenStopsUsingItsLinks() throws IOException {
+        var client = members.found(1, 2);
+        members.stop(2);
+        members.copyFolder(2, 3);
+        members.start(2, 3);
+        await().ignoreExceptions().untilAsserted(() -> client.admin().moveLeader(members.address(1)));
+        client.submit("a").join();
+
+        members.send(2, "LOCATE " + idOf(2) + " " + members.address(3));
+        await().until(() -> client.admin().status().get(0).state() != MemberStatus.State.LEADER);
+    }
+
+    @Test
+    void aMoveDoesNotMixServicesFromOneMachineImage() throws IOException {
+        members.start(1);
+        members.stop(1);
+        members.copyFolder(1, 3);
+        members.found(3);
+        members.found(2);
+        members.start(1);
+        ServiceAdmin admin = members.admin(2);
+        admin.addReadOnly(members.address(1));
+        members.stop(1);
+
+        assertThatThrownBy(members.admin(2, 3)::move).hasMessageContaining("belong to different services");
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.netty.channel.group.ChannelGroupFuture;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.util.concurrent.GlobalEventExecutor;
+import io.raftkv.config.Internal;
 import io.raftkv.net.SocketIo;
 import io.raftkv.net.tls.ClientTls;
 import io.raftkv.net.tls.PeerKey;
@@ -23,6 +24,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongFunction;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,6 +59,7 @@ public final class NettyTransport implements Transport {
     private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
     private volatile @Nullable Receiver receiver;
     private volatile boolean closed;
+    private LongPredicate maySendTo = server -> true;
 
     private record LinkKey(long server, Lane lane) {}
 
@@ -134,6 +137,13 @@ public final class NettyTransport implements Transport {
         return ((InetSocketAddress) listener.localAddress()).getPort();
     }
 
+    /** Drops each frame whose receiver fails the test, also on an open link. Must be called before {@link #start}. */
+    @Internal
+    public NettyTransport sendOnlyTo(LongPredicate servers) {
+        maySendTo = servers;
+        return this;
+    }
+
     /**
      * Takes over a connection whose first byte is {@link #FIRST_BYTE}, after a TLS handshake if there was one. That byte must not be
      * consumed yet.
@@ -148,7 +158,7 @@ public final class NettyTransport implements Transport {
 
     @Override
     public void send(long server, Lane lane, ByteBuffer frame) {
-        if (!closed) {
+        if (!closed && maySendTo.test(server)) {
             links.computeIfAbsent(new LinkKey(server, lane), key -> new OutboundLink(this, server, lane))
                     .send(frame);
         }
