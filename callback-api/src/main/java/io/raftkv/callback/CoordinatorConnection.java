@@ -2,6 +2,7 @@ package io.raftkv.callback;
 
 import io.raftkv.client.RequestEngine;
 import io.raftkv.config.HostPort;
+import io.raftkv.protocol.WrongPort;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import io.raftkv.resp.link.Link;
@@ -196,7 +197,7 @@ final class CoordinatorConnection {
         dialer.dial(made.node, own).whenComplete((client, failure) -> {
             if (failure != null) {
                 if (failure instanceof RespClient.NoAccess || !RespClient.isUnreachable(failure)) {
-                    lastRefusal = failure.getMessage();
+                    lastRefusal = hasConnected() ? failure.getMessage() : WrongPort.explain(failure);
                 }
                 end(made, String.valueOf(failure.getMessage()));
                 failIfUnreachable(made.node, failure);

@@ -2,6 +2,7 @@ package io.raftkv.kvclient;
 
 import io.raftkv.config.HostPort;
 import io.raftkv.protocol.ShardRouting;
+import io.raftkv.protocol.WrongPort;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import java.io.IOException;
@@ -83,7 +84,7 @@ final class RoutingLookup {
                     if (reply == null) {
                         allUnreachable &= RespClient.isUnreachable(failure);
                         hasNoAccess |= failure instanceof RespClient.NoAccess;
-                        failures.add(String.valueOf(failure.getMessage()));
+                        failures.add(WrongPort.explain(failure));
                     } else {
                         read(node, reply);
                     }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.callback.ServiceClient;
+import io.raftkv.config.CoordinatorConfig;
+import io.raftkv.kvclient.KvClient;
 import io.raftkv.system.harness.Build;
 import io.raftkv.system.harness.NodeProcess;
 import io.raftkv.system.harness.Processes;
@@ -19,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -81,7 +84,6 @@ class NodeIT {
         assertThat(node.call("SET", "k", "v")).isEqualTo("OK");
         assertThat(node.call("ACL", "SETUSER", "ada", "on", ">x", "+@all")).isEqualTo("OK");
         assertThat(node.ctl("status").succeeded()).contains("2 shards");
-        assertWrongPortsNameTheRightOne(node);
         assertThat(Files.readAllLines(node.log))
                 .satisfiesExactly(
                         line -> assertThat(line)
@@ -90,6 +92,7 @@ class NodeIT {
                         line -> assertThat(line).contains(node.data.toString(), "no copy"),
                         line -> assertThat(line)
                                 .isEqualTo("dashboard at http://127.0.0.1:" + (node.clusterPort + 2_000) + "/"));
+        assertWrongPortsNameTheRightOne(node);
     }
 
     @Test
@@ -241,6 +244,13 @@ class NodeIT {
                         .contains(right)
                         .doesNotContain("60000 ms"));
             }
+        }
+        ClientConfig ofMembers = ClientConfig.of(":" + CoordinatorConfig.jgroupsPortOf(node.clusterPort + 1_000))
+                .withRequestTimeoutMs(1_000);
+        for (ThrowingCallable connect :
+                List.<ThrowingCallable>of(() -> ServiceClient.connect(ofMembers), () -> KvClient.connect(ofMembers))) {
+            checks.add(() -> Processes.patiently()
+                    .untilAsserted(() -> assertThatThrownBy(connect).hasMessageContaining("8379 in place of 18379")));
         }
         // Side by side, because a client gives the node a second to start.
         CompletableFuture.allOf(checks.stream()
