@@ -29,7 +29,7 @@ final class ScriptMarks {
 
         /** An older server replies ERR. Other errors, such as LOADING or OOM, pass. */
         private boolean isWorthRepeating() {
-            return reply.isDone() && !isGranted() && code() != ErrorCode.ERR && code() != ErrorCode.NOPERM;
+            return reply.isDone() && !isGranted() && code() != ErrorCode.ERR;
         }
 
         private ErrorCode code() {

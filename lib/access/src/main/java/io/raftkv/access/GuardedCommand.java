@@ -19,8 +19,8 @@ final class GuardedCommand {
         PATTERNS
     }
 
-    /** The write inside these commands needs a right of its own. */
-    private static final Set<String> EXACTLY_ONCE = Set.of("rkv.once", "rkv.session");
+    /** These commands keep a write from running twice. The write needs a right of its own. */
+    private static final Set<String> EXACTLY_ONCE = Set.of("rkv.mark", "rkv.once", "rkv.session");
 
     /** They return keys that the request does not name. */
     private static final Set<String> OF_ALL_KEYS = Set.of("rkv.backup", "rkv.bigkeys", "rkv.hotkeys", "sync");

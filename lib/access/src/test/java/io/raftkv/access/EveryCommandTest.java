@@ -18,7 +18,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Checks the rights to each command of the tables, so that no new command is forgotten. */
 class EveryCommandTest {
     /** These work without any right. REQ, RKV.ONCE and RKV.SESSION are frames of commands that need their own right. */
-    private static final Set<String> FREE = Set.of("auth", "hello", "quit", "req", "reset", "rkv.once", "rkv.session");
+    private static final Set<String> FREE =
+            Set.of("auth", "hello", "quit", "req", "reset", "rkv.mark", "rkv.once", "rkv.session");
 
     /** These write only with the option STORE. XREADGROUP notes what it has delivered, but Redis sees only a read. */
     private static final Set<String> READING_WRITES = Set.of("georadius", "georadiusbymember", "sort", "xreadgroup");

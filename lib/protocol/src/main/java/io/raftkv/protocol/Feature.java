@@ -51,7 +51,8 @@ public enum Feature {
     ARCHIVES(5, "Archives, from which any moment can be restored."),
 
     TRIES(6, "A try for a lock leaves no claim."),
-    PERIOD_MARKS(6, "A period of a job can be given back, or repeated until it is done.");
+    PERIOD_MARKS(6, "A period of a job can be given back, or repeated until it is done."),
+    SCRIPT_MARKS(6, "Scripts know the name of the command RKV.MARK.");
 
     /** The level of the last row. */
     static final int NEWEST_LEVEL = 6;

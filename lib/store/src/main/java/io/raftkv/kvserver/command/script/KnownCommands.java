@@ -28,7 +28,7 @@ final class KnownCommands {
             Map.entry("rkv.bookmark", Feature.CHANGE_FEED),
             Map.entry("rkv.changes", Feature.CHANGE_FEED),
             Map.entry("rkv.feed", Feature.CHANGE_FEED),
-            Map.entry("rkv.mark", Feature.TRIES), // Stands for level 6.
+            Map.entry("rkv.mark", Feature.SCRIPT_MARKS),
             Map.entry("rkv.reserve", Feature.ROOM_FOR_REPLICAS),
             Map.entry("rkv.share", Feature.ONE_KEYSPACE),
             Map.entry("script|show", Feature.REDIS_8),
