@@ -27,9 +27,10 @@ final class AcrossRequest extends ClientRequest implements SlotOrder.Entrant {
     /** The slots in which later requests wait for this one. */
     private final BitSet held = new BitSet();
 
-    /** The slots in which earlier requests are open; -1 before the first attempt. */
+    /** The slots in which earlier requests are open; -1 until this one has a turn. */
     private int awaitedSlots = -1;
 
+    private boolean hasShutOrder;
     private boolean hasLeft;
     /** The server of this attempt. */
     private @Nullable HostPort asked;
@@ -69,14 +70,8 @@ final class AcrossRequest extends ClientRequest implements SlotOrder.Entrant {
 
     @Override
     protected void attempt() {
-        if (awaitedSlots < 0) {
-            BitSet slots = holdsSlots ? step.slots() : dispatcher.order().inUse(step.slots());
-            awaitedSlots = slots.cardinality();
-            if (awaitedSlots > 0) {
-                long turn = dispatcher.order().nextTurn();
-                slots.stream().forEach(slot -> dispatcher.order().enter(slot, turn, this));
-                return;
-            }
+        if (awaitedSlots < 0 && waitsForTurn()) {
+            return;
         }
         Loan current = link.current();
         if (step.kind() == Kind.EXEC && link.hasLostWatches()) {
@@ -86,6 +81,23 @@ final class AcrossRequest extends ClientRequest implements SlotOrder.Entrant {
         } else {
             borrow();
         }
+    }
+
+    /** Takes a place in the order. Returns whether the order starts the first attempt. */
+    private boolean waitsForTurn() {
+        SlotOrder order = dispatcher.order();
+        if (!order.admits(this)) {
+            return true;
+        }
+        hasShutOrder = holdsSlots && step.isOnAllKeys();
+        if (hasShutOrder) {
+            order.shut();
+        }
+        BitSet slots = holdsSlots && !hasShutOrder ? step.slots() : order.inUse(step.slots());
+        awaitedSlots = slots.cardinality();
+        long turn = order.nextTurn();
+        slots.stream().forEach(slot -> order.enter(slot, turn, this));
+        return !slots.isEmpty();
     }
 
     private void borrow() {
@@ -141,10 +153,16 @@ final class AcrossRequest extends ClientRequest implements SlotOrder.Entrant {
             } else if (ErrorCode.of(error) == ErrorCode.ERR) {
                 // The server has too many clients, or has not received the new feature level yet.
                 notExecuted(loan.server(), loan.server() + ": " + error.message());
+            } else if (ErrorCode.of(error) == ErrorCode.NOPERM && isWholeOnAnyConnection()) {
+                sendStep(loan); // Releases up to 0.4 needed no right to RKV.ACROSS for it.
             } else {
                 refused(error, loan.server());
             }
         });
+    }
+
+    private boolean isWholeOnAnyConnection() {
+        return step.isOnAllKeys() && (isWrite || dispatcher.routing().hasOneServer());
     }
 
     private void sendStep(Loan loan) {
@@ -180,11 +198,10 @@ final class AcrossRequest extends ClientRequest implements SlotOrder.Entrant {
         RespValue.Error error = firstError != null && isConsequence ? firstError : last;
         ErrorCode code = ErrorCode.of(error);
         String reason = from + ": " + error.message();
-        boolean isCommand = step.kind() == Kind.COMMAND;
-        if (isCommand && isWrite && step.firstSlot() < 0 && code == ErrorCode.TRYAGAIN) {
+        if (isWrite && step.isOnAllKeys() && code == ErrorCode.TRYAGAIN) {
             notePossibleEffect(); // FLUSHALL may have reached some shards.
         }
-        if (code.isSafeToRepeat() && (isCommand || code != ErrorCode.MOVED)) {
+        if (code.isSafeToRepeat() && (step.kind() == Kind.COMMAND || code != ErrorCode.MOVED)) {
             notExecuted(from, reason);
         } else if (code == ErrorCode.UNKNOWN || code == ErrorCode.REPLYDROPPED && !isWrite) {
             outcomeUnknown(error.code(), reason);
@@ -218,7 +235,7 @@ final class AcrossRequest extends ClientRequest implements SlotOrder.Entrant {
     @Override
     protected void expired() {
         dispatcher.routing().refresh(); // The server may be cut off from the others.
-        String whyNotSent = awaitedSlots > 0
+        String whyNotSent = awaitedSlots != 0
                 ? "none, because earlier calls for its hash slots are open"
                 : "no connection was ready; all " + KvDispatcher.ACROSS_CONNECTIONS + " to the server may be in use";
         fail(KvException.TIMEOUT, noReply(whyNotSent));
@@ -239,6 +256,9 @@ final class AcrossRequest extends ClientRequest implements SlotOrder.Entrant {
             link.finish();
         }
         held.stream().forEach(dispatcher.order()::leave);
+        if (hasShutOrder) {
+            dispatcher.order().reopen();
+        }
     }
 
     @Override

@@ -47,6 +47,11 @@ record AcrossStep(Kind kind, List<byte[][]> before, byte[][] last, boolean isWri
         return of(Kind.EXEC, List.copyOf(commands), EXEC);
     }
 
+    /** Returns whether this is a command such as DBSIZE or FLUSHALL. */
+    boolean isOnAllKeys() {
+        return kind == Kind.COMMAND && firstSlot < 0 && !slots.isEmpty();
+    }
+
     private static AcrossStep of(Kind kind, List<byte[][]> before, byte[][] last) {
         BitSet slots = new BitSet();
         int firstSlot = -1;

@@ -33,7 +33,7 @@ record CommandInfo(
         ACROSS,
         /** The same, and its turn in all hash slots. */
         ALL_KEYS,
-        /** The replies of all servers, which no server collects. */
+        /** The replies of all servers, which the cluster port does not collect. */
         ALL_SERVERS
     }
 

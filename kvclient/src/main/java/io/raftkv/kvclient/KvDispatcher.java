@@ -160,7 +160,7 @@ final class KvDispatcher implements AutoCloseable {
     String whyPartial(byte[][] args, CommandInfo info) {
         String remedy;
         if (info.reach() == Reach.ALL_SERVERS) {
-            remedy = "ask each server with a Redis client";
+            remedy = "ask the plain port with a Redis client, or each cluster port for its shard channels";
         } else if (info.reach() == Reach.ALL_KEYS && info.readOnly() && !canSpanSlots()) {
             remedy = "use KvClient.scan, or upgrade all servers and run: raftkv ctl upgrade finish";
         } else {

@@ -116,8 +116,10 @@ final class KvRequest extends ClientRequest implements SlotOrder.Entrant {
         if (slot >= 0 && info.waits()) {
             shard = dispatcher.routing().owners().shardOf(slot); // No later request waits for this one.
         } else if (slot >= 0 && !isRouted) {
-            turn = dispatcher.order().nextTurn();
-            dispatcher.order().enter(slot, turn, this);
+            if (dispatcher.order().admits(this)) {
+                turn = dispatcher.order().nextTurn();
+                dispatcher.order().enter(slot, turn, this);
+            }
             return;
         } else if (!mayHaveHappened() && hasOvertaken()) {
             waitForNewRoute();

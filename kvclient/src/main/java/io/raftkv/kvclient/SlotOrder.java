@@ -1,16 +1,20 @@
 package io.raftkv.kvclient;
 
+import java.util.ArrayDeque;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.TreeMap;
 
 /**
  * Keeps the order of the requests for a hash slot when it moves. A request takes the new route only after the earlier ones have ended on the
  * old route, or were refused there. A request across slots takes no route of a shard, so it passes each of its slots alone. All slots have
  * the same order of turns, so no two requests wait for each other.
+ *
+ * <p>A request on all keys enters only the slots in use, and keeps new requests from entering any. A place in each slot would take a megabyte.
  *
  * <p>Threads: the client's event loop.
  */
@@ -41,8 +45,32 @@ final class SlotOrder {
     private final Map<Integer, Line> lines = new HashMap<>();
     private long lastTurn;
 
+    private boolean isShut;
+    /** The requests that have come while the entrance was shut. */
+    private final Queue<Runnable> outside = new ArrayDeque<>();
+
     SlotOrder(Routing routing) {
         this.routing = routing;
+    }
+
+    /** Returns whether a new request may take a turn now. If not, it is run again after {@link #reopen}. */
+    boolean admits(Runnable request) {
+        if (isShut) {
+            outside.add(request);
+        }
+        return !isShut;
+    }
+
+    /** Admits no new request until {@link #reopen}. */
+    void shut() {
+        isShut = true;
+    }
+
+    void reopen() {
+        isShut = false;
+        while (!isShut && !outside.isEmpty()) {
+            outside.remove().run();
+        }
     }
 
     /** Returns the place of a new request among the others. */

@@ -125,6 +125,35 @@ class AcrossSlotsTest {
                 .containsExactly("0 SET a held", "0 MSET a 1 b 1", "0 SET b 2", "0 MSET b 3 c 3");
     }
 
+    /** With a place in each hash slot, these calls would take gigabytes. */
+    @Test
+    void manyCallsOnAllKeysWaitInTheirOrder() throws Exception {
+        try (KvClient wide = KvClient.connect(cluster.config().withMaxInFlight(5_000))) {
+            KvAsync async = wide.async();
+            async.put("a", "held");
+            for (int i = 0; i < 4_000; i++) {
+                async.command("RANDOMKEY");
+            }
+            CompletableFuture<?> last = async.put("b", "1");
+            wide.command("ECHO", "passes");
+            assertThat(cluster.count("RANDOMKEY")).isZero();
+
+            released.complete(null);
+            Patience.get(last);
+            assertThat(cluster.count("RANDOMKEY")).isEqualTo(4_000);
+            assertThat(cluster.log).last().isEqualTo("0 SET b 1");
+        }
+    }
+
+    @Test
+    void aUserWithoutTheRightToSpanSlotsGetsWhatOneServerCanDo() {
+        cluster.script = (server, command) -> (connection, reply) ->
+                reply.send(command.contains("RKV.ACROSS") ? RespValue.error("NOPERM rkv.across") : RespValue.ok());
+
+        assertThat(client.command("FLUSHDB")).isEqualTo(RespValue.ok());
+        assertThat(client.command("DBSIZE").errorMessage()).startsWith("NOPERM");
+    }
+
     @Test
     void aBlockingCallDelaysNoCallOfAnotherThread() {
         inThread(() -> client.command("MSET", "a", "held", "b", "1"));

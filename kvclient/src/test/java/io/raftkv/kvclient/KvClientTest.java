@@ -482,7 +482,7 @@ class KvClientTest {
     void refusesWhatWouldCoverOnlyOneServer() {
         for (String line : List.of("DBSIZE", "KEYS *", "SCAN 0", "RANDOMKEY", "PUBSUB NUMSUB news")) {
             assertThatThrownBy(() -> client.command(line.split(" ")))
-                    .hasMessageContaining(line.startsWith("PUBSUB") ? "each server" : "KvClient.scan");
+                    .hasMessageContaining(line.startsWith("PUBSUB") ? "plain port" : "KvClient.scan");
             assertThat(client.async().command(line.split(" "))).isCompletedExceptionally();
         }
         assertThat(cluster.log).isEmpty();
