@@ -94,4 +94,10 @@ class MainTest {
                 .isEqualTo("NOLEADER no reply to QUERY. Start a majority of the coordinator nodes."
                         + " ctl status shows the cluster meanwhile");
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ctl help", "ctl status --help", "shell HELP GET"})
+    void helpLooksForNoCluster(String line) {
+        assertThat(Run.with("", line.split(" ")).err()).isEmpty();
+    }
 }

@@ -93,7 +93,8 @@ public final class BenchCommand implements Callable<Integer> {
     public Integer call() throws InterruptedException {
         plan.check();
         ShardChange change = change();
-        ClientConfig config = cluster.resolve(console);
+        ClientConfig config =
+                kind == Kind.REDIS && change == null ? cluster.resolveWithoutSearch(console) : cluster.resolve(console);
         int loops = Math.max(1, Math.min(threads, plan.clients));
         try (Target target = kind == Kind.REDIS
                         ? Target.redis(new HostPort(host, port), waitReplicas)

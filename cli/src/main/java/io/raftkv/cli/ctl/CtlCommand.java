@@ -69,7 +69,9 @@ public final class CtlCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        try (CtlSession session = new CtlSession(console, cluster.resolve(console), service)) {
+        boolean isHelp = command.indexOf("help") == 0 || command.contains("--help") && !command.contains("--");
+        ClientConfig config = isHelp ? cluster.resolveWithoutSearch(console) : cluster.resolve(console);
+        try (CtlSession session = new CtlSession(console, config, service)) {
             CtlInterpreter interpreter = new CtlInterpreter(session);
             return new LineLoop(console, interpreter)
                     .run(command, "shardctl cli > ", interpreter.names(), ".raftkv_ctl_history");

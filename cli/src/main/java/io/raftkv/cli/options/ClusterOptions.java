@@ -61,13 +61,22 @@ public final class ClusterOptions {
 
     /** Returns the configuration from the options, the file, the environment and the defaults, in this order. */
     public ClientConfig resolve(Console console) {
+        return resolve(console, LocalCoordinator.OF_PROCESS);
+    }
+
+    /** Like {@link #resolve(Console)}, for a command that connects to no coordinator, and so must not look for one. */
+    public ClientConfig resolveWithoutSearch(Console console) {
+        return resolve(console, new LocalCoordinator(HostPort.parseList(DEFAULT)::contains));
+    }
+
+    private ClientConfig resolve(Console console, LocalCoordinator local) {
         Path defaultFile = Path.of(DEFAULT_FILE);
         return resolve(
                 console,
                 LocalNode.clientConfig(LocalNode.FOLDERS)
                         .or(() -> LocalNode.ofPackage(LocalNode.OF_PACKAGES, defaultFile))
                         .orElse(defaultFile),
-                LocalCoordinator.OF_PROCESS);
+                local);
     }
 
     ClientConfig resolve(Console console, Path defaultFile, LocalCoordinator local) {

@@ -35,7 +35,8 @@ public final class ShellCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        ClientConfig config = cluster.resolve(console);
+        boolean isHelp = !command.isEmpty() && command.get(0).equalsIgnoreCase("help");
+        ClientConfig config = isHelp ? cluster.resolveWithoutSearch(console) : cluster.resolve(console);
         try (KvInterpreter interpreter = new KvInterpreter(console, () -> KvClient.connect(config))) {
             return run(console, interpreter, command);
         }
