@@ -108,10 +108,10 @@ class RaftKvAutoConfigurationTest {
     @Test
     void anErrorNamesItsProperty() {
         withoutShedLock
-                .withPropertyValues("raftkv.session-timeout=1h")
+                .withPropertyValues("raftkv.coordinators=:1", "raftkv.session-timeout=1h")
                 .run(context -> assertThat(context).getFailure().hasMessageContaining("raftkv.session-timeout"));
         withoutShedLock
-                .withPropertyValues("spring.application.name=Billing Service")
+                .withPropertyValues("raftkv.coordinators=:1", "spring.application.name=Billing Service")
                 .run(context -> assertThat(context).getFailure().hasMessageContaining("raftkv.service"));
         application
                 .withPropertyValues("raftkv.coordinators=:1")

@@ -90,7 +90,6 @@ final class Servers<S> {
 
     /** Stops the servers together. One after the other, each would wait for a successor as leader. */
     private void stopAll() {
-
         CompletableFuture<?>[] stopped = running.values().stream()
                 .map(server -> CompletableFuture.runAsync(() -> stopper.accept(server), DAEMONS))
                 .toArray(CompletableFuture<?>[]::new);

@@ -38,7 +38,6 @@ class KeyValueTest {
     }
 
     private static void followTheManual(String addresses) {
-
         try (KvClient client = ClientRecipes.connectWithSettings(addresses)) {
             assertThat(client.get("hello")).isEqualTo("world");
             assertThat(ClientRecipes.useAnyCommand(client)).isEqualTo("Ada");

@@ -14,10 +14,9 @@ import java.util.stream.Collectors;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the Java samples of the README without any address. A network namespace has the default ports, so the test needs Linux and root. */
 @Tag("full")
@@ -39,6 +38,9 @@ class ReadmeSamplesIT {
     @TempDir
     static Path folder;
 
+    @TempDir
+    Path work;
+
     @BeforeAll
     static void compile() throws IOException {
         String samples = Pattern.compile("(?s)```java(.*?)```")
@@ -51,16 +53,32 @@ class ReadmeSamplesIT {
                 .isZero();
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"bin/raftkv node", "FastTest/start.sh --no-shell --coordinators 1 --groups 1 --replicas 1"})
-    void theSamplesFindTheCluster(String command, @TempDir Path work) throws Exception {
-        String script = "\"$ROOT\"/" + command + """
-                 --shards 1 --data data >log 2>&1 &
-                until grep -Eqs '^(ready|dashboard at)' log; do kill -0 $! || { cat log; exit 1; }; sleep 0.1; done
-                "$JAVA_HOME/bin/java" -XX:TieredStopAtLevel=1 Samples
-                """;
+    @Test
+    void theSamplesFindANode() throws Exception {
+        assertThat(runSamplesAfter("""
+                "$ROOT"/bin/raftkv node --shards 1 --data data >log 2>&1 &
+                until grep -qs '^dashboard at' log; do kill -0 $! || { cat log; exit 1; }; sleep 0.1; done
+                """)).contains("world", "assigned");
+    }
+
+    /** A connection with itself holds the first default port. */
+    @Test
+    void theSamplesAndTheShellFindTheStartScriptWhichAvoidsAHeldPort() throws Exception {
+        assertThat(runSamplesAfter("""
+                echo 50000 50000 > /proc/sys/net/ipv4/ip_local_port_range
+                exec 9<> /dev/tcp/127.0.0.1/50000
+                echo 32768 60999 > /proc/sys/net/ipv4/ip_local_port_range
+                read -r ready < <("$ROOT"/FastTest/start.sh --no-shell --data data --groups 1 --replicas 1 --shards 1)
+                "$ROOT"/bin/raftkv shell PUT key value
+                """)).contains("ok", "world", "assigned");
+        assertThat(work.resolve("data/coordinator-ports")).hasContent("50001\n50002\n50003");
+    }
+
+    /** Returns the lines of all output. */
+    private List<String> runSamplesAfter(String steps) throws Exception {
+        String script = steps + "\"$JAVA_HOME/bin/java\" " + JavaOptions.QUICK_COMPILER + " Samples";
         Path output = work.resolve("output");
-        ProcessBuilder builder = new ProcessBuilder(VirtualHosts.inNamespace(List.of("sh", "-c", script)))
+        ProcessBuilder builder = new ProcessBuilder(VirtualHosts.inNamespace(List.of("bash", "-ec", script)))
                 .directory(work.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile());
@@ -75,6 +93,6 @@ class ReadmeSamplesIT {
         } finally {
             process.destroyForcibly().onExit().join();
         }
-        assertThat(Files.readAllLines(output)).contains("world", "assigned");
+        return Files.readAllLines(output);
     }
 }

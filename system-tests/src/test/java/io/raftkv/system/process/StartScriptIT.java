@@ -3,9 +3,8 @@ package io.raftkv.system.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftkv.system.harness.Build;
+import io.raftkv.system.harness.JavaOptions;
 import io.raftkv.system.harness.Run;
-import io.raftkv.system.partition.VirtualHosts;
 import io.raftkv.system.released.Zip;
 import io.raftkv.testkit.FreePorts;
 import io.raftkv.testkit.HeldPort;
@@ -97,23 +96,6 @@ class StartScriptIT {
         }
         assertThat(folder.resolve("messages")).content().contains("holds orders and no cluster of this script");
         assertThat(data().toFile().list()).containsExactly("orders");
-    }
-
-    /** In a network of its own, where a connection with itself holds the first default port. */
-    @Test
-    void aNewClusterAvoidsADefaultPortThatAConnectionHolds() throws Exception {
-        String steps = """
-                set -e
-                echo 50000 50000 > /proc/sys/net/ipv4/ip_local_port_range
-                exec 9<> /dev/tcp/127.0.0.1/50000
-                echo 32768 60999 > /proc/sys/net/ipv4/ip_local_port_range
-                read -r ready < <("$0" --no-shell --data "$1" --groups 1 --replicas 1 --shards 1)
-                env -u RAFTKV_COORDINATORS -u RAFTKV_CONFIG bin/raftkv shell PUT hello world
-                """;
-        List<String> command = List.of("bash", "-c", steps, SCRIPT.toString(), data().toString());
-        assertThat(Build.output(Build.PRESENT.home(), VirtualHosts.inNamespace(command)))
-                .isEqualTo("ok\n");
-        assertThat(data().resolve("coordinator-ports")).hasContent("50001\n50002\n50003");
     }
 
     @Test
@@ -220,6 +202,7 @@ class StartScriptIT {
                 .redirectError(folder.resolve("messages").toFile())
                 .redirectInput(Path.of("/dev/null").toFile());
         builder.environment().put("JAVA_HOME", javaHome.toString());
+        builder.environment().put("RAFTKV_JAVA_OPTS", JavaOptions.QUICK_COMPILER);
         return builder.start();
     }
 
