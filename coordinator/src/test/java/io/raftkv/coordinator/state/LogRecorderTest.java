@@ -3,6 +3,7 @@ package io.raftkv.coordinator.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.config.PlacementSettings;
+import io.raftkv.coordinator.state.Command.TakePeriod.Rule;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.Placement;
 import io.raftkv.protocol.ShardMap;
@@ -51,6 +52,7 @@ class LogRecorderTest {
             }
         }
         addRecipesAndNodes();
+        addMarksOfPeriods();
         assertThat(kinds(Command.class).filter(kind -> !succeeded.contains(kind)))
                 .as("commands that have never succeeded")
                 .containsExactly(Command.Refuse.class);
@@ -98,7 +100,7 @@ class LogRecorderTest {
         must(new Command.RemoveService("restored"));
     }
 
-    /** Comes last, so that the snapshot has a full semaphore, data of members, periods, and nodes with each goal. */
+    /** Follows the random commands, so that the snapshot has a full semaphore, data of members, periods, and nodes with each goal. */
     private void addRecipesAndNodes() {
         for (int member = 0; member < 3; member++) {
             long session =
@@ -115,6 +117,21 @@ class LogRecorderTest {
         must(new Command.BindNode(new Command.BindServer(":41", 31, LEVEL))); // Another address.
         for (NodeGoal goal : NodeGoal.values()) {
             must(new Command.SetNodeGoal(":" + (33 + goal.ordinal()), goal));
+        }
+    }
+
+    /** Leaves a period that is done, and one that still has its token. */
+    private void addMarksOfPeriods() {
+        long session =
+                must(new Command.OpenSession("jobs", 2_000)).asList().get(0).asLong();
+        var claim = new Command.ShareLock(new Command.JoinQueue(session, 1, new Role(false, "job"), Bytes.EMPTY), 1);
+        long token = must(new Command.TryLock(claim)).asList().get(0).asLong();
+        for (Rule rule : Rule.values()) {
+            RespValue period = must(new Command.TakePeriod("jobs", rule.name(), 60_000, false, rule, token));
+            if (rule != Rule.WHOLE) {
+                must(new Command.EndPeriod(
+                        "jobs", rule.name(), period.asList().get(2).asLong(), token, rule == Rule.ONCE));
+            }
         }
     }
 
