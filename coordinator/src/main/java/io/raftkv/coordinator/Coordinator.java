@@ -152,7 +152,7 @@ public final class Coordinator implements AutoCloseable {
                 "the channel to the other nodes", channel(config, inNode, security.peerKey(), self, bootstrap));
         CoordinatorNode node = resources.add(
                 "the node", new CoordinatorNode(config, folder, files, users, bootstrap, threads, channel, ledger));
-        NodePages reports = new NodePages(node, security.tls());
+        NodePages reports = new NodePages(node, security.tls(), threads.metrics());
         HostPort operators = config.admin().listen();
         if (operators != null) {
             PageGate gate = PageGate.of(security);

@@ -20,6 +20,8 @@ import io.raftkv.raft.server.RaftServer;
 import io.raftkv.resp.CommandSpec;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,11 +34,13 @@ final class NodePages implements NodeReports {
 
     private final CoordinatorNode node;
     private final @Nullable ServerTls tls;
+    private final Executor collector;
     private final MetricsPage metrics = new MetricsPage(this::collect);
 
-    NodePages(CoordinatorNode node, @Nullable ServerTls tls) {
+    NodePages(CoordinatorNode node, @Nullable ServerTls tls, Executor collector) {
         this.node = node;
         this.tls = tls;
+        this.collector = collector;
     }
 
     /** Returns the pages by their paths. */
@@ -71,8 +75,8 @@ final class NodePages implements NodeReports {
     }
 
     @Override
-    public byte[] metrics() {
-        return metrics.text();
+    public CompletableFuture<byte[]> metrics() {
+        return CompletableFuture.supplyAsync(metrics::text, collector);
     }
 
     private void collect(Metrics metrics) {

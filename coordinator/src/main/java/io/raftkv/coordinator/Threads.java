@@ -10,13 +10,14 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The threads of a node beside those of its Raft server: two event loops, and one thread that resolves host names. */
+/** The threads of a node beside those of its Raft server: two event loops, one thread that resolves host names, and one for metrics. */
 final class Threads implements AutoCloseable {
     private static final int LOOPS = 2;
 
     private final EventLoopGroup group;
     private final NettyLoop loop;
     private final ExecutorService background;
+    private final ExecutorService metrics;
 
     /**
      * @param port distinguishes the threads of several nodes in one process
@@ -27,6 +28,7 @@ final class Threads implements AutoCloseable {
         // A disk may become slow at any time, and heartbeats must not wait for it.
         loop = NettyLoop.withoutSyncs(group.next());
         background = Executors.newSingleThreadExecutor(new DefaultThreadFactory(prefix + "-background", true));
+        metrics = Executors.newSingleThreadExecutor(new DefaultThreadFactory(prefix + "-metrics", true));
     }
 
     /** Returns the loops, which also serve the clients. */
@@ -53,10 +55,15 @@ final class Threads implements AutoCloseable {
         return background;
     }
 
+    Executor metrics() {
+        return metrics;
+    }
+
     /** Ends the threads after their pending tasks. */
     @Override
     public void close() {
         background.shutdown();
+        metrics.shutdown();
         group.shutdownGracefully(0, 5, TimeUnit.SECONDS).awaitUninterruptibly(10, TimeUnit.SECONDS);
     }
 }

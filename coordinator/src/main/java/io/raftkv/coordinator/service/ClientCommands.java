@@ -31,7 +31,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -107,8 +106,11 @@ public final class ClientCommands implements RespHandler {
                         (id, done) -> done.accept(RespValue.bulk(reports.info().toText())));
         add(
                 "coord.metrics",
-                (c, args) -> (id, done) -> CompletableFuture.supplyAsync(reports::metrics)
-                        .thenAccept(text -> service.loop().execute(() -> done.accept(RespValue.bulk(text)))));
+                (c, args) -> (id, done) -> reports.metrics()
+                        .handle((text, failure) -> failure == null
+                                ? RespValue.bulk(text)
+                                : RespValue.error("ERR cannot collect the metrics: " + failure.getCause()))
+                        .thenAccept(reply -> service.loop().execute(() -> done.accept(reply))));
         table.register(row("req"), this::request);
         table.guard(gate::of);
     }

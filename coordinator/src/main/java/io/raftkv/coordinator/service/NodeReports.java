@@ -1,5 +1,7 @@
 package io.raftkv.coordinator.service;
 
+import java.util.concurrent.CompletableFuture;
+
 /**
  * What a node reports about itself.
  *
@@ -10,8 +12,8 @@ public interface NodeReports {
     /** Returns the state of the cluster from the data of this node. */
     InfoReport info();
 
-    /** Returns metrics in the text format of Prometheus. May block for a moment. */
-    default byte[] metrics() {
-        return new byte[0];
+    /** Returns metrics in the text format of Prometheus. */
+    default CompletableFuture<byte[]> metrics() {
+        return CompletableFuture.completedFuture(new byte[0]);
     }
 }
