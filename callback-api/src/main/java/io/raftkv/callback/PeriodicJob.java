@@ -106,7 +106,7 @@ final class PeriodicJob implements LeaderWork.Runner {
 
     private void settle(Run run, Owed due, Outcome outcome, Consumer<Outcome> ended) {
         boolean repeats = unfinished == Unfinished.REPEAT;
-        if (repeats && run.isInterrupted()) { // A job that has returned may have done so because of the interrupt.
+        if (repeats && !run.isCurrent()) { // The job may have returned early, also before its interrupt.
             log.info("the job {} was interrupted; its next leader repeats it", name);
             ended.accept(outcome);
         } else if (outcome == Outcome.NOT_STARTED || outcome == Outcome.STOPPED) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.netty.channel.EventLoopGroup;
 import io.raftkv.callback.CoordinatorException;
 import io.raftkv.callback.Election;
 import io.raftkv.callback.FencedLock;
@@ -11,14 +12,18 @@ import io.raftkv.callback.Holder;
 import io.raftkv.callback.ServiceClient;
 import io.raftkv.callback.Unfinished;
 import io.raftkv.callback.Work;
+import io.raftkv.net.SocketIo;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -231,5 +236,34 @@ class WorkTest extends WithServiceClients {
                         second.coordinator().call(ask).get().asList().get(3).asLong() == 1);
         next.close();
         assertThat(repetitions).hasValue(unfinished == Unfinished.REPEAT ? 1 : 0);
+    }
+
+    /** The loop of the client stands still, so the job sees the end of its lease before any interrupt. */
+    @Test
+    @Tag("full")
+    void aJobThatStopsByItselfWithItsLeadershipIsRepeated() throws Exception {
+        EventLoopGroup loops = SocketIo.newLoops(1, Executors.defaultThreadFactory());
+        CompletableFuture<Void> resumed = new CompletableFuture<>();
+        CompletableFuture<Thread> returns = new CompletableFuture<>();
+        AtomicInteger runs = new AtomicInteger();
+        try (ServiceClient client = ServiceClient.connect(config().withSessionTimeoutMs(2_000), loops, threads)) {
+            CompletableFuture<Election> election = new CompletableFuture<>();
+            election.complete(client.every("job", Duration.ofDays(36_000), Unfinished.REPEAT, token -> {
+                if (runs.incrementAndGet() == 1) {
+                    Election own = election.join();
+                    loops.execute(resumed::join);
+                    while (own.isLeader()) {
+                        LockSupport.parkNanos(own.remaining().toNanos());
+                    }
+                    returns.complete(Thread.currentThread());
+                }
+            }));
+            await("an idle thread").until(() -> returns.get().getState() != Thread.State.RUNNABLE);
+            resumed.complete(null);
+            await("the repetition").until(() -> runs.get() > 1);
+        } finally {
+            resumed.complete(null);
+            loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).sync();
+        }
     }
 }
