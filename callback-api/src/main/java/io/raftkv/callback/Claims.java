@@ -80,4 +80,9 @@ final class Claims implements SessionKeeper.Dependent {
         all().forEach(Claim::stop);
         return CompletableFuture.completedFuture(null);
     }
+
+    @Override
+    public void giveBack() {
+        all().stream().filter(Claim::isRenounced).forEach(this::withdraw);
+    }
 }

@@ -81,6 +81,11 @@ final class PeriodRequests implements SessionKeeper.Dependent {
                 () -> ms == 0 ? CompletableFuture.completedFuture(empty) : begin(name, token, ms));
     }
 
+    /** Begins a period in the place of the open one of this token. Fails below feature level 6. */
+    CompletableFuture<Period> replace(String name, Duration length, long token) {
+        return begin(name, token, Math.max(1, length.toMillis()), "REPEAT", token);
+    }
+
     private CompletableFuture<Period> begin(String name, long token, Object... args) {
         return send("PERIOD.BEGIN", name, args)
                 .thenApply(reply -> CoordinatorClient.read(reply, row -> Period.of(name, token, row)));

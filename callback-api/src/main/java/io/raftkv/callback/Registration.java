@@ -175,6 +175,11 @@ public final class Registration implements AutoCloseable {
         }
 
         @Override
+        public void giveBack() {
+            close();
+        }
+
+        @Override
         public CompletableFuture<?> stop() {
             joined.completeExceptionally(SessionKeeper.clientClosed());
             return CompletableFuture.completedFuture(null);

@@ -2,11 +2,10 @@ package io.raftkv.callback;
 
 import io.raftkv.callback.PeriodRequests.Period;
 import io.raftkv.config.Internal;
+import io.raftkv.resp.RespClient;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,18 +19,44 @@ import org.slf4j.LoggerFactory;
 public final class ScheduledJobs implements Pausable {
     private static final Logger log = LoggerFactory.getLogger(ScheduledJobs.class);
 
-    /**
-     * A job that may run.
-     *
-     * @param lock the caller closes it
-     * @param ended the caller completes it, after the job
-     */
-    public record Job(FencedLock lock, CompletableFuture<Void> ended) {}
+    /** A job that may run. */
+    public final class Job {
+        private final FencedLock lock;
+        private final CompletableFuture<Void> ended;
+
+        private Job(FencedLock lock, CompletableFuture<Void> ended) {
+            this.lock = lock;
+            this.ended = ended;
+        }
+
+        /** Returns its lock, which the caller closes. */
+        public FencedLock lock() {
+            return lock;
+        }
+
+        /** Reports the end of the job. */
+        public void end() {
+            ended.complete(null);
+        }
+
+        /** As {@link #end}, and lets its period last for this time from now on. The lock must still be held. Does not block. */
+        public void endWithPeriod(Duration rest) {
+            String name = lock.claim().name();
+            periods.replace(name, rest, lock.token()).whenComplete((period, failure) -> {
+                if (failure != null) {
+                    log.warn(
+                            "cannot lengthen the period of the job {}: {}",
+                            name,
+                            RespClient.causeOf(failure).getMessage());
+                }
+                end();
+            });
+        }
+    }
 
     private final SessionKeeper keeper;
     private final PeriodRequests periods;
     private final ReentrantFencedLock.Source locks;
-    private final Set<CompletableFuture<Void>> running = ConcurrentHashMap.newKeySet();
     private volatile boolean isPaused;
 
     ScheduledJobs(SessionKeeper keeper, PeriodRequests periods, ReentrantFencedLock.Source locks) {
@@ -49,9 +74,7 @@ public final class ScheduledJobs implements Pausable {
      */
     public Optional<Job> tryBegin(String name, Duration period) throws InterruptedException {
         long ms = period.toMillis() <= 0 ? 0 : PeriodRequests.checkedMs(period);
-        CompletableFuture<Void> ended = keeper.workBegins();
-        running.add(ended); // Before isPaused is read, so that a pause misses no job.
-        ended.thenRun(() -> running.remove(ended));
+        CompletableFuture<Void> ended = keeper.jobBegins(); // Before isPaused is read, so that a pause misses no job.
         Optional<FencedLock> lock = Optional.empty();
         Optional<Job> job = Optional.empty();
         try {
@@ -92,7 +115,7 @@ public final class ScheduledJobs implements Pausable {
     @Override
     public CompletableFuture<Void> pause() {
         isPaused = true;
-        return CompletableFuture.allOf(running.toArray(CompletableFuture<?>[]::new));
+        return keeper.jobsEnded();
     }
 
     @Override

@@ -42,6 +42,9 @@ final class SessionKeeper implements EventSession.Listener {
 
         /** The client is being closed. The session stays until the future completes. */
         CompletableFuture<?> stop();
+
+        /** Gives back what the session has for this dependent. Called after {@link #stop} and all work, if a job still keeps the session. */
+        default void giveBack() {}
     }
 
     private final CoordinatorClient coordinator;
@@ -52,6 +55,8 @@ final class SessionKeeper implements EventSession.Listener {
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
     /** Each completes when a run of {@link Work} has ended. No session is given up before. */
     private final Queue<CompletableFuture<Void>> work = new ConcurrentLinkedQueue<>();
+    /** The same for {@link ScheduledJobs}. Closing does not interrupt these, so they may last for hours. */
+    private final Queue<CompletableFuture<Void>> jobs = new ConcurrentLinkedQueue<>();
 
     /** The newest session, which may not be open yet. */
     private @Nullable EventSession newest;
@@ -79,7 +84,8 @@ final class SessionKeeper implements EventSession.Listener {
     private void reopen(int failures) {
         EventSession old = newest;
         if (old != null && old == session) {
-            workEnded().thenRun(() -> old.close(patienceMs())); // The coordinator may still have it, with its roles.
+            // The coordinator may still have it, with its roles.
+            workEnded().runAfterBoth(jobsEnded(), () -> old.close(patienceMs()));
         } else if (old != null) {
             old.close(patienceMs());
         }
@@ -93,10 +99,24 @@ final class SessionKeeper implements EventSession.Listener {
 
     /** Notes a run of work. The caller completes the future at its end. Threads: any. */
     CompletableFuture<Void> workBegins() {
+        return beginIn(work);
+    }
+
+    /** As {@link #workBegins}, for a job that outlasts the closing of the client. */
+    CompletableFuture<Void> jobBegins() {
+        return beginIn(jobs);
+    }
+
+    private static CompletableFuture<Void> beginIn(Queue<CompletableFuture<Void>> running) {
         CompletableFuture<Void> ended = new CompletableFuture<>();
-        work.add(ended);
-        ended.thenRun(() -> work.removeIf(CompletableFuture::isDone));
+        running.add(ended);
+        ended.thenRun(() -> running.removeIf(CompletableFuture::isDone));
         return ended;
+    }
+
+    /** Returns a future that completes when the jobs that run now have ended. Threads: any. */
+    CompletableFuture<Void> jobsEnded() {
+        return CompletableFuture.allOf(jobs.toArray(CompletableFuture<?>[]::new));
     }
 
     private CompletableFuture<Void> workEnded() {
@@ -355,6 +375,7 @@ final class SessionKeeper implements EventSession.Listener {
                 })
                 .whenComplete((nothing, failure) -> stopped.complete(null))
                 .thenCompose(nothing -> workEnded())
+                .thenCompose(nothing -> jobs.isEmpty() ? jobsEnded() : onLoop(this::keepOnlyJobs))
                 .thenCompose(nothing -> onLoop(this::closeSession))
                 .whenComplete((nothing, failure) -> {
                     if (failure != null) { // The loop has ended before, and callers may still wait.
@@ -364,6 +385,11 @@ final class SessionKeeper implements EventSession.Listener {
                     closed.complete(null);
                 });
         return stopped;
+    }
+
+    private CompletableFuture<Void> keepOnlyJobs() {
+        each(Dependent::giveBack);
+        return jobsEnded();
     }
 
     private CompletableFuture<Void> closeSession() {

@@ -37,7 +37,7 @@ final class JobLock {
     }
 
     private final FencedLock lock;
-    private final CompletableFuture<Void> ended;
+    private final ScheduledJobs.Job admitted;
     private final LockConfiguration first;
     private final Thread job = Thread.currentThread();
 
@@ -50,7 +50,7 @@ final class JobLock {
 
     private JobLock(ScheduledJobs.Job admitted, LockConfiguration first) {
         this.lock = admitted.lock();
-        this.ended = admitted.ended();
+        this.admitted = admitted;
         this.first = first;
         this.last = first;
     }
@@ -89,7 +89,7 @@ final class JobLock {
         if (end(config)) {
             LOG.warn("the job {} has exceeded lockAtMostFor; another instance may now run it too", first.getName());
             lock.close();
-            ended.complete(null);
+            admitted.end();
         }
     }
 
@@ -107,11 +107,12 @@ final class JobLock {
         }
         long restNanos = nanosUntil(config.getLockAtLeastUntil());
         if (restNanos > 0 && config.getLockAtLeastUntil().isAfter(first.getLockAtLeastUntil())) {
-            TIMER.schedule(lock::close, restNanos, TimeUnit.NANOSECONDS); // The period is too short.
+            admitted.endWithPeriod(Duration.ofNanos(restNanos));
+            TIMER.schedule(lock::close, restNanos, TimeUnit.NANOSECONDS); // Below feature level 6, only the lock lasts.
         } else {
             lock.close();
+            admitted.end();
         }
-        ended.complete(null);
     }
 
     private static long nanosUntil(Instant time) {

@@ -20,11 +20,12 @@ import net.javacrumbs.shedlock.support.LockException;
  *   <li>{@code lockAtLeastFor} is a period by the clock of the coordinator. It outlives the holder.
  *   <li>{@code lockAtMostFor} ends the lock of a job that hangs. The lock of a dead process ends with its session instead.
  *   <li>If the lock may be lost with the session, the thread that took it is interrupted, before another instance can get the lock.
- *   <li>An extension does not change the period. What it adds to {@code lockAtLeastFor} lasts only as long as the session.
+ *   <li>What an extension adds to {@code lockAtLeastFor} lengthens the period when the job unlocks.
  *   <li>If the client is closed during a job, the job keeps its lock and is not interrupted.
  * </ul>
  *
- * <p>The cluster needs feature level 5. Below level 6, a call with a shorter {@code lockAtLeastFor} shortens the period.
+ * <p>The cluster needs feature level 5. Below level 6, a call with a shorter {@code lockAtLeastFor} shortens the period, and an extension
+ * ends with the session.
  *
  * <p>Threads: any.
  */

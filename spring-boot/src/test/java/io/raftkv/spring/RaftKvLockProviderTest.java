@@ -23,6 +23,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(180)
 @ExtendWith(RaftKvExtension.class)
@@ -80,12 +82,12 @@ class RaftKvLockProviderTest {
     }
 
     @Test
-    void aJobKeepsItsLockWhileItsClientCloses() {
+    void aClientThatClosesKeepsOnlyTheLockOfItsJob() {
         SimpleLock held = lock(first, LONG, NONE).orElseThrow();
         Election closesWithClient = first.elect("e", "");
         await().until(closesWithClient::isLeader);
         CompletableFuture<Void> closed = CompletableFuture.runAsync(first::close, OwnThread::start);
-        await().until(() -> !closesWithClient.isLeader());
+        await().until(second.elect("e", "")::isLeader);
 
         assertThat(lock(second, LONG, NONE)).isEmpty();
         held.extend(LONG, NONE).orElseThrow().unlock();
@@ -114,6 +116,20 @@ class RaftKvLockProviderTest {
         held.extend(LONG, SHORT).orElseThrow().unlock();
         awaitSecondLock(NONE).unlock();
         assertThat(Instant.now()).isAfter(start.plus(SHORT).minusMillis(1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 200})
+    void anExtensionOfLockAtLeastForOutlivesTheHolder(int firstMs) {
+        Instant firstEnd = Instant.now().plus(SHORT);
+        lock(first, LONG, Duration.ofMillis(firstMs))
+                .orElseThrow()
+                .extend(LONG, LONG)
+                .orElseThrow()
+                .unlock();
+        first.close();
+        await().until(() -> Instant.now().isAfter(firstEnd));
+        assertThat(lock(second, LONG, NONE)).isEmpty();
     }
 
     @Test
