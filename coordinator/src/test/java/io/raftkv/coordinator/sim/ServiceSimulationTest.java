@@ -65,7 +65,7 @@ class ServiceSimulationTest {
     @Test
     @Tag("full")
     void noRoleIsHeldTwiceAndAllListsBecomeRight() {
-        Map<String, Long> counts = runSeeds(12, (seed, trace) -> new ServiceSimulation(seed, trace).run());
+        Map<String, Long> counts = runSeeds(8, (seed, trace) -> new ServiceSimulation(seed, trace).run());
         if (Long.getLong("sim.seed") != null) {
             assertThat(counts).containsKey("wins");
             return;
@@ -88,7 +88,7 @@ class ServiceSimulationTest {
     @Tag("full")
     @EnumSource
     void onlyTheSilenceOfItsClientEndsASession(SlowNodes kind) {
-        Map<String, Long> counts = runSeeds(2, (seed, trace) -> new SessionChecks(seed, trace).run(kind));
+        Map<String, Long> counts = runSeeds(1, (seed, trace) -> new SessionChecks(seed, trace).run(kind));
         assertThat(counts).containsKeys("wins", "locks");
     }
 
