@@ -4,9 +4,8 @@ import io.raftkv.client.ClientRequest;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import java.time.Duration;
-import java.util.LinkedHashSet;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -48,7 +47,7 @@ final class PeriodRequests implements SessionKeeper.Dependent {
 
     private final CoordinatorClient coordinator;
     private final SessionKeeper keeper;
-    private final Set<CompletableFuture<RespValue>> open = new LinkedHashSet<>();
+    private final List<CompletableFuture<RespValue>> open = new ArrayList<>();
     private boolean isStopped;
 
     PeriodRequests(CoordinatorClient coordinator, SessionKeeper keeper) {
@@ -140,7 +139,7 @@ final class PeriodRequests implements SessionKeeper.Dependent {
                 limit(reply);
             }
             return reply.whenComplete((result, failure) -> {
-                open.remove(reply);
+                open.removeIf(CompletableFuture::isDone);
                 request.cancel(false);
             });
         });
