@@ -10,7 +10,6 @@ import io.netty.channel.group.ChannelGroupFuture;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.util.concurrent.GlobalEventExecutor;
-import io.raftkv.config.Internal;
 import io.raftkv.net.SocketIo;
 import io.raftkv.net.tls.ClientTls;
 import io.raftkv.net.tls.PeerKey;
@@ -138,7 +137,6 @@ public final class NettyTransport implements Transport {
     }
 
     /** Drops each frame whose receiver fails the test, also on an open link. Must be called before {@link #start}. */
-    @Internal
     public NettyTransport sendOnlyTo(LongPredicate servers) {
         maySendTo = servers;
         return this;
