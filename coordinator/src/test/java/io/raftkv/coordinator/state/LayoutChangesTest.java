@@ -173,7 +173,7 @@ class LayoutChangesTest {
 
     @Test
     void snapshotsKeepLayoutsAndTheBalance() {
-        assertThat(fixture.snapshot()[4]).as("version").isEqualTo((byte) 4);
+        assertThat(fixture.snapshot()[4]).as("version").isEqualTo((byte) 5);
         fixture.ok(new Command.SetBalance("balance", "on"));
         mergeSecondIntoFirst();
         begin(new Command.PlannedMove(map().version(), 0, 1, "why"));
