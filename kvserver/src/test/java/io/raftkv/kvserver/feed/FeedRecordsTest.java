@@ -195,6 +195,8 @@ class FeedRecordsTest {
 
     @Test
     void aStoredFeedAndItsCursorsStayReadable() throws Exception {
+        FeedShards shards = new FeedShards(2, 5).on(); // The golden file has this feature level.
+        FeedShards.Shard shard = shards.shard(0);
         shard.run("set s text px 5000", "hset h f 1", "del h");
         shard.run(3, "swapdb 3 4", "flushdb");
         shards.move("s", 0, 1);

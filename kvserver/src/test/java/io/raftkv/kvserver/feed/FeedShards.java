@@ -87,7 +87,7 @@ final class FeedShards implements Leaders {
                     .map(line ->
                             new Queued(database + 1, DataCommands.findOnDatabase(line.split(" ", 2)[0]), words(line)))
                     .toList();
-            Bytes write = CommandEncoder.transaction(FeatureLevel.NEWEST, List.of(), commands, LIMITS);
+            Bytes write = CommandEncoder.transaction(level, List.of(), commands, LIMITS);
             return apply(new Allowance(memory, steps, 64 << 10, -1).before(write));
         }
 
@@ -101,7 +101,7 @@ final class FeedShards implements Leaders {
 
         byte[] snapshot() throws IOException {
             ByteArrayOutputStream out = new ByteArrayOutputStream();
-            engine.setFeatureLevel(FeatureLevel.NEWEST);
+            engine.setFeatureLevel(level);
             log.freeze().writeTo(out);
             try (var frozen = engine.freeze()) {
                 frozen.writeTo(out);
@@ -112,11 +112,18 @@ final class FeedShards implements Leaders {
         void load(byte[] snapshot) throws IOException {
             InputStream in = new ByteArrayInputStream(snapshot);
             log.read(in).run();
-            engine = PageEngine.read(in, FeatureLevel.NEWEST);
+            engine = PageEngine.read(in, level);
         }
     }
 
+    private final int level;
+
     FeedShards(int shards) {
+        this(shards, FeatureLevel.NEWEST);
+    }
+
+    FeedShards(int shards, int level) {
+        this.level = level;
         while (all.size() < shards) {
             all.add(new Shard(all.size()));
         }

@@ -92,6 +92,8 @@ class UserRightsTest {
         call("ACL SETUSER u on >p allkeys allchannels");
         List<String> frames = List.of("rkv.once", "rkv.session");
         assertThat(others(server.port(), "NOPERM", "AUTH", "u", "p"))
+                .contains("rkv.mark: +OK") // It changes only the form of this client's replies.
+                .filteredOn(other -> !other.equals("rkv.mark: +OK"))
                 .allMatch(other -> frames.contains(other.split(" ", 2)[0]));
         assertThat(call("GET 1").asText()).isEqualTo("old");
     }

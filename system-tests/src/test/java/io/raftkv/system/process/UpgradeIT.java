@@ -148,11 +148,7 @@ class UpgradeIT {
             client.every("job", Duration.ofDays(1), run::complete);
             assertThat(run).succeedsWithin(PATIENCE);
             for (Duration period : List.of(Duration.ZERO, PATIENCE)) {
-                client.jobs()
-                        .tryBegin("for " + period, period)
-                        .orElseThrow()
-                        .ended()
-                        .complete(null);
+                client.jobs().tryBegin("for " + period, period).orElseThrow().end();
             }
         }
     }
