@@ -267,6 +267,7 @@ public final class ClientCommands implements RespHandler {
             }
             return new Command.ChangeSettings(values);
         });
+        write("settings.edit", Parsers::editSettings);
     }
 
     private void backups() {

@@ -10,6 +10,8 @@ import io.raftkv.protocol.Fence;
 import io.raftkv.protocol.Placement;
 import io.raftkv.protocol.Plan;
 import io.raftkv.protocol.ServerReport;
+import io.raftkv.protocol.SettingEdit;
+import io.raftkv.protocol.SettingSource;
 import io.raftkv.raft.Bytes;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
@@ -171,6 +173,22 @@ final class Parsers {
         }
         return new Command.BeginPeriod(
                 args.text(1), args.text(2), args.number(3), endsWith(args, 4, "ALIGNED", syntax));
+    }
+
+    /** {@code SETTINGS.EDIT version name value source [name value source ...]}. */
+    static Command editSettings(Args args) {
+        if (args.size() % 3 != 2) {
+            throw new Refusal("ERR syntax: SETTINGS.EDIT version name value source [name value source ...]");
+        }
+        List<SettingEdit> edits = new ArrayList<>();
+        for (int i = 2; i < args.size(); i += 3) {
+            try {
+                edits.add(new SettingEdit(args.text(i), args.text(i + 1), SettingSource.parse(args.text(i + 2))));
+            } catch (IllegalArgumentException e) {
+                throw new Refusal("ERR a source begins with one of " + List.of(SettingSource.Kind.values()));
+            }
+        }
+        return new Command.EditSettings(args.number(1), edits);
     }
 
     /** {@code PERIOD.END service name begin token DONE|UNUSED}. */

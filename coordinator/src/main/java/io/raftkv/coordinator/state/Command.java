@@ -9,6 +9,7 @@ import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.Fence;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.Placement;
+import io.raftkv.protocol.SettingEdit;
 import io.raftkv.raft.Bytes;
 import io.raftkv.resp.Credentials;
 import java.nio.charset.StandardCharsets;
@@ -108,6 +109,8 @@ public sealed interface Command {
         T deleteUsers(DeleteUsers command);
 
         T changeSettings(ChangeSettings command);
+
+        T editSettings(EditSettings command);
 
         T noteBackup(NoteBackup command);
 
@@ -724,6 +727,23 @@ public sealed interface Command {
         @Override
         public <T> T dispatch(Handler<T> handler) {
             return handler.changeSettings(this);
+        }
+    }
+
+    /** Changes settings with their sources, if the settings still have this version. */
+    record EditSettings(long version, List<SettingEdit> edits) implements Command {
+        public EditSettings {
+            edits = List.copyOf(edits);
+        }
+
+        @Override
+        public Feature feature() {
+            return Feature.SETTING_SOURCES;
+        }
+
+        @Override
+        public <T> T dispatch(Handler<T> handler) {
+            return handler.editSettings(this);
         }
     }
 

@@ -6,6 +6,8 @@ import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.FeatureLevels;
 import io.raftkv.protocol.Migration;
 import io.raftkv.protocol.Plan;
+import io.raftkv.protocol.SettingEdit;
+import io.raftkv.protocol.SettingSource;
 import io.raftkv.protocol.SettingValues;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.protocol.UserLines;
@@ -17,6 +19,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 
 /**
@@ -596,7 +600,8 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
             data.services.values().forEach(service -> service.events().skip());
             data.lastRemovedEvent += Limits.RECOVERY_GAP;
             data.lastToken += Limits.RECOVERY_GAP;
-            data.settings = new SettingValues(data.settings.version() + Limits.RECOVERY_GAP, data.settings.values());
+            data.settings = new SettingValues(
+                    data.settings.version() + Limits.RECOVERY_GAP, data.settings.values(), data.settings.sources());
         }
         data.shards.skipVersions();
         mapChanged();
@@ -636,10 +641,32 @@ sealed class CommandApplier implements Command.Handler<RespValue> permits OldRul
 
     @Override
     public RespValue changeSettings(Command.ChangeSettings command) {
-        SettingValues changed = data.settings.with(command.values());
+        SortedMap<String, SettingSource> sources = new TreeMap<>();
+        if (Feature.SETTING_SOURCES.isIn(data.level)) {
+            command.values().keySet().forEach(name -> sources.put(name, SettingSource.COMMAND));
+        }
+        return store(data.settings.with(command.values(), sources));
+    }
+
+    @Override
+    public RespValue editSettings(Command.EditSettings command) {
+        if (command.version() != data.settings.version()) {
+            throw new Refusal(Refusal.CHANGED + " the settings were changed at the same time; read them again");
+        }
+        SortedMap<String, String> values = new TreeMap<>();
+        SortedMap<String, SettingSource> sources = new TreeMap<>();
+        for (SettingEdit edit : command.edits()) {
+            values.put(edit.name(), edit.value());
+            sources.put(edit.name(), edit.source());
+        }
+        return store(data.settings.with(values, sources));
+    }
+
+    private RespValue store(SettingValues changed) {
         long chars = changed.values().entrySet().stream()
-                .mapToLong(setting ->
-                        setting.getKey().length() + setting.getValue().length())
+                .mapToLong(setting -> setting.getKey().length()
+                        + setting.getValue().length()
+                        + changed.sourceOf(setting.getKey()).place().length())
                 .sum();
         if (chars > Limits.MAX_SETTING_CHARS) {
             throw Refusal.refused("all settings together can have " + Limits.MAX_SETTING_CHARS + " characters");

@@ -4,6 +4,7 @@ import io.raftkv.coordinator.wire.WireException;
 import io.raftkv.coordinator.wire.WireReader;
 import io.raftkv.coordinator.wire.WireWriter;
 import io.raftkv.protocol.FeatureLevel;
+import io.raftkv.protocol.SettingEdit;
 import io.raftkv.raft.Bytes;
 
 /**
@@ -69,6 +70,7 @@ public final class CommandCodec {
     private static final int TRY_LOCK = 68;
     private static final int TAKE_PERIOD = 69;
     private static final int END_PERIOD = 70;
+    private static final int EDIT_SETTINGS = 71;
 
     private CommandCodec() {}
 
@@ -118,6 +120,9 @@ public final class CommandCodec {
             case END_PERIOD -> new Command.EndPeriod(in.text(), in.text(), in.i64(), in.i64(), in.bool());
             case LEAVE_QUEUE -> new Command.LeaveQueue(in.i64(), in.i64());
             case CHANGE_SETTINGS -> new Command.ChangeSettings(RecordCodec.settings(in));
+            case EDIT_SETTINGS ->
+                new Command.EditSettings(
+                        in.i64(), in.list(i -> new SettingEdit(i.text(), i.text(), RecordCodec.settingSource(i))));
             case NOTE_BACKUP -> new Command.NoteBackup(in.i64());
             case RAISE_COUNTERS ->
                 new Command.RaiseCounters(in.i64(), in.i64(), RecordCodec.map(in, WireReader::text, WireReader::i32));
@@ -441,6 +446,13 @@ public final class CommandCodec {
         @Override
         public WireWriter changeSettings(Command.ChangeSettings command) {
             return RecordCodec.write(out.u8(CHANGE_SETTINGS), command.values());
+        }
+
+        @Override
+        public WireWriter editSettings(Command.EditSettings command) {
+            return out.u8(EDIT_SETTINGS).i64(command.version()).list(command.edits(), (o, edit) -> o.text(edit.name())
+                    .text(edit.value())
+                    .text(edit.source().format()));
         }
 
         @Override

@@ -1,12 +1,14 @@
 package io.raftkv.coordinator.state;
 
 import io.raftkv.config.PlacementSettings;
+import io.raftkv.coordinator.wire.WireException;
 import io.raftkv.coordinator.wire.WireReader;
 import io.raftkv.coordinator.wire.WireWriter;
 import io.raftkv.protocol.Fence;
 import io.raftkv.protocol.Genesis;
 import io.raftkv.protocol.Migration;
 import io.raftkv.protocol.Placement;
+import io.raftkv.protocol.SettingSource;
 import io.raftkv.protocol.ShardMap;
 import io.raftkv.protocol.SlotLayout;
 import io.raftkv.protocol.SlotOwners;
@@ -132,6 +134,15 @@ final class RecordCodec {
 
     static SortedMap<String, String> settings(WireReader in) {
         return map(in, WireReader::text, WireReader::text);
+    }
+
+    static SettingSource settingSource(WireReader in) {
+        String text = in.text();
+        try {
+            return SettingSource.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw new WireException("no source of a setting: " + e.getMessage());
+        }
     }
 
     static WireWriter write(WireWriter out, PlacementSettings placement) {

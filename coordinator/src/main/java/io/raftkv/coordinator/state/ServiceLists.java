@@ -113,7 +113,7 @@ public final class ServiceLists {
                 .add("token", data.lastToken)
                 .add("event", lastEvent)
                 .add("users", data.users.lines().keySet(), RespValue::bulk)
-                .add("settings", data.settings.toReply())
+                .add("settings", data.settings.ofClients().toReply())
                 .add("services", RespValue.array(services))
                 .toReply();
     }

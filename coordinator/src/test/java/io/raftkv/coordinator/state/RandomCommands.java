@@ -4,6 +4,8 @@ import io.raftkv.config.PlacementSettings;
 import io.raftkv.protocol.Fence;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.Placement;
+import io.raftkv.protocol.SettingEdit;
+import io.raftkv.protocol.SettingSource;
 import io.raftkv.raft.Bytes;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +29,7 @@ public final class RandomCommands {
         String service = "s" + random.nextInt(3);
         long session = base.session + random.nextInt(60);
         int gid = 1 + random.nextInt(5);
-        return switch (random.nextInt(52)) {
+        return switch (random.nextInt(53)) {
             case 0, 1 -> new Command.OpenSession(service, 200 + random.nextInt(1_000));
             case 2 -> new Command.CloseSession(session);
             case 3 -> new Command.ExpireSessions(List.of(session, session + 1));
@@ -66,6 +68,10 @@ public final class RandomCommands {
                 random.nextBoolean()
                         ? new Command.RemoveService(service)
                         : new Command.ChangeSettings(new TreeMap<>(Map.of(service, "" + random.nextInt(3))));
+            case 52 ->
+                new Command.EditSettings(
+                        random.nextInt(4),
+                        List.of(new SettingEdit(service, "1", new SettingSource(SettingSource.Kind.LINE, "a b"))));
             case 34 ->
                 new Command.DescribeServer(
                         1L + random.nextInt(20), new PlacementSettings("z" + random.nextInt(4), random.nextBoolean()));

@@ -110,6 +110,11 @@ public final class CoordinatorCommands {
         internal("user.delete", -2, "users", "Deletes users.");
         state("settings", 1, "servers", "Returns the settings that all KV servers share.");
         internal("settings.set", -3, "servers", "Changes settings that all KV servers share.");
+        internal(
+                "settings.edit",
+                -5,
+                "servers",
+                "Changes such settings with their sources, if no other change came first.");
         row(
                 "backup.state",
                 1,
