@@ -10,11 +10,13 @@ import io.raftkv.resp.CommandTable;
 import io.raftkv.resp.RespConnection;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 
@@ -46,7 +48,7 @@ public final class CommandStatistics {
 
     private static final int MAX_CODE_LENGTH = 32;
 
-    private volatile Runnable onReset = () -> {};
+    private final List<Runnable> onReset = new CopyOnWriteArrayList<>();
 
     /** By the name of the command. Both ports use the same ones. */
     private final Map<String, CommandMeter> meters = new HashMap<>();
@@ -253,7 +255,7 @@ public final class CommandStatistics {
 
     /** Sets all counters to 0, as CONFIG RESETSTAT does. A command that ends at this moment may be lost. */
     public void reset() {
-        onReset.run();
+        onReset.forEach(Runnable::run);
         loops.values().forEach(LoopStatistics::reset);
         meters.values().forEach(CommandMeter::reset);
         errors.clear();
@@ -262,8 +264,8 @@ public final class CommandStatistics {
         misses.reset();
     }
 
-    /** Sets what {@link #reset} does besides. */
+    /** Adds to what {@link #reset} does besides. */
     public void onReset(Runnable listener) {
-        onReset = listener;
+        onReset.add(listener);
     }
 }

@@ -37,6 +37,8 @@ final class RedisSettings {
 
     private final SortedMap<String, Row> rows = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
 
+    private final MissedEffects missed = new MissedEffects();
+
     RedisSettings() {
         ONLY.forEach((name, only) -> rows.put(name, new Row(new AtomicReference<>(only), text -> only(only, text))));
         for (String line : TUNING.split(",\\s+")) {
@@ -67,7 +69,10 @@ final class RedisSettings {
     Runnable check(String name, String text) {
         Row row = Objects.requireNonNull(rows.get(name), name);
         String value = row.parser.apply(text);
-        return () -> row.value.set(value);
+        return () -> {
+            row.value.set(value);
+            missed.report(name.toLowerCase(Locale.ROOT), value);
+        };
     }
 
     private static String only(String only, String text) {

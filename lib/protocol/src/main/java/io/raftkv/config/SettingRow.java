@@ -23,6 +23,7 @@ public final class SettingRow {
     private final String option;
     private final SettingScope scope;
     private final SettingType type;
+    private final long max;
     private final @Nullable Object defaultValue;
     private final boolean isRequired;
     /** The value of an optional setting that is absent; null if the setting is not optional. */
@@ -43,6 +44,7 @@ public final class SettingRow {
         Changeable changeable = component.getAnnotation(Changeable.class);
         scope = changeable == null ? SettingScope.START : changeable.value();
         type = SettingType.of(component, setting);
+        max = SettingType.maxOf(component, setting);
         text = setting.text();
         defaultValue = setting.defaultValue().isEmpty() ? absent : parse(setting.defaultValue());
         isRequired = defaultValue == null && setting.derived().isEmpty();
@@ -97,6 +99,12 @@ public final class SettingRow {
     /** Returns whether the setting has no default. */
     public boolean isRequired() {
         return isRequired;
+    }
+
+    /** Returns the largest value of a whole number. */
+    @Internal
+    public long max() {
+        return max;
     }
 
     /** Describes the default. */

@@ -63,7 +63,7 @@ record SettingType(String words, String label, String allowed, Function<String, 
         In in = component.getAnnotation(In.class);
         Unit unit = in == null ? Unit.NONE : in.value();
         long min = setting.min();
-        long max = in == null || in.max().isEmpty() ? setting.max() : unit.parse(in.max());
+        long max = maxOf(component, setting);
         String allowed = "allowed: a whole number from " + min + " to " + max;
         return new SettingType("whole number", "N", allowed, text -> {
             long value;
@@ -83,6 +83,11 @@ record SettingType(String words, String label, String allowed, Function<String, 
             }
             return Math.toIntExact(value);
         });
+    }
+
+    static long maxOf(RecordComponent component, Setting setting) {
+        In in = component.getAnnotation(In.class);
+        return in == null || in.max().isEmpty() ? setting.max() : in.value().parse(in.max());
     }
 
     private static SettingType flag() {
