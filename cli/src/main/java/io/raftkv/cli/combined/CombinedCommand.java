@@ -14,13 +14,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,8 +55,6 @@ public final class CombinedCommand implements Callable<Integer> {
 
     /** The default of {@code maxmemory}. The rest of the heap is needed to serve. */
     private static final int DATA_PERCENT = 70;
-
-    private static final int SHOWN_NAMES = 8;
 
     private final Console console;
     private final List<String> arguments = new ArrayList<>();
@@ -152,18 +148,7 @@ public final class CombinedCommand implements Callable<Integer> {
     }
 
     private void warn(NodeSettings settings, NodePlan plan) {
-        Set<String> names = settings.withoutEffect();
-        if (!names.isEmpty()) {
-            // These come first, because the operator would miss their effect.
-            Comparator<String> byNotice = Comparator.comparing(
-                    name -> !name.matches("daemonize|supervised|pidfile|logfile|save|appendfsync"));
-            console.err()
-                    .println("without effect here: "
-                            + names.stream().sorted(byNotice).limit(SHOWN_NAMES).collect(Collectors.joining(", "))
-                            + (names.size() > SHOWN_NAMES ? " and " + (names.size() - SHOWN_NAMES) + " more" : "")
-                            + ". A node stays in the foreground, logs here, and syncs each write");
-            LOG.info("all directives without effect: {}", String.join(", ", names));
-        }
+        settings.warnings().forEach(console.err()::println);
         long heapBytes = Runtime.getRuntime().maxMemory();
         MemoryLimit limit = plan.server().maxMemory();
         if (limit.bytes() > limit.of(heapBytes)) {

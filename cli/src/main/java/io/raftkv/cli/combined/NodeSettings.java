@@ -1,5 +1,6 @@
 package io.raftkv.cli.combined;
 
+import io.raftkv.cli.conf.Deviations;
 import io.raftkv.cli.conf.Directive;
 import io.raftkv.cli.conf.OtherDirectives;
 import io.raftkv.cli.console.Console;
@@ -7,26 +8,21 @@ import io.raftkv.cli.node.Logging;
 import io.raftkv.config.ConfigBuilder;
 import io.raftkv.config.ConfigException;
 import io.raftkv.config.CoordinatorConfig;
-import io.raftkv.config.DatabaseLayout;
 import io.raftkv.config.DefaultPassword;
 import io.raftkv.config.Secret;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.config.SettingRow;
-import io.raftkv.config.units.Sizes;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -71,7 +67,7 @@ final class NodeSettings {
     private final Map<NodeOption, Directive> own = new EnumMap<>(NodeOption.class);
     private final Map<SettingRow, Directive> ofServer = new LinkedHashMap<>();
     private final List<Directive> users = new ArrayList<>();
-    private final Set<String> withoutEffect = new LinkedHashSet<>();
+    private final Deviations deviations = new Deviations();
 
     /** @throws ConfigException if a directive is refused or unknown */
     NodeSettings(List<Directive> directives) {
@@ -91,9 +87,11 @@ final class NodeSettings {
                 ofServer.put(row, directive);
             } else if (directive.file() != null || !Logging.FORMAT.equals("--" + directive.name())) {
                 OtherDirectives.requireHarmless(directive, taken);
-                withoutEffect.add(directive.name());
+                deviations.leaveOut(directive);
             }
         }
+        own.replaceAll((option, directive) -> deviations.nearest(option.toString(), directive));
+        ofServer.replaceAll((row, directive) -> deviations.nearest(row.redisName(), directive));
     }
 
     private static Map<String, SettingRow> rows() {
@@ -140,9 +138,9 @@ final class NodeSettings {
         return List.copyOf(users);
     }
 
-    /** Returns the names of the directives without effect. */
-    Set<String> withoutEffect() {
-        return Collections.unmodifiableSet(withoutEffect);
+    /** Returns where the node does less than its directives say. */
+    List<String> warnings() {
+        return deviations.warnings();
     }
 
     Path dir() {
@@ -222,11 +220,6 @@ final class NodeSettings {
     private Object valueOf(SettingRow row, Directive directive) {
         if (row.label().isEmpty()) {
             return directive.isYes();
-        } else if (row.name().equals("tls-protocols")) {
-            return String.join(" ", directive.items());
-        } else if (row.redisName().equals("proto-max-bulk-len")) {
-            // Redis allows more. A larger value gets an error here.
-            return Math.min(Sizes.parse(directive.value()), Long.parseLong(row.defaultText()));
         }
         String text = directive.value();
         if (text.isEmpty()) {
@@ -247,12 +240,7 @@ final class NodeSettings {
     }
 
     private static boolean isNumberOfDatabases(Directive directive) {
-        boolean isNumber = directive.value().matches("[0-9]{1,9}");
-        if (isNumber && Integer.parseInt(directive.value()) > DatabaseLayout.COUNT) {
-            throw directive.wrong(
-                    "RaftKV has " + DatabaseLayout.COUNT + " databases; lower this number if no application uses more");
-        }
-        return isNumber;
+        return directive.value().matches("[0-9]+");
     }
 
     /** Builds the settings of the server. A fault names the line of its setting. */

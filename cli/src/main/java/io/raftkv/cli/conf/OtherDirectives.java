@@ -1,15 +1,10 @@
 package io.raftkv.cli.conf;
 
 import io.raftkv.cli.console.Suggestion;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
+import io.raftkv.config.WithoutEffect;
 import java.util.Collection;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -56,21 +51,7 @@ public final class OtherDirectives {
                     "tls-key-file-pass",
                     new Refused("RaftKV reads no encrypted key; decrypt it by: openssl pkey", "")));
 
-    private static final List<String> WITHOUT_EFFECT = load();
-
     private OtherDirectives() {}
-
-    private static List<String> load() {
-        try (InputStream in = OtherDirectives.class.getResourceAsStream("without-effect.txt")) {
-            return new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8)
-                    .lines()
-                    .filter(line -> !line.startsWith("#"))
-                    .flatMap(line -> Stream.of(line.split(" ")))
-                    .toList();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
 
     /**
      * Returns if a directive may be left out.
@@ -94,16 +75,16 @@ public final class OtherDirectives {
             }
         } else if (name.contains(".") || name.matches("(search|ts|bf|cf)-.*")) {
             throw directive.wrong("is a setting of a module, and RaftKV has none; remove it");
-        } else if (WITHOUT_EFFECT.stream().noneMatch(known -> matches(known, name))) {
+        } else if (WithoutEffect.find(name).isEmpty()) {
             throw directive.wrong("is unknown"
                     + Suggestion.of(
                             name,
-                            Stream.concat(taken.stream(), WITHOUT_EFFECT.stream())
+                            Stream.concat(
+                                            taken.stream(),
+                                            WithoutEffect.ALL.stream()
+                                                    .map(WithoutEffect::name)
+                                                    .filter(known -> known.matches("[a-z_-]+")))
                                     .toList()));
         }
-    }
-
-    private static boolean matches(String known, String name) {
-        return known.endsWith("*") ? name.startsWith(known.substring(0, known.length() - 1)) : name.equals(known);
     }
 }

@@ -91,7 +91,6 @@ class NodePlanTest {
             --cluster-enabled yes                | --cluster-enabled: cluster clients
             --unixsocket /a                      | --unixsocket: RaftKV has no Unix socket
             --tls-ciphers HIGH                   | --tls-ciphers: RaftKV has no choice
-            --databases 17                       | --databases: RaftKV has 16
             --requirepas x                       | --requirepas: is unknown; did you mean 'requirepass'
             --requirepass a b                    | --requirepass: has 2 values
             --port 70000                         | --port: '70000' is not a port

@@ -86,8 +86,11 @@ final class InfoCommand implements CommandHandler {
                 .line("aof_enabled", 1)
                 .line("aof_rewrite_in_progress", 0)
                 .line("aof_last_bgrewrite_status", "ok")
-                .line("aof_last_write_status", "ok"));
+                .line("aof_last_write_status", shards.disk.isNearlyFull() ? "err" : "ok"));
         add("Disk", this::disk);
+        TotalsSinceReset totals = new TotalsSinceReset(table, activity);
+        statistics.onReset(totals::reset);
+        add("Stats", text -> totals.forEach(text::line));
         add("Stats", this::stats);
         add("Replication", this::replication);
         add("CPU", text -> text.line("used_cpu_sys", decimals(ProcessFacts.systemSeconds(), 6))
@@ -220,17 +223,10 @@ final class InfoCommand implements CommandHandler {
 
     private void stats(Text text) {
         ServerActivity.Rates rates = activity.rates();
-        text.line("total_connections_received", activity.receivedConnections())
-                .line("total_commands_processed", statistics.executed())
+        text.line("total_commands_processed", statistics.executed())
                 .line("instantaneous_ops_per_sec", rates.commands())
-                .line("total_net_input_bytes", activity.connections().receivedBytes())
-                .line("total_net_output_bytes", activity.connections().sentBytes())
                 .line("instantaneous_input_kbps", decimals(rates.receivedKilobytes(), 2))
                 .line("instantaneous_output_kbps", decimals(rates.sentKilobytes(), 2))
-                .line("rejected_connections", activity.connections().rejected())
-                .line("expired_keys", sum(ShardGroup::expiredKeys))
-                .line("expired_subkeys", sum(ShardGroup::expiredFields))
-                .line("evicted_keys", sum(ShardGroup::evictedKeys))
                 .line("keyspace_hits", statistics.hits())
                 .line("keyspace_misses", statistics.misses())
                 .line("total_error_replies", statistics.errors());

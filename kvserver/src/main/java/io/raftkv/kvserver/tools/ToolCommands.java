@@ -221,6 +221,7 @@ public final class ToolCommands {
                 .register(KvCommands.subcommand("client|pause"), pause::pause)
                 .register(KvCommands.subcommand("client|unpause"), pause::unpause)
                 .register(KvCommands.subcommand("client|unblock"), new UnblockCommand());
+        connections.client().wrap("no-touch", handler -> new MissedEffects().reporting("CLIENT NO-TOUCH", handler));
         messages.register(connections);
         if (!isCluster) {
             plainClients.extend(connections);

@@ -45,14 +45,14 @@ final class ClientCommands {
                 "Closes connections.",
                 this::kill);
         add("reply", 3, "(ON|OFF|SKIP)", "Sends no replies, or none to the next command.", ClientCommands::replies);
-        admin("no-evict", 3, "(ON|OFF)", "Has no effect: no connection is closed to free memory.", this::onOrOff);
+        admin("no-evict", 3, "(ON|OFF)", "Has no effect: only stalled clients are closed for memory.", this::onOrOff);
         add(
                 "capa",
                 -3,
                 "<capability> [<capability> ...]",
                 "Has no effect: this server uses no optional capability.",
                 (connection, args, reply) -> reply.ok());
-        add("no-touch", 3, "(ON|OFF)", "Has no effect: reads do not change keys.", this::onOrOff);
+        add("no-touch", 3, "(ON|OFF)", "Has no effect: each read counts as a use of its key.", this::onOrOff);
     }
 
     private void add(String name, int arity, String usage, String summary, CommandHandler handler) {

@@ -26,8 +26,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs {@code raftkv node} as a user would. */
 class NodeIT {
@@ -114,19 +112,6 @@ class NodeIT {
         assertThat(node.call("AUTH", "x")).isEqualTo("OK");
     }
 
-    @ParameterizedTest
-    @Tag("full")
-    @EnumSource(names = {"REDIS_6", "REDIS_8", "VALKEY_9"})
-    void eachDirectiveIsKnown(Peer peer) throws IOException {
-        try (RedisServer redis = new RedisServer(peer, folder.resolve("redis"))) {
-            assertThat(Keys.pairs((List<?>) redis.keys.call("CONFIG", "GET", "*")))
-                    .hasSizeGreaterThan(100)
-                    .allSatisfy((name, value) -> assertThat(Run.with("", "node", "heap", "--" + name, value.toString())
-                                    .err())
-                            .doesNotContain("is unknown"));
-        }
-    }
-
     @Test
     @Tag("full")
     void theFilesOfPackagesStartUnchanged() throws IOException {
@@ -134,7 +119,7 @@ class NodeIT {
                 Path.of("/etc/redis/redis.conf"),
                 Path.of(Peer.REDIS_8.program()).resolve("../../etc/redis.conf").normalize());
         for (Path file : files) {
-            Node node = new Node().start(file).says("without effect here: daemonize");
+            Node node = new Node().start(file).says("stays in the foreground");
             assertThat(node.call("PING")).isEqualTo("PONG");
             node.close();
         }

@@ -1,0 +1,64 @@
+package io.raftkv.system.life;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftkv.testkit.OwnThread;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the seeds of {@code -Dlife.seeds=0..199} or {@code =3,17}. {@code -Dlife.lanes} of them run side by side, because a life mostly waits. */
+@Tag("full")
+class SameLifeIT {
+    private static final int LANES = Integer.getInteger("life.lanes", 8);
+
+    @TempDir
+    Path folder;
+
+    private final Map<Long, Throwable> failures = new ConcurrentSkipListMap<>();
+
+    @Test
+    void oneNode() {
+        run(1, "0..3");
+    }
+
+    @Test
+    void threeNodes() {
+        run(3, "0");
+    }
+
+    private void run(int nodes, String defaultSeeds) {
+        Queue<Long> seeds = new ConcurrentLinkedQueue<>();
+        for (String range : System.getProperty("life.seeds", defaultSeeds).split(",", -1)) {
+            String[] ends = range.split("\\.\\.", 2);
+            LongStream.rangeClosed(Long.parseLong(ends[0]), Long.parseLong(ends[ends.length - 1]))
+                    .forEach(seeds::add);
+        }
+        Stream.generate(() -> CompletableFuture.runAsync(() -> lane(nodes, seeds), OwnThread::start))
+                .limit(Math.min(LANES, seeds.size()))
+                .toList()
+                .forEach(CompletableFuture::join);
+        assertThat(failures).as("the failures by their value of -Dlife.seeds").isEmpty();
+    }
+
+    private void lane(int nodes, Queue<Long> seeds) {
+        Ports ports = Ports.take(nodes + 1);
+        for (Long seed = seeds.poll(); seed != null; seed = seeds.poll()) {
+            Transcript transcript = new Transcript();
+            try (Life life = new Life(seed, nodes, folder.resolve("seed-" + seed), ports, transcript)) {
+                life.run();
+            } catch (Exception | AssertionError e) {
+                failures.put(seed, e);
+                System.err.printf("%s%nseed %d with %d nodes has failed: %s%n%n", transcript, seed, nodes, e);
+            }
+        }
+    }
+}
