@@ -28,11 +28,17 @@ import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.firstformat.OldKvServer;
 import io.raftkv.kvserver.migration.Migrator;
+import io.raftkv.kvserver.resources.ServerDisk;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.resources.SideThread;
+import io.raftkv.kvserver.route.BackgroundSave;
 import io.raftkv.kvserver.route.LocalShards;
+import io.raftkv.kvserver.save.FileSaves;
+import io.raftkv.kvserver.save.SavePoints;
+import io.raftkv.kvserver.save.SaveTarget;
 import io.raftkv.kvserver.service.KvHandler;
 import io.raftkv.kvserver.survey.ServerSurvey;
+import io.raftkv.kvserver.tools.PlainData;
 import io.raftkv.ledger.Ledger;
 import io.raftkv.net.SocketIo;
 import io.raftkv.protocol.FeatureLevel;
@@ -292,6 +298,23 @@ public final class KvServer implements AutoCloseable {
         Objects.requireNonNull(server).listenAlso(address.host(), address.port(), needsTls, isAllowed);
     }
 
+    /**
+     * Gives this server an RDB file. Must be called once at most, and not beside {@link #close}.
+     *
+     * @param points null without the setting {@code save}
+     */
+    @Internal
+    public void saveTo(SaveTarget target, @Nullable SavePoints points) throws IOException {
+        shards.save.setFile(
+                new FileSaves(target, points, new PlainData(table, loops.next()), ServerDisk.COPY_RESERVE_BYTES));
+    }
+
+    /** Returns the way to ask for a save. */
+    @Internal
+    public BackgroundSave saves() {
+        return shards.save;
+    }
+
     /** Returns the id of the cluster; empty until a coordinator has replied. */
     @Internal
     public String clusterId() {
@@ -349,6 +372,7 @@ public final class KvServer implements AutoCloseable {
         if (!closed.compareAndSet(false, true)) {
             return;
         }
+        shards.save.close();
         replicas.drain();
         link.close();
         users.close();

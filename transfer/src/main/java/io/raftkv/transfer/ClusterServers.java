@@ -212,7 +212,10 @@ public final class ClusterServers implements AutoCloseable {
                 int port =
                         setting.size() < 2 ? 0 : Integer.parseInt(setting.get(1).asText());
                 if (port != 0) {
-                    connect(server.withPort(port)).close(); // A node may listen only at other addresses.
+                    // A node may listen only at other addresses.
+                    try (ServerLink plain = connect(server.withPort(port))) {
+                        plain.ask("PING"); // Otherwise the server may see the end within its TLS handshake.
+                    }
                     endpoints.add(server.withPort(port));
                 }
             } catch (IOException e) {

@@ -42,6 +42,7 @@ public final class Inspection implements Visitor {
     private long problemCount;
     private Transfer.Change change = Transfer.Change.NONE;
     private boolean isKeyRefused;
+    private boolean lacksClusterKeys;
     private byte @Nullable [] ownKey;
 
     /** What an eviction policy distinguishes. */
@@ -102,6 +103,11 @@ public final class Inspection implements Visitor {
         change = planned;
         try (TransferProgress progress = new TransferProgress(listener, "checking " + source.name())) {
             source.read(capacity.partBytes(), this, progress);
+        }
+        if (lacksClusterKeys) {
+            listener.message(
+                    source.name()
+                            + " lacks the keys of cluster clients that its node had; 'raftkv restore' brings them back from a backup");
         }
         if (!modules.isEmpty()) {
             listener.message("what these modules store outside of keys, such as indexes, is left out: "
@@ -164,6 +170,8 @@ public final class Inspection implements Visitor {
             libraries.add(ByteBuffer.wrap(library.text()));
         } else if (found instanceof RdbRecord.Setting setting && setting.name().equals("lua")) {
             scripts.add(ByteBuffer.wrap(setting.value()));
+        } else if (found instanceof RdbRecord.Setting setting) {
+            lacksClusterKeys |= setting.name().equals(RdbRecord.Setting.KEYS_LEFT_OUT);
         } else if (found instanceof RdbRecord.ModuleData data) {
             if (data.key() == null) {
                 modules.add(data.module());

@@ -106,6 +106,17 @@ public final class Uploader implements AutoCloseable {
         commands.release(MAX_COMMANDS);
     }
 
+    /** The error {@code OOM} has ended the upload. */
+    public static final class NoMemory extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        NoMemory(RespValue reply) {
+            super(
+                    "the cluster has no memory for more data. What was written is kept; add memory, and repeat the command. "
+                            + reply.errorMessage());
+        }
+    }
+
     /** Sets whether the error {@code OOM} ends the upload, as it does at first. Otherwise it is the reply to its command. */
     void setEndsAtOom(boolean ends) {
         endsAtOom = ends;
@@ -158,9 +169,7 @@ public final class Uploader implements AutoCloseable {
                 if (thrown != null || code.isTemporary() || lacksLeader(reply)) {
                     retry(command, thrown != null ? FailureText.of(thrown) : reply.errorMessage());
                 } else if (code == ErrorCode.OOM && endsAtOom) {
-                    fail(new IOException(
-                            "the cluster has no memory for more data. What was written is kept; add memory, and repeat the command. "
-                                    + reply.errorMessage()));
+                    fail(new NoMemory(reply));
                 } else if (isRequired && reply.isError()) {
                     fail(new IOException("the cluster has refused a write: " + reply.errorMessage()));
                 } else {

@@ -1,24 +1,29 @@
 package io.raftkv.cli.combined;
 
 import io.raftkv.cli.console.Console;
+import io.raftkv.config.ServerConfig;
+import io.raftkv.config.StorageEngine;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.protocol.ShardRouting;
+import io.raftkv.transfer.Capacity;
 import io.raftkv.transfer.ClusterServers;
 import io.raftkv.transfer.Keyspace;
+import io.raftkv.transfer.Uploader;
+import io.raftkv.transfer.backup.FileCopy;
+import io.raftkv.transfer.backup.RdbFile;
 import io.raftkv.transfer.redis.ImportRun;
 import io.raftkv.transfer.redis.SavedFiles;
+import io.raftkv.transfer.text.Units;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.FileTime;
-import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,94 +36,148 @@ import org.slf4j.LoggerFactory;
 record FirstImport(NodeSettings settings, NodeFolder folder, Console console) {
     private static final Logger LOG = LoggerFactory.getLogger(FirstImport.class);
 
-    /** Returns when the node has all data of Redis, or there are none to import. */
-    void runIfDue(NodePlan plan) throws IOException, InterruptedException, ExecutionException {
+    private static final int REQUEST_MS = 60_000;
+    private static final String SHARED = "shared-database";
+    /** Redis applies no limits while it loads. */
+    private static final Map<String, Object> NO_LIMITS = Map.of(
+            "maxmemory",
+            "90%",
+            "maxmemory-policy",
+            "noeviction",
+            "maxmemory-policy-overrides",
+            "none",
+            "maxdisk-mb",
+            0,
+            "maxValueBytes",
+            Capacity.LARGEST.maxValueBytes(),
+            "maxWriteSteps",
+            Integer.MAX_VALUE,
+            "maxWriteBytes",
+            "90%",
+            "maxConnections",
+            1_000,
+            "timeout",
+            0);
+    /** A cache evicts from this part of {@code maxmemory} on. */
+    private static final double USABLE = 0.9;
 
-        Path keyFolder = folder.path().resolve("import-keys");
-        folder.delete(keyFolder); // Not right after the import: its node still watches the files.
-        Path source = folder.state().stage() == NodeFolder.Stage.MEMBER ? null : source(settings);
-        if (source == null) {
-            return;
-        } else if (!plan.founding().foundsAlone()) {
+    /** Returns when the node has all data of Redis, or there are none to import. Names the files that it has not imported. */
+    void runIfDue(NodePlan plan) throws IOException, InterruptedException, ExecutionException {
+        folder.delete(scratch()); // Not right after the import: its node still watches the keys.
+        RedisFiles files = plan.files();
+        boolean isMember = folder.state().stage() == NodeFolder.Stage.MEMBER;
+        files.claimFolder(isMember);
+        boolean isDue = !isMember && files.hasSource();
+        if (isDue && !plan.founding().foundsAlone()) {
             console.err()
-                    .println(source
+                    .println("the file of Redis in " + settings.dir().toAbsolutePath()
                             + " is not imported: this node joins the cluster of the others. If there is none yet, stop the node with"
                             + " the newest data, run its line once as 'raftkv node init ...', and start it again");
             return;
+        } else if (isDue) {
+            run(plan, files.source());
         }
+        files.describeOthers().ifPresent(console.err()::println);
+    }
+
+    private Path scratch() {
+        return folder.path().resolve("import-keys");
+    }
+
+    private void run(NodePlan plan, Path source) throws IOException, InterruptedException, ExecutionException {
         console.err().println("importing " + source + "; the port opens when that is complete");
+        FileRecord imported = plan.files().afterImport();
         folder.store(NodeFolder.State.of(NodeFolder.Stage.IMPORTING));
-        NodeKeys keys = new NodeKeys(keyFolder);
+        NodeKeys keys = new NodeKeys(scratch());
         keys.create();
-        run(plan.hidden(settings, folder, keys), source);
+        Path replayed = scratch().resolve("replayed.rdb");
+        // The commands of an append-only file may span hash slots. So whole databases replay them, and the result is
+        // imported.
+        boolean needsReplay = plan.server().operation().sharedDatabase() != ClusterServers.NONE_SHARED
+                && !source.equals(plan.files().file());
+        if (needsReplay) {
+            Map<String, Object> whole = new HashMap<>(NO_LIMITS);
+            whole.put(SHARED, ClusterServers.NONE_SHARED);
+            load(plan.hidden(settings, folder, keys, whole), source, loaded -> export(loaded, replayed));
+            folder.beginAgain(NodeFolder.Stage.IMPORTING);
+        }
+        load(
+                plan.hidden(settings, folder, keys, NO_LIMITS),
+                needsReplay ? replayed : source,
+                loaded -> warnOfSize(loaded, plan.server()));
+        Files.deleteIfExists(replayed);
+        imported.store(folder.path());
         folder.store(
                 new NodeFolder.State(NodeFolder.Stage.MEMBER, plan.founding().address(), List.of()));
     }
 
-    private void run(NodePlan hidden, Path source) throws IOException, InterruptedException, ExecutionException {
+    private interface LastStep {
+        void run(Keyspace loaded) throws IOException;
+    }
+
+    private void load(NodePlan hidden, Path source, LastStep last)
+            throws IOException, InterruptedException, ExecutionException {
         try (RunningNode node = RunningNode.start(hidden, folder, LOG::info, null)) {
             CompletableFuture.anyOf(node.listening(), node.failure()).get();
             if (node.failure().isDone()) {
                 throw new ExecutionException(node.failure().get());
             }
             try (KvClient client = KvClient.connect(
-                    hidden.client().withService(ShardRouting.SERVICE).withRequestTimeoutMs(60_000))) {
+                    hidden.client().withService(ShardRouting.SERVICE).withRequestTimeoutMs(REQUEST_MS))) {
                 client.scan("*").forEachRemaining(key -> {}); // Asks each shard until it replies.
             }
-            Console messages = new Console(
-                    console.in(),
-                    console.err(),
-                    console.err(),
-                    false,
-                    console.outTerminal(),
-                    console.columns(),
-                    name -> null);
-            try (ClusterServers cluster = new ClusterServers(hidden.client().withRequestTimeoutMs(60_000))) {
-                if (!new ImportRun(messages, new Keyspace(cluster, true, null), false, true)
-                        .fromFiles(SavedFiles.of(source))) {
-                    throw new IOException("not all keys of " + source
-                            + " have arrived, so this node does not serve; raise maxmemory, or add: --import no");
-                }
+            try (ClusterServers cluster = new ClusterServers(hidden.client().withRequestTimeoutMs(REQUEST_MS))) {
+                Keyspace target = new Keyspace(cluster, true, null);
+                copy(source, target);
+                last.run(target);
             }
         }
     }
 
-    /** Returns the file that Redis would load, or null. */
-    static @Nullable Path source(NodeSettings settings) throws IOException {
-        if (!settings.isYes(NodeOption.IMPORT, true)) {
-            return null;
-        }
-        Path dir = settings.dir().toAbsolutePath();
-        String name = settings.text(NodeOption.APPENDFILENAME, "appendonly.aof");
-        Path parts = dir.resolve(settings.text(NodeOption.APPENDDIRNAME, "appendonlydir"));
-        Path rdb = existing(dir.resolve(settings.text(NodeOption.DBFILENAME, "dump.rdb")));
-        Path manifest = existing(parts.resolve(name + ".manifest"));
-        Path aof = !settings.isYes(NodeOption.APPENDONLY, true)
-                ? null
-                : manifest != null ? manifest : existing(dir.resolve(name));
-        if (rdb == null || aof == null) {
-            return rdb == null ? aof : rdb;
-        }
-        boolean isNewer = lastWrite(manifest != null ? parts : aof).compareTo(lastWrite(rdb)) >= 0;
-        return settings.isYes(NodeOption.APPENDONLY, isNewer) ? aof : rdb;
-    }
-
-    /** A file in a folder that this user may not read must not count as missing. */
-    private static @Nullable Path existing(Path file) throws IOException {
+    private void copy(Path source, Keyspace target) throws IOException {
+        Console messages = new Console(
+                console.in(),
+                console.err(),
+                console.err(),
+                false,
+                console.outTerminal(),
+                console.columns(),
+                name -> null);
         try {
-            return Files.readAttributes(file, BasicFileAttributes.class).isRegularFile() ? file : null;
-        } catch (NoSuchFileException e) {
-            return null;
+            if (!new ImportRun(messages, target, false, true).fromFiles(SavedFiles.of(source))) {
+                throw new IOException("not all keys of " + source
+                        + " have arrived, so this node does not serve; to start empty, add: --import no");
+            }
+        } catch (IOException e) {
+            if (Stream.<Throwable>iterate(e, Objects::nonNull, Throwable::getCause)
+                    .anyMatch(Uploader.NoMemory.class::isInstance)) {
+                throw new IOException(
+                        source + " does not fit the heap of "
+                                + Units.bytes(Runtime.getRuntime().maxMemory())
+                                + ", so this node does not serve; raise -Xmx in RAFTKV_JAVA_OPTS, or add: --engine rocksdb",
+                        e);
+            }
+            throw e;
         }
     }
 
-    private static FileTime lastWrite(Path fileOrFolder) throws IOException {
-        FileTime last = FileTime.fromMillis(0);
-        try (Stream<Path> files = Files.walk(fileOrFolder, 1)) {
-            for (Path file : files.filter(Files::isRegularFile).toList()) {
-                last = Collections.max(List.of(last, Files.getLastModifiedTime(file)));
-            }
+    private static void export(Keyspace loaded, Path file) throws IOException {
+        try (RdbFile out = new RdbFile(file)) {
+            new FileCopy(out).add(loaded, (records, part) -> {});
+            out.finish();
         }
-        return last;
+    }
+
+    private void warnOfSize(Keyspace loaded, ServerConfig config) throws IOException {
+        long used = Long.parseLong(
+                loaded.cluster().ask(server -> server.info("memory").getOrDefault("used_memory", "0")));
+        long limit = config.maxMemory().of(Runtime.getRuntime().maxMemory());
+        long needed = (long) (used / USABLE);
+        if (needed > limit && config.engine() != StorageEngine.ROCKSDB) {
+            console.err()
+                    .println(
+                            "these data need maxmemory " + ((needed >> 20) + 1) + "mb here, and it is " + (limit >> 20)
+                                    + "mb. Until you raise it, the node evicts keys or refuses writes, by its maxmemory-policy");
+        }
     }
 }

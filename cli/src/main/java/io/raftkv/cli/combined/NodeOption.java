@@ -22,7 +22,10 @@ enum NodeOption {
     DIR("DIR", "Where relative paths start, and where Redis has left its data. Default: the working directory."),
     DATA("DIR", "The data folder. Default: raftkv-data in dir."),
     IMPORT("yes|no", "Whether the first start imports the data of Redis in dir. Default: yes."),
-    DBFILENAME("NAME", "The RDB file to import. Default: dump.rdb."),
+    DBFILENAME("NAME", "The RDB file in dir, which the first start imports and SAVE writes. Default: dump.rdb."),
+    SAVE(
+            "SECONDS CHANGES...",
+            "When the node writes that file by itself; empty: never. Default: as Redis, once the node has imported or written the file."),
     APPENDONLY("yes|no", "Whether to import the append-only file in its place. Default: the newer of both."),
     APPENDDIRNAME("NAME", "The folder of that file. Default: appendonlydir."),
     APPENDFILENAME("NAME", "Its name. Default: appendonly.aof."),

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -35,6 +36,7 @@ record NodePlan(
         CoordinatorConfig coordinator,
         PlainPorts ports,
         FileUsers users,
+        RedisFiles files,
         boolean dashboardKeys) {
     private static final Logger LOG = LoggerFactory.getLogger(NodePlan.class);
     private static final int PASSWORD_BYTES = 16;
@@ -45,7 +47,7 @@ record NodePlan(
     /** Makes the keys that are missing. */
     static NodePlan of(NodeSettings settings, NodeFolder folder, Console console) throws IOException {
         Founding founding = Founding.of(settings, folder.state());
-        if (founding.founders().size() > 1 && FirstImport.source(settings) != null) {
+        if (founding.founders().size() > 1 && new RedisFiles(settings).hasSource()) {
             founding = founding.joining(); // A new cluster would lack the data of Redis.
         }
         NodeAddress address = founding.address();
@@ -77,7 +79,7 @@ record NodePlan(
     }
 
     /** Returns the plan of a node that no client and no other node can use. It has the data of this one. */
-    NodePlan hidden(NodeSettings settings, NodeFolder folder, NodeKeys keys) {
+    NodePlan hidden(NodeSettings settings, NodeFolder folder, NodeKeys keys, Map<String, Object> changes) {
         NodeAddress address = new NodeAddress(founding.onLoopback());
         ConfigBuilder<ServerConfig> closed = server.toBuilder()
                 .set("plain", address.adminPort())
@@ -85,6 +87,7 @@ record NodePlan(
                 .set("sentinel-port", 0)
                 .set("peerKey", keys.peerKey())
                 .set("requirepass", randomPassword());
+        changes.forEach(closed::set);
         PlainPorts own = new PlainPorts(List.of(address.server().socketAddress().getAddress()), address.adminPort(), 0);
         return of(
                 settings,
@@ -119,7 +122,13 @@ record NodePlan(
             }
         });
         return new NodePlan(
-                founding, server, coordinator.build(), ports, users, settings.isYes(NodeOption.DASHBOARD_KEYS, false));
+                founding,
+                server,
+                coordinator.build(),
+                ports,
+                users,
+                new RedisFiles(settings),
+                settings.isYes(NodeOption.DASHBOARD_KEYS, false));
     }
 
     /** A percentage refers to the heap of the server. Otherwise the data would take the room for its clients. */

@@ -68,6 +68,7 @@ final class NodeSettings {
     private final Map<SettingRow, Directive> ofServer = new LinkedHashMap<>();
     private final List<Directive> users = new ArrayList<>();
     private final Deviations deviations = new Deviations();
+    private final List<Directive> saves = new ArrayList<>();
 
     /** @throws ConfigException if a directive is refused or unknown */
     NodeSettings(List<Directive> directives) {
@@ -79,6 +80,8 @@ final class NodeSettings {
             SettingRow row = ROWS.get(ALIASES.getOrDefault(directive.name(), directive.name()));
             if (option == NodeOption.USER) {
                 users.add(directive);
+            } else if (option == NodeOption.SAVE) {
+                saves.add(directive);
             } else if (option != null) {
                 own.put(option, directive);
             } else if (row != null && DERIVED.containsKey(row.name())) {
@@ -132,6 +135,10 @@ final class NodeSettings {
 
     boolean isYes(String name) {
         return find(name).map(Directive::isYes).orElse(false);
+    }
+
+    List<Directive> saves() {
+        return List.copyOf(saves);
     }
 
     List<Directive> users() {

@@ -91,6 +91,9 @@ final class RunningNode implements AutoCloseable {
         KvServer server = KvServer.start(plan.server(), ledger, this::pages);
         parts.push(server);
         server.failure().thenAccept(failure::complete);
+        if (folder.state().stage() != NodeFolder.Stage.IMPORTING) {
+            server.saveTo(plan.files(), plan.files().savePoints());
+        }
         parts.push(HeapWatch.start(ledger));
         CoordinatorClient client = CoordinatorClient.open(plan.client().withRequestTimeoutMs(REQUEST_MS));
         parts.push(client);

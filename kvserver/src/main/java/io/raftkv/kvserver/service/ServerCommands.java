@@ -65,7 +65,7 @@ final class ServerCommands {
                 "the coordinator places the shards; use raftkv ctl" + page);
         rows.explain(List.of("debug"), "it can stop or damage a server" + page);
         rows.explain(
-                List.of("save", "bgrewriteaof"),
+                List.of("bgrewriteaof"),
                 "it is not needed, because a write is on the disks of a majority before its reply; 'raftkv backup' copies the data"
                         + page);
         rows.explain(

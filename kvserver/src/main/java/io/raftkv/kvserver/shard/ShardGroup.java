@@ -258,7 +258,7 @@ public final class ShardGroup {
 
     /** See {@link #keepSlotsFor}. */
     public boolean keepsSlots() {
-        return group.clusterTimeMs() < slotsStayUntilMs;
+        return group.clusterTimeMs() < slotsStayUntilMs || service.writeHold().isOn();
     }
 
     /** Returns why the next slot of a migration cannot leave; or an empty text. Threads: any. */
@@ -336,6 +336,11 @@ public final class ShardGroup {
     public String longWrite() {
         LongWriteThread longWrites = state.longWrites();
         return longWrites == null ? "" : longWrites.describe();
+    }
+
+    /** See {@link CommandLog#writeCount}. Threads: any. */
+    public long writeCount() {
+        return state.log().writeCount();
     }
 
     /** Returns the index of the last applied entry, also while it is applied. */
@@ -444,6 +449,11 @@ public final class ShardGroup {
      */
     public void dump(Consumer<ShardDump> receiver, Consumer<RaftException> failure) {
         execute(() -> dump(receiver, failure, group.clusterTimeMs()));
+    }
+
+    /** Like {@link #dump}, and waits for no transaction across shards. */
+    public void dumpBesideLocks(Consumer<ShardDump> receiver, Consumer<RaftException> failure) {
+        execute(() -> dump(receiver, failure, Long.MIN_VALUE));
     }
 
     /** The commit of an acknowledged transaction may not have arrived yet. So this waits for the locks from before the call. */

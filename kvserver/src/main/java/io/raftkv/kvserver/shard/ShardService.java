@@ -75,6 +75,7 @@ public final class ShardService {
 
     private final ReadsAtFollower followerReads;
     private final WriteProposer writes;
+    private final WriteHold writeHold;
     /** Reads that wait for an entry with the present time. */
     private List<Request> waitForTime = new ArrayList<>();
 
@@ -129,6 +130,11 @@ public final class ShardService {
         this.followerReads =
                 new ReadsAtFollower(group, state, reads, departures, locks, memory.cache(), this::redirectOrHold);
         this.writes = new WriteProposer(group, state, sessions, memory, eviction);
+        this.writeHold = new WriteHold(group.loop(), state, held::willWait);
+    }
+
+    public WriteHold writeHold() {
+        return writeHold;
     }
 
     /** Sets the listener that gets the connection of each write, after the reply was sent and before the next write is applied. */
@@ -260,25 +266,30 @@ public final class ShardService {
             // refused.
             hold(request);
             return;
+        } else if (writeHold.isOn() && !request.task.endsTransaction() && !hasResult(request)) {
+            refusal = "it is being frozen for an RDB file";
+            takeBack(request, null);
+            return;
         } else if (locks.takesWrite(request, resumeWrite)) {
             return;
         }
         locks.proposes(request);
+        writeHold.writeProposed();
         RespValue instead = writes.propose(request, write, new Completion() {
             @Override
             public void succeeded(@Nullable Object result) {
-                locks.ended(request);
+                proposalEnded(request);
                 applied(request, result);
             }
 
             @Override
             public void failed(RaftException failure) {
-                locks.ended(request);
+                proposalEnded(request);
                 refused(request, failure);
             }
         });
         if (instead != null) {
-            locks.ended(request);
+            proposalEnded(request);
         }
         if (instead == WriteProposer.LATER || instead == WriteProposer.AFTER_EVICTION) {
             refusal =
@@ -290,6 +301,11 @@ public final class ShardService {
         } else if (instead != null) {
             reply(request, instead);
         }
+    }
+
+    private void proposalEnded(Request request) {
+        locks.ended(request);
+        writeHold.writeEnded();
     }
 
     /** Continues with a write that has waited for a lock. */
@@ -480,6 +496,10 @@ public final class ShardService {
         } else if (closed || isOverdue(request)) {
             giveUp(request);
         } else if (held.add(request)) {
+            if (writeHold.isOn()) {
+                // The hold waits for the ends of transactions, whose replies may follow this one.
+                request.reply().willWait();
+            }
             planRetry();
         } else {
             request.replyWith(tryAgain(memory.heldRequests.refusal(request.bytes())));
@@ -589,6 +609,7 @@ public final class ShardService {
         leader.changed(next.leader());
         writes.leaderChanged();
         isReady = next.ready();
+        writeHold.leaderChanged(isReady);
         if (!leader.isSelf()) {
             locks.releaseAll();
             departures.releaseAll();

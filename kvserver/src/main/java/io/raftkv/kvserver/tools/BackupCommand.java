@@ -9,21 +9,20 @@ import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.dump.ShardDump;
 import io.raftkv.kvserver.engine.Engine;
-import io.raftkv.kvserver.engine.StoredEngine;
+import io.raftkv.kvserver.resources.ServerDisk;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.ledger.Account;
 import io.raftkv.protocol.SlotSets;
-import io.raftkv.raft.RaftOptions;
 import io.raftkv.raft.pace.Pace;
 import io.raftkv.raft.pace.Pacer;
-import io.raftkv.rdb.DumpOutput;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.Fields;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -36,9 +35,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Executes RKV.BACKUP, by which a client copies a shard while it serves:
@@ -68,12 +64,9 @@ final class BackupCommand implements CommandHandler {
     private static final int MAX_PART_BYTES = 1 << 20;
     /** So the parts of all streams take 4 % of a small heap. Smaller parts cost round trips to a busy server. */
     private static final int PARTS_PER_HEAP = 512;
-    /** Twice the reserve of the log, so that the file of a backup never makes the server refuse writes. */
-    private static final long DISK_RESERVE_BYTES = 2 * new RaftOptions().reserveBytes;
 
     private static final String MISSES_KEYS =
             "ERR shards of this cluster were split or merged, so this program would miss keys; use raftkv of the release of the servers";
-    private static final Logger LOG = LoggerFactory.getLogger(BackupCommand.class);
 
     private final ShardTable table;
     private final ServerMemory memory;
@@ -167,7 +160,7 @@ final class BackupCommand implements CommandHandler {
         return group;
     }
 
-    private void onOwnThread(Runnable stream, Reply reply) {
+    void onOwnThread(Runnable stream, Reply reply) {
         try {
             encoders.execute(stream);
         } catch (RejectedExecutionException e) {
@@ -177,7 +170,7 @@ final class BackupCommand implements CommandHandler {
 
     /** Runs on the thread of the stream. */
     private void run(ShardGroup group, BackupRequest request, Reply reply) {
-        FrozenShard frozen;
+        Opened frozen;
         try {
             frozen = freeze(group, request);
         } catch (CommandException e) {
@@ -188,12 +181,11 @@ final class BackupCommand implements CommandHandler {
             reply.error("ERR the server stops");
             return;
         }
+        ShardDump dump = frozen.source.dump();
         stream(
-                frozen,
+                frozen.source,
                 facts -> {
-                    facts.add("index", frozen.dump.index())
-                            .add("time", frozen.dump.timeMs())
-                            .add("keys", frozen.dump.keys(frozen.content));
+                    facts.add("index", dump.index()).add("time", dump.timeMs()).add("keys", dump.keys(frozen.content));
                     if (request.slots() != null) {
                         facts.add("slots", SlotSets.text(frozen.content.slots()));
                     }
@@ -205,11 +197,14 @@ final class BackupCommand implements CommandHandler {
     }
 
     /** Replies with the number of a new stream and further facts, and writes the stream. */
-    private void stream(BackupStream.Source source, Consumer<Fields> describe, Reply reply) {
+    void stream(BackupStream.Source source, Consumer<Fields> describe, Reply reply) {
         streams.values().removeIf(BackupStream::isAbandoned);
         long id = lastId.incrementAndGet();
         BackupStream stream = new BackupStream(
-                partBytes, new Pace(pacer.get()), account.tab(), () -> new BackupSpill(folder, id, DISK_RESERVE_BYTES));
+                partBytes,
+                new Pace(pacer.get()),
+                account.tab(),
+                () -> new BackupSpill(folder, id, ServerDisk.COPY_RESERVE_BYTES));
         try {
             Fields facts = new Fields().add("backup", id);
             describe.accept(facts);
@@ -223,11 +218,11 @@ final class BackupCommand implements CommandHandler {
         stream.write(source);
     }
 
-    private FrozenShard freeze(ShardGroup group, BackupRequest request) throws CommandException, InterruptedException {
+    private Opened freeze(ShardGroup group, BackupRequest request) throws CommandException, InterruptedException {
         Runnable leave = group.isInHeap() && request.names() == null
                 ? room.enter(heapOf(group, request), group::appliedIndex)
                 : () -> {};
-        CompletableFuture<FrozenShard> result = new CompletableFuture<>();
+        CompletableFuture<Opened> result = new CompletableFuture<>();
         try {
             group.dump(
                     dump -> {
@@ -238,8 +233,9 @@ final class BackupCommand implements CommandHandler {
                             result.completeExceptionally(new CommandException(MISSES_KEYS));
                         } else {
                             int shared = sharedDatabase(group);
-                            result.complete(
-                                    new FrozenShard(group, dump, request.content(ownership, shared), shared, leave));
+                            ShardDump.Content content = request.content(ownership, shared);
+                            result.complete(new Opened(
+                                    new FrozenShard(group, dump, List.of(content), memory, leave), content, shared));
                         }
                     },
                     result::completeExceptionally);
@@ -254,7 +250,7 @@ final class BackupCommand implements CommandHandler {
     }
 
     /** Returns the shared database if this shard had it as a whole one; otherwise 0. The log has the switch before the table has it. */
-    private int sharedDatabase(ShardGroup group) {
+    int sharedDatabase(ShardGroup group) {
         Sharing sharing = group.sharing();
         int shared = sharing.phase() == Sharing.Phase.SHARED ? sharing.database() : table.sharedDatabase();
         return table.shardOfDatabase(shared) == group.shard() ? shared : 0;
@@ -274,63 +270,6 @@ final class BackupCommand implements CommandHandler {
         return (long) (engine.heapBytes() * keys / Math.max(1, engine.size()));
     }
 
-    private final class FrozenShard implements BackupStream.Source {
-        private final ShardGroup group;
-        private final ShardDump dump;
-        private final ShardDump.Content content;
-
-        /** As the engine numbers it; 0 for none. */
-        private final int shared;
-
-        private final Runnable leave;
-
-        FrozenShard(ShardGroup group, ShardDump dump, ShardDump.Content content, int shared, Runnable leave) {
-            this.group = group;
-            this.dump = dump;
-            this.content = content;
-            this.shared = shared;
-            this.leave = leave;
-        }
-
-        @Override
-        public void encode(DumpOutput out) {
-            dump.write(content, out);
-        }
-
-        @Override
-        public long encodedKeys() {
-            return dump.written();
-        }
-
-        @Override
-        public long readerBytes() {
-            return group.isInHeap() ? 0 : StoredEngine.READER_BYTES;
-        }
-
-        @Override
-        public boolean isInTheWay() {
-            return group.isInHeap() && memory.isShort();
-        }
-
-        @Override
-        public @Nullable String obstacle() {
-            if (group.isClosedForMemory()) {
-                return "ERR the backup has ended, because this server lacks the memory for the shard; ask another server";
-            }
-            return group.isLoading()
-                    ? "ERR the backup has ended, because this server gets a new copy of the shard; ask another server"
-                    : null;
-        }
-
-        @Override
-        public void release() {
-            dump.endReading();
-            leave.run();
-            try {
-                group.execute(dump::close);
-            } catch (RejectedExecutionException closed) {
-                LOG.debug("shard {}: the backup has ended after the server was closed", group.shard());
-            }
-        }
-    }
+    /** @param shared as the engine numbers it; 0 for none */
+    private record Opened(FrozenShard source, ShardDump.Content content, int shared) {}
 }

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.tools;
 
+import io.raftkv.kvserver.resources.ServerDisk;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -48,11 +49,7 @@ final class BackupSpill implements AutoCloseable {
     }
 
     void add(Part part) throws IOException {
-        long usable = disk.getUsableSpace();
-        if (usable - part.records.length < reserveBytes) {
-            throw new IOException("the disk has " + (usable >> 20) + " MiB free, and " + (reserveBytes >> 20)
-                    + " MiB must stay free");
-        }
+        ServerDisk.requireRoom(disk, part.records.length, reserveBytes);
         write(ByteBuffer.allocate(HEAD_BYTES)
                 .putInt(part.records.length)
                 .putLong(part.keys)

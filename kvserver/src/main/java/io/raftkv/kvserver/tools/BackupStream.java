@@ -7,6 +7,7 @@ import io.raftkv.raft.pace.Pace;
 import io.raftkv.rdb.DumpOutput;
 import io.raftkv.resp.RespValue;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -244,7 +245,20 @@ final class BackupStream {
                 RespValue.integer(part.keys()));
     }
 
-    static long checksumOf(byte[] records) {
+    /** Returns the bytes of a reply of {@link #read}. */
+    static byte[] recordsOf(RespValue part) throws IOException {
+        if (part.isNull()) {
+            return new byte[0];
+        }
+        List<RespValue> row = part.asRow(2);
+        byte[] records = ((RespValue.Bulk) row.get(0)).bytes();
+        if (checksumOf(records) != row.get(1).asLong()) {
+            throw new IOException("ERR a part of the file was damaged between two servers");
+        }
+        return records;
+    }
+
+    private static long checksumOf(byte[] records) {
         CRC32C sum = new CRC32C();
         sum.update(records);
         return sum.getValue();

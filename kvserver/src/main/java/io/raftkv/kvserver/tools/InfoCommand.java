@@ -77,13 +77,9 @@ final class InfoCommand implements CommandHandler {
                         "connected_clients", activity.connections().all().size())
                 .line("maxclients", activity.connections().max()));
         add("Memory", this::memory);
-        add("Persistence", text -> text.line("loading", 0)
-                .line("async_loading", 0)
-                .line("rdb_changes_since_last_save", 0) // Every write is durable before its reply.
-                .line("rdb_bgsave_in_progress", shards.save.isRunning() ? 1 : 0)
-                .line("rdb_last_save_time", System.currentTimeMillis() / 1_000)
-                .line("rdb_last_bgsave_status", shards.save.hasFailed() ? "err" : "ok")
-                .line("aof_enabled", 1)
+        add("Persistence", text -> text.line("loading", 0).line("async_loading", 0));
+        add("Persistence", text -> shards.save.describe(isCluster, text::line));
+        add("Persistence", text -> text.line("aof_enabled", 1)
                 .line("aof_rewrite_in_progress", 0)
                 .line("aof_last_bgrewrite_status", "ok")
                 .line("aof_last_write_status", shards.disk.isNearlyFull() ? "err" : "ok"));

@@ -132,7 +132,7 @@ final class RdbDownload {
         ask(server, "RKV.BACKUP", "READ", backup, Long.toString(number))
                 .thenCompose(part -> {
                     boolean isLast = part.isNull(); // The part must not stay in the heap while the client reads.
-                    return send(out -> out.write(recordsOf(part))).thenApply(sent -> isLast);
+                    return send(out -> out.write(BackupStream.recordsOf(part))).thenApply(sent -> isLast);
                 })
                 .whenComplete((isLast, failure) -> {
                     if (failure != null) {
@@ -143,18 +143,6 @@ final class RdbDownload {
                         copyPart(server, backup, number + 1, copied);
                     }
                 });
-    }
-
-    private static byte[] recordsOf(RespValue part) throws IOException {
-        if (part.isNull()) {
-            return new byte[0];
-        }
-        List<RespValue> row = part.asRow(2);
-        byte[] records = ((RespValue.Bulk) row.get(0)).bytes();
-        if (BackupStream.checksumOf(records) != row.get(1).asLong()) {
-            throw new IOException("ERR a part of the file was damaged between two servers");
-        }
-        return records;
     }
 
     private CompletableFuture<RespValue> ask(RespClient server, String... command) {

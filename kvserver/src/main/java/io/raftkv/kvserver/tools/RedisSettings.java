@@ -30,7 +30,7 @@ final class RedisSettings {
 
     /** The only values that RaftKV supports. Clients may set them. */
     private static final Map<String, String> ONLY =
-            Map.of("acl-pubsub-default", "resetchannels", "save", "", "appendonly", "yes", "appendfsync", "always");
+            Map.of("acl-pubsub-default", "resetchannels", "appendonly", "yes", "appendfsync", "always");
 
     /** @param parser returns the text that CONFIG GET shows */
     private record Row(AtomicReference<String> value, UnaryOperator<String> parser) {}

@@ -56,6 +56,7 @@ final class ServerSettings {
         // Each port shows its own value of these two.
         settings.show("cluster-enabled", () -> "");
         settings.show("databases", () -> "");
+        new FileSettings(shards.save).addTo(settings);
         return settings;
     }
 }

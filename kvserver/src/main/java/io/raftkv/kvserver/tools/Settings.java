@@ -34,6 +34,7 @@ final class Settings {
     private final SortedMap<String, SettingRow> rows = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
 
     private final SortedMap<String, Supplier<Object>> shown = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    private final SortedMap<String, Function<String, Runnable>> setters = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     private final RedisSettings withoutEffect = new RedisSettings();
     private final List<User<?>> users = new ArrayList<>();
     private final ServerConfig atStart;
@@ -71,6 +72,12 @@ final class Settings {
     /** Sets what CONFIG GET returns for a name. Without a row of this name, clients cannot change it. */
     void show(String name, Supplier<Object> value) {
         shown.put(name, value);
+    }
+
+    /** Adds a setting of this server that has no row. {@code setter} checks a value, and returns the task that sets it. */
+    void showAndSet(String name, Supplier<Object> value, Function<String, Runnable> setter) {
+        show(name, value);
+        setters.put(name, setter);
     }
 
     synchronized void start() {
@@ -113,14 +120,17 @@ final class Settings {
         for (Map.Entry<String, String> change : changes) {
             String name = change.getKey();
             SettingRow row = rows.get(name);
-            if (row == null ? !withoutEffect.has(name) : row.scope() == SettingScope.START) {
+            if (row == null
+                    ? !withoutEffect.has(name) && !setters.containsKey(name)
+                    : row.scope() == SettingScope.START) {
                 throw failed(name, "can't set immutable config");
             } else if (!names.add(row == null ? name.toLowerCase(Locale.ROOT) : row.name())) {
                 throw failed(name, "duplicate parameter");
             }
             try {
                 if (row == null) {
-                    tasks.add(withoutEffect.check(name, change.getValue()));
+                    tasks.add(setters.getOrDefault(name, text -> withoutEffect.check(name, text))
+                            .apply(change.getValue()));
                 } else {
                     builder.set(row.name(), parse(row, change.getValue()));
                     changed.put(row, change.getValue());

@@ -146,7 +146,9 @@ public final class ToolCommands {
             rows.register(new ClusterCommands(shards, statistics).table());
             Handlers.add(rows, "rkv.status", new StatusCommand(shards, zone));
             Handlers.add(rows, "rkv.transfer", new TransferCommand(table));
-            Handlers.add(rows, "rkv.backup", new BackupCommand(table, shards.memory, shards::pacer, config.data()));
+            BackupCommand backups = new BackupCommand(table, shards.memory, shards::pacer, config.data());
+            Handlers.add(rows, "rkv.backup", backups);
+            Handlers.add(rows, "rkv.cut", Handlers.checked(new CutCommand(shards, backups)::execute));
             Handlers.add(rows, "rkv.reserve", new ReserveCommand(new ArrivingShards(table, shards.memory, freeDisk())));
             Handlers.add(rows, "rkv.clients", plainClients::forPeer);
             Handlers.add(rows, "rkv.settings", settings::forPeer);

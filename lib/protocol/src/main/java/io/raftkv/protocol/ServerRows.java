@@ -134,11 +134,22 @@ final class ServerRows {
                         "bgsave",
                         -1,
                         SHARED,
-                        "Writes snapshots of the replicas of this server.",
+                        "Begins to write the RDB file of a node, and snapshots of its replicas.",
                         "admin",
                         "noscript",
                         "no_async_loading")
-                .differs("Writes no RDB file; `raftkv export` does. Acknowledged writes are durable without it.")
+                .differs(
+                        "At the cluster port, and on `raftkv server`, it writes only the snapshots. See [backup.md](backup.md#the-rdb-file-of-a-node).")
+                .keyless(
+                        "save",
+                        1,
+                        SHARED,
+                        "Writes the RDB file of a node.",
+                        "admin",
+                        "noscript",
+                        "no_async_loading",
+                        "no_multi")
+                .differs("Works only at the plain port of a node. Other clients are served meanwhile.")
                 .keyless(
                         "sync",
                         1,
@@ -165,13 +176,13 @@ final class ServerRows {
                         "lastsave",
                         1,
                         SHARED,
-                        "Returns the time up to which all writes are on disk.",
+                        "Returns when the RDB file of a node was written.",
                         "loading",
                         "stale",
                         "fast")
                 .tips("nondeterministic_output")
                 .categories("@admin", "@dangerous")
-                .differs("Returns the present time, because each write is durable before its reply.")
+                .differs("`raftkv server` returns the present time, because each write is durable before its reply.")
                 .keyless("lolwut", -1, SHARED, "Draws a picture, and returns the release.", "readonly", "fast")
                 .keyless("time", 1, SHARED, "Returns the time of this server.", "loading", "stale", "fast")
                 .tips("nondeterministic_output")
@@ -386,6 +397,13 @@ final class ServerRows {
                         -2,
                         SHARED,
                         "Keeps room on this server for a shard that will arrive.",
+                        "admin",
+                        "internal")
+                .keyless(
+                        "rkv.cut",
+                        -4,
+                        SHARED,
+                        "Freezes shards at one moment, for the RDB file of a node.",
                         "admin",
                         "internal")
                 .keyless("rkv.transfer", 3, SHARED, "Lets another server lead a shard.", "admin")

@@ -6,6 +6,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads an RDB file record by record, in constant memory. Understands the files of Redis 1 to 8.8, and of Valkey 7 to 9.1.
@@ -54,6 +55,19 @@ public final class RdbReader {
         RdbInput in = new RdbInput(source);
         new RdbReader(in, version(in), partBytes, receiver).records();
         return in.rest();
+    }
+
+    /** Returns the value of a {@link RdbRecord.Setting} before the first other record of a file, or null. */
+    public static @Nullable String setting(InputStream source, String name) throws IOException {
+        RdbInput in = new RdbInput(source);
+        version(in);
+        while (in.u8() == RdbCode.SETTING) {
+            if (new String(in.string(), StandardCharsets.UTF_8).equals(name)) {
+                return new String(in.string(), StandardCharsets.UTF_8);
+            }
+            in.skipString();
+        }
+        return null;
     }
 
     /** Passes the payload of DUMP as a value, or as its parts. */

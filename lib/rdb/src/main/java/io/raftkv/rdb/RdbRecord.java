@@ -13,7 +13,10 @@ public sealed interface RdbRecord {
     long NO_DEADLINE = Long.MAX_VALUE;
 
     /** A fact about the file, such as the release that wrote it. RaftKV and older releases of Redis store scripts with the name {@code lua}. */
-    record Setting(String name, byte[] value) implements RdbRecord {}
+    record Setting(String name, byte[] value) implements RdbRecord {
+        /** The number of keys of cluster clients on the node that has saved the file. The file lacks them. */
+        public static final String KEYS_LEFT_OUT = "raftkv-keys-left-out";
+    }
 
     /** The following keys belong to this database. */
     record Database(int number) implements RdbRecord {}

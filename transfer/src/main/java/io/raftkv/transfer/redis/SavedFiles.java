@@ -1,11 +1,16 @@
 package io.raftkv.transfer.redis;
 
+import io.raftkv.rdb.RdbException;
+import io.raftkv.rdb.RdbReader;
 import io.raftkv.transfer.RdbFiles;
 import io.raftkv.transfer.ServerLink;
 import io.raftkv.transfer.Source;
 import io.raftkv.transfer.text.ArgumentSplitter;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,7 +18,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What Redis has saved: an RDB file, an append-only file, or the folder with such files that Redis writes since 7.0. The first file may begin
@@ -23,6 +30,7 @@ import java.util.stream.Stream;
  */
 public final class SavedFiles {
     private static final String MANIFEST = ".manifest";
+    private static final int SAMPLE_BYTES = 64 << 10;
 
     private final Path path;
     private final List<Path> files;
@@ -93,6 +101,31 @@ public final class SavedFiles {
             throw new IOException(manifest + " names no file");
         }
         return files;
+    }
+
+    /** Returns a text that changes when Redis writes to the files, and stays when they are copied. */
+    public String fingerprint() throws IOException {
+        ByteArrayOutputStream samples = new ByteArrayOutputStream();
+        for (Path file : files) {
+            // A snapshot begins with its time, and ends with its checksum. Commands are only appended.
+            try (FileChannel channel = FileChannel.open(file)) {
+                InputStream in = Channels.newInputStream(channel);
+                samples.writeBytes(ServerLink.word(channel.size()));
+                samples.writeBytes(in.readNBytes(SAMPLE_BYTES));
+                channel.position(Math.max(0, channel.size() - SAMPLE_BYTES));
+                samples.writeBytes(in.readNBytes(SAMPLE_BYTES));
+            }
+        }
+        return UUID.nameUUIDFromBytes(samples.toByteArray()).toString();
+    }
+
+    /** Returns a field from the head of the snapshot; null if there is no such field, or no readable head. */
+    public @Nullable String fact(String name) throws IOException {
+        try (InputStream in = Files.newInputStream(files.get(0))) {
+            return RdbReader.setting(in, name);
+        } catch (RdbException damaged) {
+            return null; // An import reports the damage.
+        }
     }
 
     String name() {

@@ -37,6 +37,11 @@ public final class HeldRequests {
         return true;
     }
 
+    /** Lets the replies to later requests of other servers pass these requests. */
+    public void willWait() {
+        queue.forEach(request -> request.reply().willWait());
+    }
+
     /** Returns the oldest request, or null. */
     @Nullable
     public Request first() {

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -125,6 +126,7 @@ public final class CommandLog {
     // The state outside the engine.
     private volatile Scripts scripts = new Scripts();
     private ReplicaChecksum checksum = new ReplicaChecksum();
+    private final AtomicLong writeCount = new AtomicLong();
     private volatile Ownership ownership;
     private volatile Sharing sharing = Sharing.NONE;
     private volatile OpenTransactions transactions = new OpenTransactions();
@@ -345,6 +347,9 @@ public final class CommandLog {
         if (number < LoggedCommand.FIRST_INTERNAL || number > LoggedCommand.LAST_INTERNAL) {
             return execution.command(number, database, in.args(), length);
         }
+        if (number == LoggedCommand.FLUSH || number == LoggedCommand.SCRIPTS || number == LoggedCommand.EVICT) {
+            countWrite();
+        }
         return switch (number) {
             case LoggedCommand.TIME -> {
                 engine.begin(database, entry.index(), entry.clusterTimeMs());
@@ -507,6 +512,15 @@ public final class CommandLog {
         counts.clear();
     }
 
+    /** Returns how many writes this replica has executed since it was opened. A loaded snapshot counts as one. Threads: any. */
+    public long writeCount() {
+        return writeCount.get();
+    }
+
+    void countWrite() {
+        writeCount.lazySet(writeCount.getPlain() + 1);
+    }
+
     ReplicaChecksum checksum() {
         return checksum;
     }
@@ -583,6 +597,7 @@ public final class CommandLog {
     }
 
     private void load(LogState state) {
+        countWrite();
         lastExecution = null; // It refers to the engine.
         checksum = state.checksum();
         scripts = state.scripts();

@@ -258,6 +258,9 @@ sealed class Execution permits EarlyExecution, PartExecution {
         RespValue reply = run(call, maxSteps);
         publish(call);
         log.checksum().add(reply, engine.size(), engine.bytes());
+        if (call.command().isWrite()) {
+            log.countWrite();
+        }
         if (observer != null) {
             log.changes.report(observer, call.database(), call.command(), call.args());
             log.writes.countBeside(log.feed.takeSteps());

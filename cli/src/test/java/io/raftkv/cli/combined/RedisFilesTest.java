@@ -1,0 +1,123 @@
+package io.raftkv.cli.combined;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftkv.cli.conf.ConfArguments;
+import io.raftkv.kvserver.save.SavePoints;
+import io.raftkv.rdb.RdbWriter;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Which file a node imports, names and replaces. Starts nothing. */
+class RedisFilesTest {
+    @TempDir
+    Path dir;
+
+    private RedisFiles files(String... options) throws IOException {
+        NodeSettings settings = new NodeSettings(
+                ConfArguments.read(Stream.concat(Stream.of("--dir", dir.toString()), Stream.of(options))
+                        .toList()));
+        Files.createDirectories(settings.data());
+        return new RedisFiles(settings);
+    }
+
+    private static void save(RedisFiles files) throws IOException {
+        try (OutputStream out = Files.newOutputStream(files.temporary())) {
+            new RdbWriter(out, files.facts()).finish();
+        }
+        files.replace();
+    }
+
+    private List<Path> setAside() throws IOException {
+        try (Stream<Path> all = Files.list(dir)) {
+            return all.filter(file -> file.toString().contains(".until-")).toList();
+        }
+    }
+
+    @Test
+    void aSaveReplacesOnlyItsOwnLastFile() throws IOException {
+        RedisFiles files = files();
+        Files.writeString(files.file(), "of Redis");
+        files.afterImport().store(files.settings().data());
+        assertThat(files.describeOthers()).isEmpty();
+
+        save(files);
+        save(files);
+        assertThat(setAside()).singleElement().satisfies(file -> assertThat(file)
+                .hasContent("of Redis"));
+        assertThat(files.describeOthers()).isEmpty();
+    }
+
+    @Test
+    void aSaveThatWasCopiedBackIsNamedAndKept() throws IOException {
+        RedisFiles files = files();
+        save(files);
+        Files.setLastModifiedTime(files.file(), FileTime.fromMillis(0));
+
+        assertThat(files.describeOthers().orElseThrow()).contains(files.file().toString(), "raftkv import");
+        assertThat(files.isKnown()).isTrue();
+        save(files);
+        assertThat(setAside()).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"dump.rdb", "other.rdb", "appendonly.aof", "appendonlydir/appendonly.aof.manifest"})
+    void eachLaterFileIsNamed(String name) throws IOException {
+        Files.createDirectory(dir.resolve("appendonlydir"));
+        Path file = Files.writeString(dir.resolve(name), "new");
+
+        assertThat(files().describeOthers().orElseThrow()).contains(file.toString());
+        assertThat(files().isKnown()).isFalse();
+    }
+
+    @Test
+    void aSaveWinsOverTheAppendOnlyFileWhileThatIsUnchanged() throws IOException {
+        RedisFiles files = files("--appendonly", "yes");
+        Path aof = Files.writeString(dir.resolve("appendonly.aof"), "*1");
+        Files.writeString(files.file(), "of Redis");
+        assertThat(files.source()).isEqualTo(aof);
+
+        for (int lostFolders = 0; lostFolders < 2; lostFolders++) {
+            files.afterImport().store(files.settings().data());
+            save(files);
+            assertThat(files.describeOthers()).isEmpty();
+            Files.delete(files.settings().data().resolve("redis-files"));
+            assertThat(files.source()).isEqualTo(files.file());
+        }
+
+        Files.writeString(aof, "*2", StandardOpenOption.APPEND);
+        assertThatThrownBy(files::source)
+                .hasMessageContainingAll(aof.toString(), files.file().toString());
+        assertThat(files("--appendonly", "no").source()).isEqualTo(files.file());
+    }
+
+    @Test
+    void twoConfigurationsDoNotShareTheDefaultFolder() throws IOException {
+        files().claimFolder(true);
+        RedisFiles second = files("--dbfilename", "b.rdb");
+        assertThatThrownBy(() -> second.claimFolder(true)).hasMessageContainingAll("dump.rdb", "b.rdb", "--data");
+
+        files("--dbfilename", "b.rdb", "--data", NodeFolder.DEFAULT_NAME).claimFolder(true);
+        second.claimFolder(true);
+    }
+
+    @Test
+    void saveLinesAddUp() throws IOException {
+        assertThat(files().savePoints()).isNull();
+        assertThat(files("--save", "900", "1", "--save", "60 5").savePoints()).hasToString("900 1 60 5");
+        assertThat(files("--save", "900", "1", "--save", "").savePoints()).isEqualTo(SavePoints.NONE);
+        assertThat(files("--save").savePoints()).isEqualTo(SavePoints.NONE);
+        assertThatThrownBy(files("--save", "60")::savePoints).hasMessageContaining("--save");
+    }
+}
