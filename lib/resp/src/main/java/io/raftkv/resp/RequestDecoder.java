@@ -279,7 +279,9 @@ final class RequestDecoder {
 
     private void askForMemory() {
         state = State.WAITING_FOR_MEMORY;
-        if (bytes > admitted && !askBudget()) {
+        // Only a request with a share of the budget takes its heap in steps. A Claim would count any other one twice.
+        boolean outgrowsFirstHeap = admitted == SMALL_BYTES && heapBytes() > SMALL_HEAP_BYTES;
+        if ((bytes > admitted || outgrowsFirstHeap) && !askBudget()) {
             return;
         }
         if (heapBytes() > admittedHeap) {

@@ -8,7 +8,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.raftkv.ledger.Claim;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -41,6 +43,27 @@ class RequestDecoderTest {
 
     private static List<List<String>> decode(String wire) {
         return decode(List.of(bytes(wire)), SMALL);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 60, 1_000})
+    void takesHeapInStepsOnlyWithAShareOfTheBudget(int argumentBytes) {
+        StringBuilder asked = new StringBuilder();
+        RequestDecoder decoder = new RequestDecoder(
+                RespLimits.DEFAULT,
+                bytes -> {
+                    asked.append("share ");
+                    return true;
+                },
+                bytes -> {
+                    asked.append("heap ");
+                    return Claim.Outcome.GRANTED;
+                },
+                () -> false);
+        String argument = "$" + argumentBytes + "\r\n" + "x".repeat(argumentBytes) + "\r\n";
+        assertThat(decoder.next(Unpooled.wrappedBuffer(bytes("*8000\r\n" + argument.repeat(8_000)))))
+                .hasNumberOfRows(8_000);
+        assertThat(asked).matches("heap share (heap )+");
     }
 
     @Test
