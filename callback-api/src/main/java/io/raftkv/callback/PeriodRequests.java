@@ -74,15 +74,18 @@ final class PeriodRequests implements SessionKeeper.Dependent {
 
     /** Begins a period if the last one has had its whole length. {@code ms} may be 0. */
     CompletableFuture<Period> beginWhole(String name, long ms, long token) {
-        Period empty = new Period(name, token, true, 0, 0, false);
         return orWithoutMarks(
-                begin(name, token, ms, "WHOLE", token),
-                () -> ms == 0 ? CompletableFuture.completedFuture(empty) : begin(name, token, ms));
+                begin(name, token, ms, "WHOLE", token), () -> ms == 0 ? empty(name, token) : begin(name, token, ms));
     }
 
-    /** Begins a period in the place of the open one of this token. Fails below feature level 6. */
+    /** Begins a period in the place of the open one of this token. Changes nothing below feature level 6. */
     CompletableFuture<Period> replace(String name, Duration length, long token) {
-        return begin(name, token, Math.max(1, length.toMillis()), "REPEAT", token);
+        long ms = length.toMillis() <= 0 ? 1 : checkedMs(length);
+        return orWithoutMarks(begin(name, token, ms, "REPEAT", token), () -> empty(name, token));
+    }
+
+    private static CompletableFuture<Period> empty(String name, long token) {
+        return CompletableFuture.completedFuture(new Period(name, token, true, 0, 0, false));
     }
 
     private CompletableFuture<Period> begin(String name, long token, Object... args) {
@@ -95,6 +98,7 @@ final class PeriodRequests implements SessionKeeper.Dependent {
             CompletableFuture<Period> request, Supplier<CompletableFuture<Period>> older) {
         return request.exceptionallyCompose(failure -> CoordinatorException.has(failure, "ERR")
                         || CoordinatorException.has(failure, CoordinatorException.REFUSED)
+                                && String.valueOf(failure.getMessage()).contains("needs feature level")
                 ? older.get()
                 : request);
     }

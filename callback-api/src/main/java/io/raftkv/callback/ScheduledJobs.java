@@ -2,7 +2,6 @@ package io.raftkv.callback;
 
 import io.raftkv.callback.PeriodRequests.Period;
 import io.raftkv.config.Internal;
-import io.raftkv.resp.RespClient;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -39,18 +38,16 @@ public final class ScheduledJobs implements Pausable {
             ended.complete(null);
         }
 
-        /** As {@link #end}, and lets its period last for this time from now on. The lock must still be held. Does not block. */
-        public void endWithPeriod(Duration rest) {
-            String name = lock.claim().name();
-            periods.replace(name, rest, lock.token()).whenComplete((period, failure) -> {
-                if (failure != null) {
-                    log.warn(
-                            "cannot lengthen the period of the job {}: {}",
-                            name,
-                            RespClient.causeOf(failure).getMessage());
-                }
-                end();
-            });
+        /**
+         * Lets its period last for this time from now on. Changes nothing below feature level 6.
+         *
+         * @return false if another holder has begun a period
+         * @throws CoordinatorException if the coordinator does not confirm it
+         */
+        public boolean setPeriod(Duration rest) {
+            CompletableFuture<Period> asked = periods.replace(lock.claim().name(), rest, lock.token());
+            keeper.confirm("PERIOD.BEGIN", () -> asked.thenRun(() -> {}), () -> {});
+            return asked.join().isNew();
         }
     }
 

@@ -1,5 +1,6 @@
 package io.raftkv.spring;
 
+import io.raftkv.callback.CoordinatorException;
 import io.raftkv.callback.FencedLock;
 import io.raftkv.callback.ScheduledJobs;
 import java.time.Duration;
@@ -12,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
+import net.javacrumbs.shedlock.support.LockException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -70,9 +72,32 @@ final class JobLock {
         return new Handle(config);
     }
 
-    private synchronized Optional<SimpleLock> extend(LockConfiguration config) {
+    private Optional<SimpleLock> extend(LockConfiguration from, LockConfiguration to) {
+        if (!isHeld() || ((lengthensPeriod(from) || lengthensPeriod(to)) && !storesPeriod(to))) {
+            return Optional.empty();
+        }
+        synchronized (this) {
+            return isHeld() ? Optional.of(limit(to)) : Optional.empty();
+        }
+    }
+
+    private synchronized boolean isHeld() {
         boolean isInTime = nanosUntil(last.getLockAtMostUntil()) > 0; // The timer may be late.
-        return !hasEnded && isInTime && lock.isHeld() ? Optional.of(limit(config)) : Optional.empty();
+        return !hasEnded && isInTime && lock.isHeld();
+    }
+
+    private boolean lengthensPeriod(LockConfiguration config) {
+        return nanosUntil(config.getLockAtLeastUntil()) > 0
+                && config.getLockAtLeastUntil().isAfter(first.getLockAtLeastUntil());
+    }
+
+    private boolean storesPeriod(LockConfiguration config) {
+        Instant end = (lengthensPeriod(config) ? config : first).getLockAtLeastUntil();
+        try {
+            return admitted.setPeriod(Duration.between(ClockProvider.now(), end));
+        } catch (CoordinatorException e) {
+            throw new LockException("cannot extend the lock " + config.getName() + ": " + e.getMessage(), e);
+        }
     }
 
     /** Returns false if the lock has ended before, or was extended beyond this configuration. */
@@ -105,14 +130,12 @@ final class JobLock {
         if (!end(config)) {
             return;
         }
-        long restNanos = nanosUntil(config.getLockAtLeastUntil());
-        if (restNanos > 0 && config.getLockAtLeastUntil().isAfter(first.getLockAtLeastUntil())) {
-            admitted.endWithPeriod(Duration.ofNanos(restNanos));
-            TIMER.schedule(lock::close, restNanos, TimeUnit.NANOSECONDS); // Below feature level 6, only the lock lasts.
+        if (lengthensPeriod(config)) { // Below feature level 6, only the lock lasts.
+            TIMER.schedule(lock::close, nanosUntil(config.getLockAtLeastUntil()), TimeUnit.NANOSECONDS);
         } else {
             lock.close();
-            admitted.end();
         }
+        admitted.end();
     }
 
     private static long nanosUntil(Instant time) {
@@ -138,8 +161,8 @@ final class JobLock {
         @Override
         public Optional<SimpleLock> extend(Duration atMost, Duration atLeast) {
             checkUnspent();
-            Optional<SimpleLock> next =
-                    JobLock.this.extend(new LockConfiguration(ClockProvider.now(), config.getName(), atMost, atLeast));
+            Optional<SimpleLock> next = JobLock.this.extend(
+                    config, new LockConfiguration(ClockProvider.now(), config.getName(), atMost, atLeast));
             isSpent = next.isPresent();
             return next;
         }

@@ -133,6 +133,29 @@ class RaftKvLockProviderTest {
     }
 
     @Test
+    void anExtensionOfLockAtLeastForOutlivesACrash() throws InterruptedException {
+        SimpleLock held = CompletableFuture.supplyAsync(
+                        () -> lock(first, LONG, NONE)
+                                .orElseThrow()
+                                .extend(LONG, LONG)
+                                .orElseThrow(),
+                        OwnThread::start)
+                .join();
+        coordinator.endSession(first);
+        second.lock("job").close();
+        assertThat(lock(second, LONG, NONE)).isEmpty();
+        held.unlock();
+    }
+
+    @Test
+    void theLastExtensionSetsLockAtLeastFor() {
+        SimpleLock held =
+                lock(first, LONG, NONE).orElseThrow().extend(LONG, LONG).orElseThrow();
+        held.extend(LONG, NONE).orElseThrow().unlock();
+        awaitSecondLock(NONE).unlock();
+    }
+
+    @Test
     void aJobThatIsCutOffIsInterrupted() {
         try (ServiceClient client = ServiceClient.connect(config)) {
             SimpleLock held = lock(client, LONG, NONE).orElseThrow();
