@@ -6,8 +6,8 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Parameter;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -35,17 +35,17 @@ import org.junit.platform.commons.support.HierarchyTraversalMode;
  *
  * <p>A test shares its servers with its {@code BeforeEach} and {@code AfterEach} methods. If a {@code BeforeAll} method or the constructor has the
  * parameter, all tests of the class share the servers. {@link Nodes} sets their number. In a test with a cluster, a
- * {@link TestingCoordinator} is the coordinator of that cluster.
+ * {@link TestingCoordinator} is the coordinator of that cluster, unless the class shares another one or the sizes differ.
  *
  * <p>Threads: any.
  */
 public final class RaftKvExtension implements ParameterResolver, AfterEachCallback, AfterAllCallback {
     private static final ExtensionContext.Namespace NAMESPACE =
             ExtensionContext.Namespace.create(RaftKvExtension.class);
-    /** In the order in which they are closed. */
-    private static final List<Class<?>> TYPES = List.of(TestingCluster.class, TestingCoordinator.class);
+    private static final List<Class<?>> TYPES = List.of(TestingCoordinator.class, TestingCluster.class);
 
-    private record Started(AutoCloseable servers, int size) {}
+    /** @param coordinator of a cluster, which also closes it */
+    private record Started(Object servers, int size, AutoCloseable end, Optional<Started> coordinator) {}
 
     /** Creates the extension. JUnit does that. */
     public RaftKvExtension() {}
@@ -59,8 +59,15 @@ public final class RaftKvExtension implements ParameterResolver, AfterEachCallba
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
         Optional<Integer> size = parameter.findAnnotation(Nodes.class).map(Nodes::value);
         Class<?> type = parameter.getParameter().getType();
-        startMissing(context, parameters(parameter.getDeclaringExecutable(), context));
-        Started started = Objects.requireNonNull(context.getStore(NAMESPACE).get(type, Started.class));
+        List<Parameter> all = parameters(parameter.getDeclaringExecutable(), context);
+        ExtensionContext.Store store = context.getStore(NAMESPACE);
+        if (all.stream().anyMatch(other -> other.getType() == TestingCluster.class)) {
+            store.getOrComputeIfAbsent(TestingCluster.class, key -> startCluster(all));
+        }
+        Optional<Started> cluster = Optional.ofNullable(store.get(TestingCluster.class, Started.class));
+        Started started = type == TestingCluster.class
+                ? cluster.orElseThrow()
+                : store.getOrComputeIfAbsent(type, key -> coordinator(cluster, size(type, all)), Started.class);
         if (size.isPresent() && size.get() != started.size()) {
             throw new ParameterResolutionException(
                     "@Nodes(" + size.get() + ") comes too late: an earlier method has started the "
@@ -91,32 +98,30 @@ public final class RaftKvExtension implements ParameterResolver, AfterEachCallba
         return AnnotationSupport.findAnnotatedMethods(tests, kind, HierarchyTraversalMode.TOP_DOWN);
     }
 
-    /** A coordinator serves one cluster. So the cluster of a test has its own, which hides that of the class. */
-    private static void startMissing(ExtensionContext context, List<Parameter> parameters) {
-        ExtensionContext.Store store = context.getStore(NAMESPACE);
-        int nodes = size(TestingCoordinator.class, parameters);
-        if (parameters.stream().noneMatch(parameter -> parameter.getType() == TestingCluster.class)) {
-            store.getOrComputeIfAbsent(
-                    TestingCoordinator.class, key -> new Started(TestingCoordinator.start(nodes), nodes));
-            return;
-        }
-        store.getOrComputeIfAbsent(TestingCluster.class, key -> {
-            int servers = size(TestingCluster.class, parameters);
-            TestingCluster cluster = TestingCluster.builder()
-                    .coordinators(nodes)
-                    .servers(servers)
-                    .start();
-            store.put(TestingCoordinator.class, new Started(cluster.coordinator(), nodes));
-            return new Started(cluster, servers);
-        });
+    private static Started startCluster(List<Parameter> parameters) {
+        int nodes = size(TestingCoordinator.class, parameters).orElse(1);
+        int servers = size(TestingCluster.class, parameters).orElse(1);
+        TestingCluster cluster =
+                TestingCluster.builder().coordinators(nodes).servers(servers).start();
+        Started coordinator = new Started(cluster.coordinator(), nodes, () -> {}, Optional.empty());
+        return new Started(cluster, servers, cluster, Optional.of(coordinator));
     }
 
-    private static int size(Class<?> type, List<Parameter> parameters) {
+    /** Returns the coordinator of the cluster if its size fits, and otherwise starts one. */
+    private static Started coordinator(Optional<Started> cluster, OptionalInt nodes) {
+        return cluster.flatMap(Started::coordinator)
+                .filter(its -> nodes.orElse(its.size()) == its.size())
+                .orElseGet(() -> {
+                    TestingCoordinator own = TestingCoordinator.start(nodes.orElse(1));
+                    return new Started(own, nodes.orElse(1), own, Optional.empty());
+                });
+    }
+
+    private static OptionalInt size(Class<?> type, List<Parameter> parameters) {
         return parameters.stream()
                 .filter(parameter -> parameter.getType() == type && parameter.isAnnotationPresent(Nodes.class))
                 .mapToInt(parameter -> parameter.getAnnotation(Nodes.class).value())
-                .findFirst()
-                .orElse(1);
+                .findFirst();
     }
 
     @Override
@@ -133,7 +138,7 @@ public final class RaftKvExtension implements ParameterResolver, AfterEachCallba
     private static void close(ExtensionContext context) throws Exception {
         for (Class<?> type : TYPES) {
             if (context.getStore(NAMESPACE).remove(type) instanceof Started started) {
-                started.servers().close();
+                started.end().close();
             }
         }
     }

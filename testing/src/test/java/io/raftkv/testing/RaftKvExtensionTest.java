@@ -9,6 +9,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -89,6 +90,33 @@ class RaftKvExtensionTest {
         void wantsAnotherSize(@Nodes(3) TestingCoordinator coordinator) {
             see(coordinator);
         }
+    }
+
+    @ExtendWith(RaftKvExtension.class)
+    static class SharedCluster {
+        @BeforeAll
+        static void first(TestingCluster cluster) {
+            see(cluster.coordinator());
+        }
+
+        @RepeatedTest(2)
+        void getsItsCoordinator(TestingCoordinator coordinator) {
+            assertThat(coordinator).isSameAs(SEEN.get(0));
+            see(coordinator);
+        }
+
+        @Test
+        void wantsAnotherSize(@Nodes(3) TestingCoordinator coordinator) {
+            assertThat(coordinator.addresses().split(",")).hasSize(3);
+            see(coordinator);
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void aCoordinatorOfAnotherSizeStartsBesideTheClusterOfTheClass() {
+        assertThat(failuresOf(SharedCluster.class)).isEmpty();
+        assertThat(SEEN).hasSize(4);
     }
 
     @Test
