@@ -219,7 +219,7 @@ final class AcrossRequest extends ClientRequest implements SlotOrder.Entrant {
 
     @Override
     protected boolean isRepeatable() {
-        return !isWrite;
+        return !isWrite || step.isOnAllKeys() && dispatcher.config().writes() == KvClientConfig.Writes.AT_LEAST_ONCE;
     }
 
     /** Retries on another connection, and refreshes the shard map meanwhile. */

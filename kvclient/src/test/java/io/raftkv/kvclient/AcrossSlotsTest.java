@@ -107,6 +107,17 @@ class AcrossSlotsTest {
     }
 
     @Test
+    void aFlushOfUnknownOutcomeIsRepeatedOnlyIfThatIsAllowed() {
+        once("FLUSHALL", Action.DROP_CONNECTION);
+        assertFails(() -> client.command("FLUSHALL"), KvException.CONNECTION_LOST, true);
+        once("FLUSHALL", Action.DROP_CONNECTION);
+        try (KvClient repeating = KvClient.connect(cluster.config().withWrites(KvClientConfig.Writes.AT_LEAST_ONCE))) {
+            repeating.command("FLUSHALL");
+        }
+        assertThat(cluster.count("FLUSHALL")).isEqualTo(3);
+    }
+
+    @Test
     void callsKeepTheirOrderBetweenBothWays() throws Exception {
         KvAsync async = client.async();
         async.put("a", "held");
