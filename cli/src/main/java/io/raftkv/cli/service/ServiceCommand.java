@@ -8,6 +8,7 @@ import io.raftkv.cli.options.ClusterOptions;
 import io.raftkv.overview.Severity;
 import io.raftkv.service.MemberStatus;
 import io.raftkv.service.ServiceAdmin;
+import io.raftkv.service.StatusRow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -107,10 +108,11 @@ public final class ServiceCommand implements Callable<Integer> {
                     "Show the members, and the OLDEST codecs in each log. The exit code is 1 if there is no leader.")
     int status(@Mixin Target target) throws IOException {
         try (ServiceAdmin admin = connect(target)) {
-            List<MemberStatus> members = admin.status();
+            List<StatusRow> rows = admin.statusRows();
             Table table =
                     new Table("ADDRESS", "ID", "STATE", "APPLIED", "CODECS", "OLDEST", "PROBLEM").dispensable(1, 3);
-            for (MemberStatus member : members) {
+            for (StatusRow row : rows) {
+                MemberStatus member = row.member();
                 boolean hasReplied = member.state() != MemberStatus.State.UNREACHABLE;
                 table.row(
                         member.problem().isEmpty() ? Severity.OK : Severity.TROUBLE,
@@ -119,11 +121,11 @@ public final class ServiceCommand implements Callable<Integer> {
                         member.state().name().toLowerCase(Locale.ROOT).replace('_', '-'),
                         hasReplied ? member.appliedIndex() : "-",
                         hasReplied ? member.codecVersion() : "-",
-                        member.oldestInLog() > 0 ? member.oldestInLog() : "-",
+                        row.oldestInLog() > 0 ? row.oldestInLog() : "-",
                         member.problem().replaceAll("\\p{Cntrl}", " "));
             }
             table.lines(console).forEach(console.out()::println);
-            return members.stream().anyMatch(member -> member.state() == MemberStatus.State.LEADER)
+            return rows.stream().anyMatch(row -> row.member().state() == MemberStatus.State.LEADER)
                     ? ExitCode.OK
                     : ExitCode.FAILED;
         }

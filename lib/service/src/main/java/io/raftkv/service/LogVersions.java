@@ -75,7 +75,7 @@ final class LogVersions {
         }
     }
 
-    /** See {@link MemberStatus#oldestInLog}. */
+    /** See {@link StatusRow#oldestInLog}. */
     int oldest(GroupStatus status) {
         boolean hasUnseen = status.firstIndex() <= unreadUntil
                 || status.lastApplied() < Math.min(lastIndexAtStart, status.lastIndex());

@@ -137,7 +137,7 @@ final class MemberCommands {
         if (roster.active().stream()
                 .anyMatch(other -> other.id() != wanted.id() && other.address().equals(wanted.address()))) {
             throw new IllegalArgumentException("a member with another data folder has the address " + wanted.address()
-                    + "; move both in one call, or remove that one first");
+                    + "; move both in one call, or first remove the member at that address");
         }
     }
 

@@ -9,15 +9,9 @@ package io.raftkv.service;
  * @param codecVersion the version of its newest codecs; 0 if it is unreachable
  * @param problem why it is unreachable, has stopped, or has no leader or no snapshot, or what a change of the members waits for; empty
  *     otherwise
- * @param oldestInLog the oldest version of the codecs that a command in its log may have; 0 if there is no command, or if it is
- *     unreachable. All members must {@linkplain RaftService.Builder#alsoAccept accept} this version
  */
 public record MemberStatus(
-        String address, String id, State state, long appliedIndex, int codecVersion, String problem, int oldestInLog) {
-    /** Creates a status without {@link #oldestInLog}. */
-    public MemberStatus(String address, String id, State state, long appliedIndex, int codecVersion, String problem) {
-        this(address, id, state, appliedIndex, codecVersion, problem, 0);
-    }
+        String address, String id, State state, long appliedIndex, int codecVersion, String problem) {
 
     /** What a member does. */
     public enum State {

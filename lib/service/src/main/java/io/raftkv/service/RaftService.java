@@ -244,7 +244,7 @@ public final class RaftService implements AutoCloseable {
             return this;
         }
 
-        /** Adds the codecs of another version, for its clients and its {@linkplain MemberStatus#oldestInLog commands in the logs}. */
+        /** Adds the codecs of another version, for its clients and its commands in the logs. */
         public Builder<C, Q, R> alsoAccept(Codecs<C, Q, R> other) {
             if (!other.service().equals(service) || codecs.putIfAbsent(other.version(), other) != null) {
                 throw new IllegalArgumentException("version " + other.version() + " of " + other.service()

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param process random for each start; 0 from release 0.4
  * @param generation rises with each recovery from a lost majority; 0 from release 0.4
  * @param codecs the versions of its codecs, ascending
- * @param oldestInLog see {@link MemberStatus#oldestInLog}
+ * @param oldestInLog see {@link StatusRow#oldestInLog}
  * @param leader null if it knows none
  * @param roster null while it belongs to no service
  */
@@ -125,8 +125,10 @@ record Report(
                         roster);
     }
 
-    MemberStatus toStatus(HostPort address) {
-        return new MemberStatus(
-                address.toString(), Long.toHexString(id), state, appliedIndex, newestCodecs(), problem, oldestInLog);
+    StatusRow toRow(HostPort address) {
+        return new StatusRow(
+                new MemberStatus(
+                        address.toString(), Long.toHexString(id), state, appliedIndex, newestCodecs(), problem),
+                oldestInLog);
     }
 }

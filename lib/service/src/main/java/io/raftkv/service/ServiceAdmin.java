@@ -170,6 +170,12 @@ public final class ServiceAdmin implements AutoCloseable {
 
     /** Returns all members, and the other addresses of this client that reply. Needs no leader. */
     public List<MemberStatus> status() {
+        return statusRows().stream().map(StatusRow::member).toList();
+    }
+
+    /** Like {@link #status}, with the oldest codecs in each log. */
+    @Internal
+    public List<StatusRow> statusRows() {
         return calls.survey().rows();
     }
 
@@ -276,7 +282,7 @@ public final class ServiceAdmin implements AutoCloseable {
 
     /**
      * Lets each member take a snapshot, and delete its log before it. Afterwards no log has a command that was acknowledged before this
-     * call, see {@link MemberStatus#oldestInLog}. All members must run.
+     * call. All members must run.
      */
     public void snapshot() throws IOException {
         Report leader = Report.of(calls.call("STATUS"));

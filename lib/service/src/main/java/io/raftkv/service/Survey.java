@@ -25,11 +25,11 @@ record Survey(
     }
 
     /** Returns a row for each member, at the address where it has replied, and one for each other process. */
-    List<MemberStatus> rows() {
+    List<StatusRow> rows() {
         if (roster == null) {
             return seeds.stream().distinct().map(this::rowAt).toList();
         }
-        List<MemberStatus> rows = new ArrayList<>();
+        List<StatusRow> rows = new ArrayList<>();
         Set<Long> shown = new HashSet<>();
         for (Roster.Member member : roster.active()) {
             rows.addAll(rowsOf(member));
@@ -37,24 +37,24 @@ record Survey(
         }
         reports.forEach((address, report) -> {
             if (shown.add(report.id())) {
-                rows.add(report.toStatus(address));
+                rows.add(report.toRow(address));
             }
         });
         return rows;
     }
 
-    private MemberStatus rowAt(HostPort address) {
+    private StatusRow rowAt(HostPort address) {
         Report report = reports.get(address);
-        return report == null ? unreachable(address, "", failures.getOrDefault(address, "")) : report.toStatus(address);
+        return report == null ? unreachable(address, "", failures.getOrDefault(address, "")) : report.toRow(address);
     }
 
-    private List<MemberStatus> rowsOf(Roster.Member member) {
-        List<MemberStatus> rows = new ArrayList<>();
+    private List<StatusRow> rowsOf(Roster.Member member) {
+        List<StatusRow> rows = new ArrayList<>();
         Set<Long> processes = new HashSet<>();
         Report listed = reportOf(member);
         if (listed != null) {
             processes.add(listed.process());
-            rows.add(listed.toStatus(member.address()));
+            rows.add(listed.toRow(member.address()));
         }
         String misplaced = listed == null
                 ? "the service lists it at " + member.address() + "; run move with the new addresses"
@@ -62,7 +62,7 @@ record Survey(
         reports.forEach((address, report) -> {
             if (report.id() == member.id() && processes.add(report.process())) {
                 rows.add(report.withProblem(report.state() == MemberStatus.State.STOPPED ? "" : misplaced)
-                        .toStatus(address));
+                        .toRow(address));
             }
         });
         if (rows.isEmpty()) {
@@ -72,7 +72,8 @@ record Survey(
         return rows;
     }
 
-    private static MemberStatus unreachable(HostPort address, String id, String problem) {
-        return new MemberStatus(address.toString(), id, MemberStatus.State.UNREACHABLE, 0, 0, problem);
+    private static StatusRow unreachable(HostPort address, String id, String problem) {
+        return new StatusRow(
+                new MemberStatus(address.toString(), id, MemberStatus.State.UNREACHABLE, 0, 0, problem), 0);
     }
 }

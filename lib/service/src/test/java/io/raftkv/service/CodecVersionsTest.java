@@ -146,9 +146,9 @@ class CodecVersionsTest {
             client.submit("new").join();
             List<Integer> expected = List.of(oldest, oldest);
             await().untilAsserted(() ->
-                    assertThat(admin.status()).map(MemberStatus::oldestInLog).isEqualTo(expected));
+                    assertThat(admin.statusRows()).map(StatusRow::oldestInLog).isEqualTo(expected));
             admin.snapshot();
-            assertThat(admin.status()).map(MemberStatus::oldestInLog).containsExactly(0, 0);
+            assertThat(admin.statusRows()).map(StatusRow::oldestInLog).containsExactly(0, 0);
         }
 
         members.stop(2);

@@ -120,7 +120,8 @@ class MembersTest {
         members.stop(2);
         members.start(2, Notes.CODECS, builder -> builder.dataFolder(folder.resolve("empty")));
 
-        assertThatThrownBy(() -> client.admin().add(members.address(2))).hasMessageContaining("remove that one first");
+        assertThatThrownBy(() -> client.admin().add(members.address(2)))
+                .hasMessageContaining("first remove the member at that address");
         client.admin().remove(members.address(2));
         client.admin().add(members.address(2));
         await().until(() -> members.notes(2).notes.equals(List.of("a")));
