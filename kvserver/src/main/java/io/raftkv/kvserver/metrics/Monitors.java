@@ -2,9 +2,11 @@ package io.raftkv.kvserver.metrics;
 
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.protocol.PasswordArguments;
+import io.raftkv.resp.ClientFields;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
+import java.net.UnixDomainSocketAddress;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.List;
@@ -60,13 +62,19 @@ public final class Monitors {
         if (connection.user() != null
                 || connection.isMember()
                 || command.flags().contains("no_auth")) {
-            send(MeasuredClient.of(connection).database(), SlowLog.address(connection), args);
+            send(MeasuredClient.of(connection).database(), address(connection), args);
         }
     }
 
     /** A client has sent EXEC, which executes this command on a database of the engine. */
     public void queuedBy(RespConnection connection, int database, byte[][] args) {
-        send(database, SlowLog.address(connection), args);
+        send(database, address(connection), args);
+    }
+
+    private static String address(RespConnection connection) {
+        return connection.remoteAddress() instanceof UnixDomainSocketAddress socket
+                ? "unix:" + socket
+                : ClientFields.text(connection.remoteAddress());
     }
 
     /** A script has called a command on a database of the engine. */

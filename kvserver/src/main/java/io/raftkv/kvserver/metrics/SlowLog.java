@@ -1,9 +1,9 @@
 package io.raftkv.kvserver.metrics;
 
 import io.raftkv.protocol.PasswordArguments;
+import io.raftkv.resp.ClientFields;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
-import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -76,15 +76,9 @@ public final class SlowLog {
                 RespValue.integer(System.currentTimeMillis() / 1_000),
                 RespValue.integer(nanos / 1_000),
                 RespValue.array(shown(PasswordArguments.hide(args))),
-                RespValue.bulk(address(connection)),
+                RespValue.bulk(ClientFields.text(connection.remoteAddress())),
                 RespValue.bulk(name == null ? "" : name)));
         shorten();
-    }
-
-    static String address(RespConnection connection) {
-        return connection.remoteAddress() instanceof InetSocketAddress address
-                ? address.getAddress().getHostAddress() + ":" + address.getPort()
-                : String.valueOf(connection.remoteAddress());
     }
 
     private static List<RespValue> shown(byte[][] args) {

@@ -17,6 +17,7 @@ import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.HttpServerKeepAliveHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.raftkv.net.OpenFiles;
 import io.raftkv.net.SocketIo;
 import io.raftkv.resp.RespClient;
 import java.net.BindException;
@@ -41,7 +42,6 @@ public final class AdminServer implements AutoCloseable {
     /** Seconds after which a connection is closed that has received neither a reply nor an event. */
     public static final int MAX_IDLE_SECONDS = 90; // Longer than the usual time between two requests of Prometheus.
 
-    private static final int MAX_CONNECTIONS = 64;
     private static final int MAX_LINE_BYTES = 4096;
     private static final int MAX_HEADER_BYTES = 8192;
 
@@ -68,10 +68,9 @@ public final class AdminServer implements AutoCloseable {
     public static AdminServer start(String host, int port, Map<String, Page> pages, String advice)
             throws BindException {
         EventLoopGroup loop = SocketIo.newLoops(1, new DefaultThreadFactory("raftkv-admin-loop", true));
-        ConnectionLimit limit = new ConnectionLimit(MAX_CONNECTIONS, MAX_IDLE_SECONDS);
+        ConnectionLimit limit = new ConnectionLimit(OpenFiles.maxShortConnections(), MAX_IDLE_SECONDS);
         Map<String, Page> sorted = new TreeMap<>(pages);
-        ServerBootstrap bootstrap = new ServerBootstrap()
-                .group(loop)
+        ServerBootstrap bootstrap = SocketIo.server(loop)
                 .channel(SocketIo.serverChannel(loop))
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(ChannelOption.TCP_NODELAY, true)

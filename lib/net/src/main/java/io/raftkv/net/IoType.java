@@ -1,19 +1,26 @@
 package io.raftkv.net;
 
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoEventLoopGroup;
 import io.netty.channel.IoHandler;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.ServerSocketChannel;
 import io.netty.channel.socket.SocketChannel;
+import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.util.NetUtil;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Path;
 import java.util.Locale;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,6 +37,13 @@ enum IoType {
         IoHandlerFactory newFactory() {
             return EpollIoHandler.newFactory();
         }
+
+        @Override
+        ChannelFuture bind(ServerBootstrap bootstrap, Path socket) {
+            return bootstrap
+                    .channel(EpollServerDomainSocketChannel.class)
+                    .bind(new DomainSocketAddress(socket.toString()));
+        }
     },
     NIO(NioIoHandler.class, NioSocketChannel.class, NioServerSocketChannel.class) {
         @Override
@@ -40,6 +54,11 @@ enum IoType {
         @Override
         IoHandlerFactory newFactory() {
             return NioIoHandler.newFactory();
+        }
+
+        @Override
+        ChannelFuture bind(ServerBootstrap bootstrap, Path socket) {
+            return bootstrap.channel(NioServerDomainSocketChannel.class).bind(UnixDomainSocketAddress.of(socket));
         }
     };
 
@@ -61,6 +80,9 @@ enum IoType {
     abstract boolean isAvailable();
 
     abstract IoHandlerFactory newFactory();
+
+    /** Listens at a Unix socket. */
+    abstract ChannelFuture bind(ServerBootstrap bootstrap, Path socket);
 
     /**
      * Selects an implementation by name. Without a name, selects epoll, or NIO if epoll is not available. Warns if the

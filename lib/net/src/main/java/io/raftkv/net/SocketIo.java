@@ -1,6 +1,7 @@
 package io.raftkv.net;
 
 import io.netty.bootstrap.Bootstrap;
+import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
@@ -64,6 +65,11 @@ public final class SocketIo {
         return new Bootstrap().group(loops).channel(clientChannel(loops)).option(ChannelOption.SO_REUSEADDR, true);
     }
 
+    /** Prepares a listener on these loops, which leaves the process {@linkplain OpenFiles its own files}. The caller sets the class of the socket. */
+    public static ServerBootstrap server(EventLoopGroup loops) {
+        return new ServerBootstrap().group(loops).handler(new AcceptLimit());
+    }
+
     /** Returns the class of client sockets that fits the loops, which can be those of another program. */
     public static Class<? extends SocketChannel> clientChannel(EventLoopGroup loops) {
         return IoType.of(loops).client;
@@ -79,6 +85,9 @@ public final class SocketIo {
      * not keep it open for hours. After 3 tests without a reply, the connection is closed.
      */
     public static void keepAlive(Channel channel, int seconds) {
+        if (UnixSocket.addressOf(channel) != null) {
+            return;
+        }
         channel.config().setOption(ChannelOption.SO_KEEPALIVE, seconds > 0);
         if (seconds == 0) {
             return;

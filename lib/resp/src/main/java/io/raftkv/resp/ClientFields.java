@@ -1,5 +1,8 @@
 package io.raftkv.resp;
 
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.UnixDomainSocketAddress;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -14,6 +17,14 @@ public final class ClientFields {
     private final StringBuilder flags = new StringBuilder();
 
     ClientFields() {}
+
+    /** Returns an address as Redis shows it. */
+    public static String text(SocketAddress address) {
+        if (address instanceof InetSocketAddress internet) {
+            return internet.getAddress().getHostAddress() + ":" + internet.getPort();
+        }
+        return address instanceof UnixDomainSocketAddress ? address + ":0" : String.valueOf(address);
+    }
 
     /** Sets a field. Its place is that of the first call with this name. */
     public ClientFields set(String name, Object value) {

@@ -9,6 +9,7 @@ import io.raftkv.ledger.Ledger;
 import io.raftkv.net.OpenFiles;
 import io.raftkv.net.SocketIo;
 import io.raftkv.net.UndecidedConnections;
+import io.raftkv.net.UnixSocket;
 import io.raftkv.net.tls.ServerTls;
 import java.net.SocketAddress;
 import java.util.Collection;
@@ -32,7 +33,7 @@ final class ConnectionRegistry implements OpenConnections {
     // Undecided connections that are accepted beyond the limit. Beyond that, one undecided connection is closed.
     // The other protocol connects the servers of a cluster and sends its first byte at once, so it can connect even
     // when clients use all places.
-    private static final int UNDECIDED_RESERVE = 64;
+    private static final int UNDECIDED_RESERVE = OpenFiles.maxShortConnections();
     /** The heap of an idle connection, with the state that a handler keeps for it. */
     private static final int CONNECTION_BYTES = 4 << 10;
     /** The same with TLS. */
@@ -130,7 +131,7 @@ final class ConnectionRegistry implements OpenConnections {
                         decided -> install(decided, isAtSecondPort),
                         onDecided,
                         tls,
-                        onlyTls || needsTls));
+                        needsTls || onlyTls && UnixSocket.addressOf(channel) == null));
         closeIfClosing(channel);
     }
 

@@ -11,7 +11,9 @@ import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.ScheduledFuture;
 import io.raftkv.ledger.Ledger;
 import io.raftkv.net.SocketIo;
+import io.raftkv.net.UnixSocket;
 import io.raftkv.net.tls.ServerTls;
+import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -68,7 +70,9 @@ public final class RespServer implements AutoCloseable {
 
     /** Returns the port of {@link Builder#secondPort}, or 0 if there is none. */
     public int secondPort() {
-        return others.isEmpty() ? 0 : ((InetSocketAddress) others.get(0).localAddress()).getPort();
+        return !others.isEmpty() && others.get(0).localAddress() instanceof InetSocketAddress second
+                ? second.getPort()
+                : 0;
     }
 
     /**
@@ -89,21 +93,30 @@ public final class RespServer implements AutoCloseable {
         }));
     }
 
-    private static Channel listen(EventLoopGroup loops, String host, int number, Consumer<Channel> acceptor)
-            throws BindException {
-        ServerBootstrap bootstrap = new ServerBootstrap()
-                .group(loops)
-                .channel(SocketIo.serverChannel(loops))
-                .option(ChannelOption.SO_REUSEADDR, true)
+    /** Like {@link #listenAlso(String, int, boolean, Predicate)}, at a Unix socket. Its clients never need TLS. */
+    public void listenAlso(UnixSocket socket) throws IOException {
+        EventLoopGroup loops = listener.eventLoop().parent();
+        others.add(socket.listen(bootstrap(loops, channel -> connections.accept(channel, true, false)), loops));
+    }
+
+    private static ServerBootstrap bootstrap(EventLoopGroup loops, Consumer<Channel> acceptor) {
+        return SocketIo.server(loops)
                 .option(ChannelOption.SO_BACKLOG, 1024)
-                .childOption(ChannelOption.TCP_NODELAY, true)
-                .childOption(ChannelOption.SO_KEEPALIVE, true)
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
                         acceptor.accept(channel);
                     }
                 });
+    }
+
+    private static Channel listen(EventLoopGroup loops, String host, int number, Consumer<Channel> acceptor)
+            throws BindException {
+        ServerBootstrap bootstrap = bootstrap(loops, acceptor)
+                .channel(SocketIo.serverChannel(loops))
+                .option(ChannelOption.SO_REUSEADDR, true)
+                .childOption(ChannelOption.TCP_NODELAY, true)
+                .childOption(ChannelOption.SO_KEEPALIVE, true);
 
         ChannelFuture bound = bootstrap.bind(host, number).awaitUninterruptibly();
         if (!bound.isSuccess()) {

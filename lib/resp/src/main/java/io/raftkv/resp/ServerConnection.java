@@ -10,6 +10,7 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.util.ReferenceCounted;
+import io.raftkv.net.UnixSocket;
 import io.raftkv.net.tls.ServerTls;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -492,9 +493,13 @@ final class ServerConnection implements RespConnection {
     @Override
     public void describe(ClientFields fields) {
         long unread = memory.unsent();
+        SocketAddress socket = UnixSocket.addressOf(channel);
+        if (socket != null) {
+            fields.flag('U');
+        }
         fields.set("id", id)
-                .set("addr", text(channel.remoteAddress()))
-                .set("laddr", text(channel.localAddress()))
+                .set("addr", ClientFields.text(remoteAddress()))
+                .set("laddr", ClientFields.text(socket == null ? channel.localAddress() : socket))
                 .set("name", name == null ? "" : name)
                 .set("age", TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - openedNanos))
                 .set("idle", TimeUnit.NANOSECONDS.toSeconds(idleNanos()))
@@ -514,12 +519,6 @@ final class ServerConnection implements RespConnection {
                 .set("resp", protocol)
                 .set("lib-name", libraryName)
                 .set("lib-ver", libraryVersion);
-    }
-
-    private static String text(SocketAddress address) {
-        return address instanceof InetSocketAddress internet
-                ? internet.getAddress().getHostAddress() + ":" + internet.getPort()
-                : String.valueOf(address);
     }
 
     @Override
@@ -648,7 +647,8 @@ final class ServerConnection implements RespConnection {
 
     @Override
     public SocketAddress remoteAddress() {
-        return channel.remoteAddress();
+        SocketAddress socket = UnixSocket.addressOf(channel);
+        return socket == null ? channel.remoteAddress() : socket;
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.raftkv.net.tls;
 
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.raftkv.net.OpenFiles;
 import io.raftkv.net.TlsReasons;
 import io.raftkv.net.UndecidedConnections;
 import java.io.IOException;
@@ -28,8 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class MemberServerSocket extends ServerSocket {
     private static final ThreadFactory THREADS = new DefaultThreadFactory("raftkv-member-socket", true);
     private static final int HANDSHAKE_MS = 5_000;
-    /** At a time. */
-    private static final int MAX_HANDSHAKES = 64;
+
     /** The pause after a failure, which lasts: the process has too many open files. */
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -54,7 +54,7 @@ final class MemberServerSocket extends ServerSocket {
                 HandshakeSocket socket = new HandshakeSocket();
                 implAccept(socket);
                 undecided.add(socket.getRemoteSocketAddress(), socket);
-                if (undecided.size() > MAX_HANDSHAKES) {
+                if (undecided.size() > OpenFiles.maxShortConnections()) {
                     closeQuietly(undecided.removeOne());
                 }
                 handshakes.execute(() -> decide(socket));
