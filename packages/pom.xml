@@ -65,13 +65,15 @@
                   <mapper><type>perm</type><prefix>/usr/share/raftkv/lib</prefix><filemode>644</filemode></mapper>
                 </data>
                 <data>
-                  <type>file</type>
-                  <src>${project.basedir}/../bin/raftkv</src>
+                  <type>directory</type>
+                  <src>${project.basedir}/../bin</src>
+                  <excludes>*.sh</excludes>
                   <mapper><type>perm</type><prefix>/usr/share/raftkv/bin</prefix><filemode>755</filemode></mapper>
                 </data>
                 <data>
-                  <type>file</type>
-                  <src>${project.basedir}/../bin/role.sh</src>
+                  <type>directory</type>
+                  <src>${project.basedir}/../bin</src>
+                  <includes>*.sh</includes>
                   <mapper><type>perm</type><prefix>/usr/share/raftkv/bin</prefix><filemode>644</filemode></mapper>
                 </data>
                 <data>
@@ -167,7 +169,7 @@
               <permission><file>/lib*/**</file><mode>755</mode></permission>
               <permission><file>/opt/java/bin/*</file><mode>755</mode></permission>
               <permission><file>/opt/java/lib/jspawnhelper</file><mode>755</mode></permission>
-              <permission><file>/opt/raftkv/bin/*</file><mode>755</mode></permission>
+              <permission><file>/opt/raftkv/bin/**</file><mode>755</mode></permission>
               <permission><file>/tmp</file><mode>777</mode></permission>
               <permission><file>/var/lib/raftkv</file><mode>777</mode></permission>
             </permissions>

@@ -10,7 +10,7 @@
       <directory>${project.basedir}/..</directory>
       <outputDirectory>.</outputDirectory>
       <includes>
-        <include>bin/*</include>
+        <include>bin/**</include>
         <include>FastTest/start.sh</include>
       </includes>
       <fileMode>0755</fileMode>

@@ -31,7 +31,6 @@ import io.raftkv.kvserver.migration.Migrator;
 import io.raftkv.kvserver.resources.ServerDisk;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.resources.SideThread;
-import io.raftkv.kvserver.route.BackgroundSave;
 import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.save.FileSaves;
 import io.raftkv.kvserver.save.SavePoints;
@@ -39,8 +38,10 @@ import io.raftkv.kvserver.save.SaveTarget;
 import io.raftkv.kvserver.service.KvHandler;
 import io.raftkv.kvserver.survey.ServerSurvey;
 import io.raftkv.kvserver.tools.PlainData;
+import io.raftkv.kvserver.tools.Shutdown;
 import io.raftkv.ledger.Ledger;
 import io.raftkv.net.SocketIo;
+import io.raftkv.net.UnixSocket;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.WrongPort;
 import io.raftkv.raft.log.FileDisk;
@@ -102,6 +103,7 @@ public final class KvServer implements AutoCloseable {
     private final AtomicBoolean closed = new AtomicBoolean();
     private @Nullable AdminServer admin;
     private @Nullable RespServer server;
+    private @Nullable Shutdown shutdown;
 
     /** The process of {@code raftkv node} around a server. The coordinator places such a server, and its plain port opens by {@link #listenPlain}. */
     @Internal
@@ -219,6 +221,7 @@ public final class KvServer implements AutoCloseable {
         Path disk = config.engine() == StorageEngine.ROCKSDB ? config.data() : null;
         reporter.use(new ServerSurvey(shards, handler.statistics(), loops, Migrator.Sizes.DEFAULT, disk));
         selectEvents(handler);
+        shutdown = handler.shutdown();
         HostPort operators = config.admin().listen();
         if (operators != null) { // First, because it takes a while to open many shards.
             Map<String, Page> all = new HashMap<>(pages.byPath(loops, PageGate.of(security)));
@@ -309,10 +312,30 @@ public final class KvServer implements AutoCloseable {
                 new FileSaves(target, points, new PlainData(table, loops.next()), ServerDisk.COPY_RESERVE_BYTES));
     }
 
-    /** Returns the way to ask for a save. */
+    /** Serves clients without cluster support at a Unix socket. Must not run beside {@link #close}. */
     @Internal
-    public BackgroundSave saves() {
-        return shards.save;
+    public void listenPlain(UnixSocket socket) throws IOException {
+        Objects.requireNonNull(server).listenAlso(socket);
+    }
+
+    /** Enables SHUTDOWN. {@code endProcess} must not block, and may run several times. */
+    @Internal
+    public void onShutdown(Runnable endProcess) {
+        Objects.requireNonNull(shutdown).onRequest(endProcess);
+    }
+
+    /** Writes the RDB file if Redis would before it ends. {@link #close} must follow. Blocks, and returns false after a failure. */
+    @Internal
+    public boolean prepareShutdown() {
+        return Objects.requireNonNull(shutdown).prepare().join();
+    }
+
+    /** Returns the id in the data folder of a server that does not run. */
+    @Internal
+    public static long idIn(Path data) throws IOException {
+        try (ServerFolder folder = ServerFolder.open(data, PROGRAM)) {
+            return folder.serverId();
+        }
     }
 
     /** Returns the id of the cluster; empty until a coordinator has replied. */

@@ -1,15 +1,13 @@
 package io.raftkv.cli.combined;
 
+import io.raftkv.admin.BuildInfo;
 import io.raftkv.cli.certs.CertificateFolder;
-import io.raftkv.cli.conf.ConfArguments;
 import io.raftkv.cli.console.Console;
 import io.raftkv.cli.console.ExitCode;
-import io.raftkv.cli.node.ForegroundProcess;
 import io.raftkv.cli.node.Logging;
 import io.raftkv.config.HostPort;
-import io.raftkv.config.MemoryLimit;
 import io.raftkv.config.NodeAddress;
-import io.raftkv.ledger.Ledger;
+import io.raftkv.resp.RedisVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,8 +18,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
@@ -36,7 +32,7 @@ import picocli.CommandLine.Command;
         description = {
             "Run a whole node until SIGTERM: a KV server and a coordinator in one process. Without arguments it serves Redis clients at"
                     + " 127.0.0.1:6379, and keeps its data in ./raftkv-data.",
-            "FILE is a redis.conf, and each option is one more line of it. All settings of raftkv server count too, such as maxmemory,"
+            "FILE is a redis.conf, or - for standard input, and each option is one more line of it. All settings of raftkv server count too, such as maxmemory,"
                     + " tls-cert-file, zone, admin and insecure.",
             "init lets a node that other hosts can reach found a cluster alone, at its next start.",
             "key writes the file that a node needs to join: with the keys of the node in the data folder, or with new ones."
@@ -50,11 +46,11 @@ import picocli.CommandLine.Command;
         },
         sortOptions = false)
 public final class CombinedCommand implements Callable<Integer> {
-    private static final Logger LOG = LoggerFactory.getLogger(CombinedCommand.class);
+
     private static final Set<String> HELP = Set.of("-h", "--help");
 
-    /** The default of {@code maxmemory}. The rest of the heap is needed to serve. */
-    private static final int DATA_PERCENT = 70;
+    /** The first arguments that start no node. */
+    private static final Set<String> OTHER_TASKS = Set.of("init", "key", "-v", "--version");
 
     private final Console console;
     private final List<String> arguments = new ArrayList<>();
@@ -90,31 +86,36 @@ public final class CombinedCommand implements Callable<Integer> {
         return switch (arguments.isEmpty() ? "" : arguments.get(0)) {
             case "init" -> init(settings(1));
             case "key" -> writeKeyFile();
-            case "heap" -> printHeap();
+            case "-v", "--version" -> printVersion();
+            case Launch.OPTION -> printVariables(arguments.subList(1, arguments.size()));
             default -> run(settings(0));
         };
     }
 
-    private NodeSettings settings(int first) {
-        return new NodeSettings(ConfArguments.read(arguments.subList(first, arguments.size())));
+    private NodeSettings settings(int first) throws IOException {
+        return new NodeSettings(new Launch(console).directives(arguments.subList(first, arguments.size())));
     }
 
     private int run(NodeSettings settings) throws Exception {
         settings.find(NodeOption.LOGLEVEL).ifPresent(level -> Logging.setLevel(level.value(CombinedCommand::levelOf)));
         settings.check();
-        try (NodeFolder folder = NodeFolder.open(settings.data())) {
+        NodeLife life = new NodeLife(ProcessSettings.of(settings, console), console);
+        Console log = life.log();
+        return life.run(settings.data(), folder -> {
             NodePlan plan = NodePlan.of(settings, folder, console);
             plan.requireFreePorts();
-            warn(settings, plan);
+            new CopyCheck(plan, folder).run(log::message);
+            settings.warnings().forEach(log::message);
+            MachineLimits.warn(plan.server());
             prepareFounding(plan, folder);
-            new FirstImport(settings, folder, console).runIfDue(plan);
+            new FirstImport(settings, folder, log).runIfDue(plan);
             folder.storeClientConfig(plan.founding().coordinators(), plan.peerKey());
 
             String alone = plan.founding().isAlone() ? NodeStatus.ALONE : null;
-            RunningNode node = RunningNode.start(plan, folder, console.err()::println, alone);
-            node.listening().thenRun(() -> greet(plan, folder, alone));
-            return ForegroundProcess.run(console, "node " + plan.founding().address(), node, node.failure());
-        }
+            RunningNode node = RunningNode.start(plan, folder, alone == null ? life::sayState : log::message, alone);
+            node.listening().thenRun(() -> greet(plan, folder, alone, log));
+            return node;
+        });
     }
 
     /** A node that has begun to found a cluster alone may be started again with another line, or after others have founded one. */
@@ -147,18 +148,7 @@ public final class CombinedCommand implements Callable<Integer> {
         };
     }
 
-    private void warn(NodeSettings settings, NodePlan plan) {
-        settings.warnings().forEach(console.err()::println);
-        long heapBytes = Runtime.getRuntime().maxMemory();
-        MemoryLimit limit = plan.server().maxMemory();
-        if (limit.bytes() > limit.of(heapBytes)) {
-            LOG.warn(
-                    "the heap allows only {} of maxmemory; raise -Xmx in RAFTKV_JAVA_OPTS, or leave it out",
-                    Ledger.text(limit.of(heapBytes)));
-        }
-    }
-
-    private void greet(NodePlan plan, NodeFolder folder, @Nullable String state) {
+    private static void greet(NodePlan plan, NodeFolder folder, @Nullable String state, Console console) {
         HostPort admin = plan.server().admin().listen();
         console.err()
                 .println("listening on " + plan.ports() + "; nodes and cluster clients use "
@@ -214,11 +204,16 @@ public final class CombinedCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
-    /** For the start script: prints the MiB of heap that {@code maxmemory} needs, or 0. */
-    private int printHeap() {
-        long bytes = settings(1).server().get("maxmemory", MemoryLimit.class).bytes() / DATA_PERCENT * 100;
-        console.out()
-                .println(bytes == 0 ? 0 : (bytes + NodeCoordinator.bytesOf(bytes) + Ledger.LEAST_HEAP_BYTES / 2) >> 20);
+    private int printVariables(List<String> ofNode) throws IOException {
+        if (ofNode.isEmpty() || !OTHER_TASKS.contains(ofNode.get(0))) {
+            new Launch(console).printVariables(ofNode);
+        }
+        return ExitCode.OK;
+    }
+
+    /** Programs that start redis-server read this form. */
+    private int printVersion() {
+        console.out().println("Redis server v=" + RedisVersion.TEXT + " raftkv=" + BuildInfo.OWN.version());
         return ExitCode.OK;
     }
 }

@@ -3,8 +3,10 @@ package io.raftkv.cli.combined;
 import io.raftkv.cli.options.LocalNode;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.NodeAddress;
+import io.raftkv.transfer.Poll;
 import io.raftkv.transfer.file.Folders;
 import io.raftkv.transfer.file.WholeFile;
+import io.raftkv.transfer.text.FailureText;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -12,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -21,6 +24,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The data folder of a node, locked for this process.
@@ -38,6 +43,8 @@ import org.jspecify.annotations.Nullable;
 final class NodeFolder implements AutoCloseable {
     static final String DEFAULT_NAME = LocalNode.FOLDER;
 
+    private static final Logger LOG = LoggerFactory.getLogger(NodeFolder.class);
+    private static final Duration LOCK_PAUSE = Duration.ofMillis(20);
     private static final String STATE = "node";
     private static final Pattern FORM = Pattern.compile("node 1\nstage (\\w+)\naddress (\\S*)\ncoordinators (\\S*)\n");
     private static final Set<String> HARMLESS = Set.of(LocalNode.LOCK, "keys", "lost+found", STATE + ".tmp");
@@ -82,7 +89,7 @@ final class NodeFolder implements AutoCloseable {
         FileChannel lock =
                 FileChannel.open(path.resolve(LocalNode.LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         try {
-            if (lock.tryLock() == null) {
+            if (!acquire(lock)) {
                 throw new IOException("another node uses " + path + "; stop it, or name another folder by --data");
             }
             lock.truncate(0)
@@ -93,6 +100,41 @@ final class NodeFolder implements AutoCloseable {
             lock.close();
             throw e;
         }
+    }
+
+    /** A command holds the lock for a moment when it searches for a node. A node that closes has emptied the file. */
+    private static boolean acquire(FileChannel lock) throws IOException {
+        Poll forCommand = new Poll(LOCK_PAUSE, Duration.ofMillis(500));
+        Poll forClosingNode = new Poll(LOCK_PAUSE, Duration.ofMinutes(1));
+        while (lock.tryLock() == null) {
+            if (!(lock.size() == 0 ? forClosingNode : forCommand).next()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Lets the next start wait for this process. A client of SHUTDOWN loses its connection before the process has ended. */
+    void markClosing() {
+        try {
+            lock.truncate(0);
+        } catch (IOException e) {
+            LOG.warn(
+                    "could not empty {}, so a start fails until this process has ended: {}",
+                    path.resolve(LocalNode.LOCK),
+                    e.toString());
+        }
+    }
+
+    /** Adds the folder and the remedy to the error of a full disk, for which Java has only the words of the system. */
+    static Throwable explained(Throwable failure, Path path) {
+        String text = FailureText.of(failure);
+        return text.endsWith("No space left on device") || text.endsWith("Disk quota exceeded")
+                ? new IOException(
+                        "cannot write to " + path + ": " + text
+                                + "; free some space on its disk, but delete nothing in that folder",
+                        failure)
+                : failure;
     }
 
     private static void requireOwn(Path path) throws IOException {

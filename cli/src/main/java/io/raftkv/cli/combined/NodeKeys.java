@@ -56,6 +56,10 @@ final class NodeKeys {
         return files.peers();
     }
 
+    Path authority() {
+        return files.authority();
+    }
+
     private List<Path> shared() {
         return List.of(files.authority(), files.authorityKey(), files.peers());
     }

@@ -4,11 +4,14 @@ import java.util.Locale;
 
 /** The settings that a node has beside those of its KV server. */
 enum NodeOption {
-    PORT("N", "The port for Redis clients. 0: only tls-port. Default: 6379."),
+    PORT("N", "The port for Redis clients. 0: only tls-port or unixsocket. Default: 6379."),
     BIND(
             "ADDRESS...",
             "Where port and tls-port listen; * is each address, and a - before one makes it optional. Default: $RAFTKV_BIND, else loopback and the host of address."),
     TLS_PORT("N", "A port for Redis clients that accepts only TLS. Default: none."),
+    UNIXSOCKET("PATH", "A Unix socket for Redis clients. Default: none."),
+    UNIXSOCKETPERM("OCTAL", "Its permissions, such as 770. Default: by the umask."),
+    UNIXSOCKETGROUP("NAME", "Its group. Default: that of a new file."),
     PROTECTED_MODE(
             "yes|no",
             "Whether clients on other hosts are refused while the default user has no password. Default: yes."),
@@ -43,6 +46,10 @@ enum NodeOption {
             "N|together|spread",
             "Where the 16 databases of a new cluster lie. A number up to 16 has no effect. Default: together."),
     DASHBOARD_KEYS("yes|no", "Whether the dashboard can read and change keys. Default: no."),
+    SUPERVISED("systemd|auto|no", "Whether to notify systemd when the ports are open. Default: no."),
+    DAEMONIZE("yes|no", "Under the name redis-server: whether to run in the background. Default: no."),
+    PIDFILE("FILE", "Under the name redis-server: a file for the id of the process. Default: none."),
+    LOGFILE("FILE", "Under the name redis-server: a file for the log. Default: standard error."),
     LOGLEVEL(
             "LEVEL",
             "warning or notice: what needs attention; verbose: also elections and moves; debug. Default: $RAFTKV_LOG_LEVEL, else notice.");

@@ -55,8 +55,12 @@ record NodePlan(
         Secret password = settings.password(console);
         FileUsers users = FileUsers.of(settings, password);
         ConfigBuilder<ServerConfig> server = settings.server()
-                .set("plain", settings.plainPort())
-                .setIfAbsent("admin", founding.onLoopback().withPort(address.adminPort()))
+                .set("plain", ports.announced())
+                .setIfAbsent(
+                        "admin",
+                        PlainPorts.hasOnlySocket(settings)
+                                ? "off"
+                                : founding.onLoopback().withPort(address.adminPort()))
                 // A random password locks the default user until the cluster has the rules of that user.
                 .set("requirepass", users.definesDefault() ? randomPassword() : password);
         leaveRoomForCoordinator(server);
@@ -194,8 +198,11 @@ record NodePlan(
         if (ports.port() == 0) {
             server.set("tls-only", true);
         }
+        if (PlainPorts.hasOnlySocket(settings)) {
+            server.set("tls-ca-cert-file", keys.authority()).set("tls-auth-clients", "yes");
+        }
         Optional<Directive> clients = settings.find("tls-auth-clients");
-        if (ports.tlsPort() != 0
+        if (settings.tlsPort() != 0
                 && settings.find("tls-ca-cert-file").isEmpty()
                 && clients.isPresent()
                 && clients.get().value().equalsIgnoreCase("yes")) {

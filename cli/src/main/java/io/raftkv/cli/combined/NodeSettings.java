@@ -190,10 +190,14 @@ final class NodeSettings {
         return Integer.parseInt(text);
     }
 
-    /** Returns the port that the server names to clients and tools. */
+    /** Returns the port from which the default ports of the node follow. */
     int plainPort() {
-        if (port() == 0 && tlsPort() == 0) {
-            throw find(NodeOption.PORT).orElseThrow().wrong("is 0, and there is no tls-port; a node needs one of them");
+        if (PlainPorts.hasOnlySocket(this)) {
+            return DEFAULT_PORT;
+        } else if (port() == 0 && tlsPort() == 0) {
+            throw find(NodeOption.PORT)
+                    .orElseThrow()
+                    .wrong("is 0, and there is no tls-port or unixsocket; a node needs one of them");
         }
         return port() == 0 ? tlsPort() : port();
     }

@@ -5,29 +5,52 @@ import io.raftkv.cli.console.Console;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.NodeAddress;
 import io.raftkv.kvserver.KvServer;
+import io.raftkv.net.UnixSocket;
 import java.io.IOException;
-import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.FileSystems;
+import java.nio.file.Path;
+import java.nio.file.attribute.GroupPrincipal;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Where a node listens for Redis clients: {@code port} and {@code tls-port}, at the addresses of {@code bind}.
+ * Where a node listens for Redis clients: {@code port} and {@code tls-port}, at the addresses of {@code bind}, and {@code unixsocket}.
  *
  * <p>Threads: immutable.
  *
  * @param port 0 for none
  * @param tlsPort 0 for none
+ * @param socket null for none
  */
-record PlainPorts(List<InetAddress> hosts, int port, int tlsPort) {
+record PlainPorts(
+        List<InetAddress> hosts,
+        int port,
+        int tlsPort,
+        @Nullable UnixSocket socket) {
     /** The environment variable with the default of {@code bind}. */
     static final String VARIABLE = "RAFTKV_BIND";
 
+    PlainPorts(List<InetAddress> hosts, int port, int tlsPort) {
+        this(hosts, port, tlsPort, null);
+    }
+
+    /** Returns whether the permissions of the Unix socket may be all that protects the data. No port may admit other users then. */
+    static boolean hasOnlySocket(NodeSettings settings) {
+        return settings.port() == 0 && settings.tlsPort() == 0 && settings.path(NodeOption.UNIXSOCKET) != null;
+    }
+
     static PlainPorts of(NodeSettings settings, NodeAddress node, Console console) {
+        if (hasOnlySocket(settings)) {
+            // Import and restore need a plain port. It takes the place of the dashboard.
+            return new PlainPorts(
+                    List.of(node.server().socketAddress().getAddress()), 0, node.adminPort(), socketOf(settings));
+        }
         String standard = Objects.requireNonNullElse(console.environment().apply(VARIABLE), "")
                 .strip();
         Directive bind = settings.find(NodeOption.BIND)
@@ -41,7 +64,43 @@ record PlainPorts(List<InetAddress> hosts, int port, int tlsPort) {
         } else if (settings.port() == settings.tlsPort()) {
             throw settings.find(NodeOption.TLS_PORT).orElseThrow().wrong("is also the port without TLS; add: port 0");
         }
-        return new PlainPorts(hosts, settings.port(), settings.tlsPort());
+        return new PlainPorts(hosts, settings.port(), settings.tlsPort(), socketOf(settings));
+    }
+
+    private static @Nullable UnixSocket socketOf(NodeSettings settings) {
+        Path path = settings.path(NodeOption.UNIXSOCKET);
+        if (path == null) {
+            return null;
+        }
+        int mode = settings.find(NodeOption.UNIXSOCKETPERM)
+                .map(line -> line.value(PlainPorts::mode))
+                .orElse(0);
+        GroupPrincipal group = settings.find(NodeOption.UNIXSOCKETGROUP)
+                .filter(line -> !line.value().isEmpty())
+                .map(line -> line.value(PlainPorts::group))
+                .orElse(null);
+        return new UnixSocket(path, mode, group);
+    }
+
+    private static int mode(String text) {
+        if (!text.matches("0*[0-7]{1,3}")) {
+            throw new IllegalArgumentException(
+                    "'" + text + "' is not allowed; allowed: an octal number up to 777, such as 770");
+        }
+        return Integer.parseInt(text, 8);
+    }
+
+    private static GroupPrincipal group(String name) {
+        try {
+            return FileSystems.getDefault().getUserPrincipalLookupService().lookupPrincipalByGroupName(name);
+        } catch (IOException e) {
+            throw new IllegalArgumentException("this machine has no group '" + name + "'", e);
+        }
+    }
+
+    /** Returns the port that the server names to clients and tools. */
+    int announced() {
+        return port == 0 ? tlsPort : port;
     }
 
     private static String standardOf(NodeAddress node) {
@@ -83,6 +142,9 @@ record PlainPorts(List<InetAddress> hosts, int port, int tlsPort) {
 
     /** Reports a port that is in use, long before the node would open it. */
     void requireFree() throws IOException {
+        if (socket != null) {
+            socket.requireFree();
+        }
         for (HostPort address :
                 Stream.concat(sockets(port).stream(), sockets(tlsPort).stream()).toList()) {
             Hosts.requireFree(
@@ -90,7 +152,10 @@ record PlainPorts(List<InetAddress> hosts, int port, int tlsPort) {
         }
     }
 
-    void open(KvServer server) throws BindException {
+    void open(KvServer server) throws IOException {
+        if (socket != null) {
+            server.listenPlain(socket);
+        }
         for (HostPort address : sockets(port)) {
             server.listenPlain(address, false, this::covers);
         }
@@ -105,6 +170,8 @@ record PlainPorts(List<InetAddress> hosts, int port, int tlsPort) {
                 port == 0 ? Stream.empty() : at(hosts, port).stream().map(HostPort::toString);
         Stream<String> tls =
                 tlsPort == 0 ? Stream.empty() : at(hosts, tlsPort).stream().map(address -> address + " (TLS)");
-        return Stream.concat(plain, tls).collect(Collectors.joining(", "));
+        Stream<String> unix =
+                socket == null ? Stream.empty() : Stream.of(socket.path().toString());
+        return Stream.concat(Stream.concat(plain, tls), unix).collect(Collectors.joining(", "));
     }
 }

@@ -48,11 +48,13 @@ final class RunningNode implements AutoCloseable {
 
     private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
     private final CompletableFuture<@Nullable Void> listening = new CompletableFuture<>();
+    private final CompletableFuture<@Nullable Void> shutdownRequest = new CompletableFuture<>();
 
     /** In the order in which they are closed. */
     private final Deque<AutoCloseable> parts = new ConcurrentLinkedDeque<>();
 
     private volatile @Nullable NodeWatch watch;
+    private BooleanSupplier lastSave = () -> true;
     private volatile boolean isClosed;
 
     private RunningNode(NodePlan plan, NodeFolder folder) {
@@ -94,6 +96,8 @@ final class RunningNode implements AutoCloseable {
         if (folder.state().stage() != NodeFolder.Stage.IMPORTING) {
             server.saveTo(plan.files(), plan.files().savePoints());
         }
+        lastSave = server::prepareShutdown;
+        server.onShutdown(() -> shutdownRequest.complete(null));
         parts.push(HeapWatch.start(ledger));
         CoordinatorClient client = CoordinatorClient.open(plan.client().withRequestTimeoutMs(REQUEST_MS));
         parts.push(client);
@@ -171,6 +175,21 @@ final class RunningNode implements AutoCloseable {
     /** Completes with the reason if the node cannot continue. */
     CompletableFuture<Throwable> failure() {
         return failure;
+    }
+
+    /** Completes when a client has sent SHUTDOWN, and its RDB file is written. */
+    CompletableFuture<@Nullable Void> shutdownRequest() {
+        return shutdownRequest;
+    }
+
+    /** Writes the RDB file if Redis would after a signal. Returns false if that has failed. */
+    boolean prepareShutdown() {
+        return !listening.isDone() || lastSave.getAsBoolean();
+    }
+
+    @Override
+    public String toString() {
+        return "node " + plan.founding().address();
     }
 
     /** Closes the server before the coordinator node, so that it can end its session. */

@@ -27,13 +27,27 @@ public final class ConfArguments {
     public static List<Directive> read(List<String> arguments) {
         ConfFile all = new ConfFile();
         Deque<String> rest = new ArrayDeque<>(arguments);
+        boolean readsInput = removeDash(rest);
         if (!rest.isEmpty() && !rest.element().startsWith("-")) {
             all.addAll(Path.of(rest.remove()));
+        }
+        if (readsInput) {
+            all.addAll(ConfFile.STANDARD_INPUT);
         }
         while (!rest.isEmpty()) {
             all.add(option(rest));
         }
         return all.directives();
+    }
+
+    /** A first or last {@code -} stands for standard input, unless it is the only value of an option. */
+    private static boolean removeDash(Deque<String> words) {
+        if ("-".equals(words.peekFirst())) {
+            return words.remove("-");
+        }
+        return "-".equals(words.peekLast())
+                && !List.copyOf(words).get(words.size() - 2).matches("--[\\w.-]+")
+                && words.removeLastOccurrence("-");
     }
 
     private static Directive option(Deque<String> rest) {

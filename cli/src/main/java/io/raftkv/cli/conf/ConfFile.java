@@ -31,6 +31,9 @@ public final class ConfFile {
     /** A larger file is something else, such as an RDB file. */
     private static final int MAX_BYTES = 16 << 20;
 
+    /** Never opened by this name, which fails for a socket, and for the pipe of another user. */
+    static final Path STANDARD_INPUT = Path.of("/dev/stdin");
+
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
     private static final Pattern WILDCARD = Pattern.compile("[*?\\[]");
 
@@ -77,7 +80,7 @@ public final class ConfFile {
     /** Returns one character for each byte of UTF-8. Comments may have any encoding. */
     private static String bytesOf(Path file) throws IOException {
         byte[] content;
-        try (InputStream in = Files.newInputStream(file)) {
+        try (InputStream in = file.equals(STANDARD_INPUT) ? System.in : Files.newInputStream(file)) {
             content = in.readNBytes(MAX_BYTES + 1);
         }
         if (content.length > MAX_BYTES) {

@@ -38,7 +38,6 @@ public final class OtherDirectives {
                     new Refused(
                             "cluster clients use the port of --address, and its keys come by: raftkv import --from HOST:PORT; remove this line",
                             "no")),
-            Map.entry("unixsocket", new Refused("RaftKV has no Unix socket; let clients use the port", "")),
             Map.entry("rdma-port", new Refused("RaftKV has no RDMA; let clients use the port", "0")),
             Map.entry("gopher-enabled", new Refused("RaftKV has no Gopher", "no")),
             Map.entry("client-default-resp", new Refused("clients begin with RESP2, and choose RESP3 by HELLO", "2")),

@@ -8,6 +8,8 @@ import io.raftkv.transfer.text.FailureText;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.BindException;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +39,10 @@ public final class Failures {
 
     /** Returns the remedy, with a separator before it. Empty: the message contains the remedy. Null: the failure is a bug. */
     private static @Nullable String hint(Throwable failure) {
+        if (Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .anyMatch(cause -> cause.toString().contains("Too many open files"))) {
+            return "; the process can open too few files, so raise that limit (ulimit -n)";
+        }
         if (failure instanceof BindException) {
             return String.valueOf(failure.getMessage()).contains("in use")
                     ? "; end the process that uses the port, or choose another port"

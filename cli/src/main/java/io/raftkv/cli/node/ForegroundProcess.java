@@ -32,14 +32,18 @@ public final class ForegroundProcess {
         return code == ExitCode.OK ? ExitCode.FAILED : code;
     }
 
-    private static void close(Console console, String name, AutoCloseable node) {
+    /** Closes a node, and says so. Returns whether it has closed cleanly. */
+    public static boolean close(Console console, String name, AutoCloseable node) {
         try {
             node.close();
             console.err().println(name + " closed");
+            return true;
         } catch (Exception e) {
             // The process ends anyway, and all acknowledged writes are on disk.
             console.err().println(name + " did not close cleanly: " + e);
+            return false;
+        } finally {
+            console.err().flush();
         }
-        console.err().flush();
     }
 }

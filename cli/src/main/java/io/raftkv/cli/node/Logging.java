@@ -9,7 +9,11 @@ import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.spi.ContextAwareBase;
+import io.raftkv.cli.console.Console;
+import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -73,6 +77,14 @@ public final class Logging extends ContextAwareBase implements Configurator {
                     .getLogger("io.raftkv")
                     .setLevel(Level.toLevel(level));
         }
+    }
+
+    /** Sends the log to a file from now on. Returns a console whose messages go there too. */
+    public static Console toFile(Path file, Console console) throws IOException {
+        PrintStream text = new PrintStream(new LogFile(file, System.err), true, StandardCharsets.UTF_8);
+        System.setErr(text);
+        PrintStream messages = Boolean.getBoolean(JSON) ? JsonLog.messages(text) : text;
+        return new Console(console.in(), console.out(), messages, false, false, 0, console.environment());
     }
 
     @Override

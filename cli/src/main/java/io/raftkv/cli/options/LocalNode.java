@@ -1,6 +1,8 @@
 package io.raftkv.cli.options;
 
 import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -15,7 +17,7 @@ public final class LocalNode {
     /** The default name of the data folder. */
     public static final String FOLDER = "raftkv-data";
 
-    /** The file in it with the id of the process. */
+    /** The file in it that the process locks, with the id of the process. */
     public static final String LOCK = "LOCK";
 
     /** The file in it with the configuration for clients. */
@@ -56,11 +58,12 @@ public final class LocalNode {
         }
     }
 
+    /** Tests the lock itself, because a copy of the folder has the id of the process too. */
     private static boolean runs(Path folder) {
-        try {
-            String pid = Files.readString(folder.resolve(LOCK)).strip();
-            return pid.matches("[0-9]{1,9}")
-                    && ProcessHandle.of(Long.parseLong(pid)).isPresent();
+        try (FileChannel file = FileChannel.open(folder.resolve(LOCK))) {
+            return file.tryLock(0, Long.MAX_VALUE, true) == null;
+        } catch (OverlappingFileLockException inThisProcess) {
+            return true;
         } catch (IOException noNodeOfThisUser) {
             return false;
         }

@@ -89,7 +89,7 @@ class NodePlanTest {
             --replicaof 127.0.0.1 6379           | --replicaof: a node is no replica
             --loadmodule a.so                    | --loadmodule: RaftKV has no modules
             --cluster-enabled yes                | --cluster-enabled: cluster clients
-            --unixsocket /a                      | --unixsocket: RaftKV has no Unix socket
+            --unixsocket a --unixsocketperm 778  | --unixsocketperm: '778' is not allowed
             --tls-ciphers HIGH                   | --tls-ciphers: RaftKV has no choice
             --requirepas x                       | --requirepas: is unknown; did you mean 'requirepass'
             --requirepass a b                    | --requirepass: has 2 values

@@ -4,13 +4,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.testkit.Project;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LocalNodeTest {
     private static final Path PACKAGED = Project.ROOT.resolve("packages/debian/etc/raftkv/client.yaml");
+
+    @Test
+    void theCopyOfARunningNodesFolderLeadsToNoCluster(@TempDir Path data) throws IOException {
+        Path config = Files.createFile(data.resolve(LocalNode.CLIENT_CONFIG));
+        Path lock = Files.writeString(
+                data.resolve(LocalNode.LOCK), ProcessHandle.current().pid() + "\n");
+        assertThat(LocalNode.clientConfig(List.of(data))).isEmpty();
+        try (FileChannel ofNode = FileChannel.open(lock, StandardOpenOption.WRITE)) {
+            ofNode.lock();
+            assertThat(LocalNode.clientConfig(List.of(data))).contains(config);
+        }
+    }
 
     @Test
     void theStoppedNodeOfThePackageCountsUnlessThereIsAnotherCluster(@TempDir Path data) throws IOException {

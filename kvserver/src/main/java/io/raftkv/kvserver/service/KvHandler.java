@@ -25,6 +25,7 @@ import io.raftkv.kvserver.sentinel.Sentinel;
 import io.raftkv.kvserver.shard.delivery.PipelineOrder;
 import io.raftkv.kvserver.shard.request.BlockingCall;
 import io.raftkv.kvserver.tools.ClientPause;
+import io.raftkv.kvserver.tools.Shutdown;
 import io.raftkv.kvserver.tools.ToolCommands;
 import io.raftkv.protocol.WrongPort;
 import io.raftkv.resp.CommandSpec;
@@ -118,6 +119,10 @@ public final class KvHandler implements RespHandler {
     /** Returns what this server knows about the master of the plain port. */
     public Sentinel sentinel() {
         return tools.sentinel();
+    }
+
+    public Shutdown shutdown() {
+        return tools.shutdown();
     }
 
     /** Returns the source of keyspace events. */
@@ -272,6 +277,7 @@ public final class KvHandler implements RespHandler {
     @Override
     public void serverCloses(RespConnection connection) {
         ClientState.of(connection).stopWaiting();
+        tools.shutdown().serverCloses(connection);
     }
 
     @Override

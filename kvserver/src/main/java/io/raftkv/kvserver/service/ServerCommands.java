@@ -72,7 +72,6 @@ final class ServerCommands {
                 List.of("psync"),
                 "other programs cannot replicate the data; 'raftkv export' and 'redis-cli --rdb' write an RDB file"
                         + page);
-        rows.explain(List.of("shutdown"), "stop the process of the server instead" + page);
     }
 
     /** Adds the commands of both ports. */

@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +35,9 @@ public final class ClientPause {
     private boolean pausesReads;
     private long endNanos;
 
+    /** The shutdowns that hold writes, whatever CLIENT UNPAUSE says. */
+    private final AtomicInteger shutdowns = new AtomicInteger();
+
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
     private record Held(byte[][] args, Reply reply) {}
 
@@ -45,7 +49,17 @@ public final class ClientPause {
 
     /** Returns whether {@link #hold} must be asked. */
     public boolean isActive() {
-        return isActive;
+        return isActive || shutdowns.get() > 0;
+    }
+
+    /** Lets writes wait until {@link #releaseWrites}. */
+    void holdWrites() {
+        shutdowns.incrementAndGet();
+    }
+
+    void releaseWrites() {
+        shutdowns.decrementAndGet();
+        resume();
     }
 
     void pause(RespConnection connection, byte[][] args, Reply reply) {
@@ -97,9 +111,19 @@ public final class ClientPause {
     }
 
     private void end() {
-        Map<RespConnection, Held> resumed;
         synchronized (this) {
             isActive = false;
+            pausesReads = false;
+        }
+        resume();
+    }
+
+    private void resume() {
+        Map<RespConnection, Held> resumed;
+        synchronized (this) {
+            if (isActive()) {
+                return;
+            }
             resumed = new LinkedHashMap<>(held);
             held.clear();
         }
@@ -141,7 +165,7 @@ public final class ClientPause {
             return false;
         }
         synchronized (this) {
-            if (!isActive || !pausesReads && !mayWrite(command, ClientState.of(connection).transaction)) {
+            if (!isActive() || !pausesReads && !mayWrite(command, ClientState.of(connection).transaction)) {
                 return false;
             }
             connection.pauseInput(); // So the connection holds one command at most.

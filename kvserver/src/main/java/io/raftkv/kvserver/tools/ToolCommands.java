@@ -55,6 +55,7 @@ public final class ToolCommands {
     private final ConfigCommands settings;
     private final PlainClientList plainClients;
     private final Sentinel sentinel;
+    private final Shutdown shutdown;
 
     /** Empty for none. */
     private final String zone;
@@ -79,6 +80,7 @@ public final class ToolCommands {
         this.activity = activity;
         this.monitors = monitors;
         this.pause = pause;
+        this.shutdown = new Shutdown(shards, pause);
         this.messages = messages;
         this.gate = gate;
         statistics.onReset(gate.control().log()::resetTotals);
@@ -88,6 +90,10 @@ public final class ToolCommands {
         this.plainClients = new PlainClientList(shards.levels, messages.peers());
         this.zone = config.placement().zone();
         this.sentinel = new Sentinel(table, config, messages::announce, new SentinelClients(activity));
+    }
+
+    public Shutdown shutdown() {
+        return shutdown;
     }
 
     public Sentinel sentinel() {
@@ -138,6 +144,7 @@ public final class ToolCommands {
         Handlers.add(rows, "rkv.metrics", this::sendMetrics);
         Handlers.add(rows, "module", (connection, args, reply) -> reply.send(RespValue.array()));
         Handlers.add(rows, "lolwut", new Lolwut());
+        Handlers.add(rows, "shutdown", Handlers.checked(shutdown::command));
         Handlers.add(
                 rows,
                 "role",

@@ -151,6 +151,19 @@ final class ServerRows {
                         "no_multi")
                 .differs("Works only at the plain port of a node. Other clients are served meanwhile.")
                 .keyless(
+                        "shutdown",
+                        -1,
+                        OWN_CONNECTION,
+                        "Ends the process of this node.",
+                        "admin",
+                        "noscript",
+                        "loading",
+                        "stale",
+                        "no_multi",
+                        "allow_busy")
+                .differs(
+                        "Only in `raftkv node`. `NOSAVE` drops no write, and `ABORT` stops nothing. See [redis-server.md](redis-server.md#stop).")
+                .keyless(
                         "sync",
                         1,
                         OWN_CONNECTION,

@@ -1,0 +1,73 @@
+# shellcheck shell=sh
+# shellcheck disable=SC2034,SC2154 # This file and bin/raftkv share their variables.
+# The part of bin/raftkv that chooses the collector and the heap, as far as the user has not.
+
+# Runs a short JVM before the real one. The agents, ports and logs in the variables of Java are not meant for it.
+short_java() (
+    unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
+    exec "$java/bin/java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -Xshare:auto -Xms8m "$@"
+)
+
+# Short-lived commands and coordinators have small heaps: they use Serial GC. Short-lived ones have no optimizing compiler.
+# A server has all its data in memory. A full collection would stop it for seconds, and it would lose its leaderships. So
+# servers use G1. New keys and entries survive a collection, so the pause grows with the young generation. By default that is
+# at least a twentieth of the heap, which is too much for a large heap.
+serial=-XX:+UseSerialGC
+g1="-XX:+UseG1GC -XX:+UnlockExperimentalVMOptions -XX:G1NewSizePercent=1"
+
+has_largest=false has_initial=false has_tuning=false size_flags=
+note_options() { # the text of variables or of a file
+    for option in $1; do
+        option=${option#[\"\']}
+        option=${option%[\"\']}
+        case $option in
+            @* | -XX:VMOptionsFile=*) [ ! -f "${option#*[@=]}" ] || note_options "$(sed 's/#.*//' "${option#*[@=]}")" ;;
+            -XX:+UseSerialGC | -XX:+UseParallelGC | -XX:+UseG1GC | -XX:+UseZGC | -XX:+UseShenandoahGC | -XX:+UseEpsilonGC)
+                serial='' g1='' has_tuning=true ;;
+            -Xmx* | -XX:MaxHeapSize=* | -XX:M??RAMPercentage=* | -XX:M??RAMFraction=*) has_largest=true ;;
+            -Xms* | -XX:InitialHeapSize=* | -XX:MinHeapSize=*) has_initial=true size_flags="$size_flags $option" ;;
+            -XX:InitialRAM*) has_initial=true ;;
+            -XX:MaxRAM=* | -XX:?UseContainerSupport) size_flags="$size_flags $option" ;;
+            -Xmn* | -XX:*New[SR]*) has_tuning=true ;;
+        esac
+    done
+}
+note_options "${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${RAFTKV_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}"
+
+# Prints two sizes in MiB: the memory of the container or else the machine, and the heap with which the user wants to start.
+memory_sizes() {
+    # shellcheck disable=SC2086 # A list.
+    short_java -XX:MaxRAMPercentage=100 -XX:MinRAMPercentage=100 $size_flags -XX:+PrintFlagsFinal -version 2>/dev/null </dev/null |
+        awk '{ mib[$2] = int($4 / 1048576) } END { print mib["MaxHeapSize"] + 0, mib["InitialHeapSize"] + 0 }'
+}
+
+# If the user has set the size of the heap, a server gets all of it at the start. Otherwise the heap grows up to a quarter of the
+# memory, so that several servers can be tried on one machine. That of a node grows up to half of it, or as far as its maxmemory
+# needs and the memory allows.
+heap_flags() { # command, MiB of heap that maxmemory needs
+    case " ${RAFTKV_JAVA_OPTS:-}" in
+        *" -Xmx"*) echo "-XX:InitialRAMPercentage=100 -XX:+AlwaysPreTouch" && return ;; # The JVM lowers 100 % to -Xmx.
+    esac
+    sizes='0 0'
+    $has_largest || sizes=$(memory_sizes)
+    memory=${sizes% *} initial=${sizes#* }
+    heap=$((memory / 4)) least=256
+    if [ "$1" = node ] && [ "$memory" -gt 0 ]; then
+        room=$((memory - memory / 20 - 200)) # The rest is for the tables of the collector, and for code, threads and buffers.
+        heap=$(($2 < room ? $2 : room))
+        heap=$((heap > memory / 2 ? heap : memory / 2))
+        heap=$((heap > initial ? heap : initial))
+        missing=$((($2 > heap ? $2 : heap) - room))
+        [ $missing -le 0 ] || echo "-Draftkv.missing.mib=$((missing * 20 / 19 + 1))"
+        echo "-Xmx${heap}m"
+        least=48 # An idle process touches all of its young generation in time.
+    fi
+    if $has_initial; then
+        return
+    elif $has_tuning || [ $heap -lt 512 ]; then
+        echo "-Xms$((least < 64 ? least : 64))m"
+    else
+        # With its defaults, G1 lets a large heap grow to more than three times the data.
+        echo "-Xms${least}m -XX:MaxNewSize=200m -XX:GCTimeRatio=3 -XX:MinHeapFreeRatio=10"
+    fi
+}

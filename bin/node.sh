@@ -1,0 +1,40 @@
+# shellcheck shell=sh
+# shellcheck disable=SC2034,SC2154 # This file and bin/raftkv share their variables.
+# The part of bin/raftkv for `raftkv node`. The class Launch is its other end.
+
+trap '' HUP # As Redis, a node outlives its terminal. The JVM leaves an ignored signal as it is.
+
+# Sets the variables that Launch prints. The node finds its directives among them, and reads no source again.
+read_settings() {
+    shift
+    raftkv_lines=$(short_java ${archive_flag:+"$archive_flag"} -Xlog:disable -cp "$jar" io.raftkv.cli.Main node --for-launcher "$@") || exit
+    set -f
+    IFS='
+'
+    for raftkv_line in $raftkv_lines; do
+        case $raftkv_line in raftkv_*=*) export "${raftkv_line?}" ;; esac
+    done
+    unset IFS
+    set +f
+}
+
+# Starts a program in a session of its own, and shows its messages until it has started or failed.
+start_daemon() {
+    if setsid -f true 2>/dev/null; then
+        setsid -f "$@" 2>&1 >>"$raftkv_daemon_output" </dev/null
+    else
+        "$@" 2>&1 >>"$raftkv_daemon_output" </dev/null &
+    fi | {
+        while IFS= read -r raftkv_line; do
+            case $raftkv_line in *raftkv_detached) exit 0 ;; esac
+            printf '%s\n' "$raftkv_line" >&2
+        done
+        exit 1
+    }
+}
+
+# The first JVM takes time, so it runs only if the arguments can name maxmemory or daemonize.
+case "$* " in
+    node\ [!-]* | *\ -\ * | *[Mm][Aa][Xx][Mm][Ee][Mm]* | *[Ii][Nn][Cc][Ll][Uu][Dd][Ee]* | *[Dd][Aa][Ee][Mm][Oo][Nn]*) read_settings "$@" ;;
+esac
+[ -z "${raftkv_daemon_output:-}" ] || raftkv_start=start_daemon

@@ -1,0 +1,55 @@
+package io.raftkv.cli.combined;
+
+import io.raftkv.config.MemoryLimit;
+import io.raftkv.config.ServerConfig;
+import io.raftkv.ledger.Ledger;
+import io.raftkv.net.OpenFiles;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Compares the settings of a node with the memory and the files that its process can have.
+ *
+ * <p>Threads: any; no state.
+ */
+final class MachineLimits {
+    private static final Logger LOG = LoggerFactory.getLogger(MachineLimits.class);
+
+    /** The default of {@code maxmemory}. The rest of the heap is needed to serve. */
+    private static final int DATA_PERCENT = 70;
+
+    /** The start script sets this property if it has chosen the heap, and the machine is too small. */
+    private static final String MISSING = "raftkv.missing.mib";
+
+    private MachineLimits() {}
+
+    /** Returns the heap that {@code maxmemory} needs, or 0. */
+    static long neededHeapBytes(NodeSettings settings) {
+        long bytes = settings.server().get("maxmemory", MemoryLimit.class).bytes() / DATA_PERCENT * 100;
+        return bytes == 0 ? 0 : bytes + NodeCoordinator.bytesOf(bytes) + Ledger.LEAST_HEAP_BYTES / 2;
+    }
+
+    /** Logs each setting that cannot have its full effect. */
+    static void warn(ServerConfig server) {
+        MemoryLimit limit = server.maxMemory();
+        long dataBytes = limit.of(Runtime.getRuntime().maxMemory());
+        long missingMib = Long.getLong(MISSING, 0);
+        if (missingMib > 0) {
+            LOG.warn(
+                    "this machine or container lacks about {} MiB for a full node, and maxmemory is {} here; give it more memory, or lower maxmemory",
+                    missingMib,
+                    Ledger.text(dataBytes));
+        } else if (limit.bytes() > dataBytes) {
+            LOG.warn(
+                    "the heap allows only {} of maxmemory; raise -Xmx in RAFTKV_JAVA_OPTS, or leave it out",
+                    Ledger.text(dataBytes));
+        }
+        int clients = 2 * OpenFiles.maxConnections(); // The plain port and the cluster port.
+        if (clients < server.maxConnections()) {
+            LOG.warn(
+                    "maxclients is {} instead of {}, because the process can open too few files; raise the limit (ulimit -n)",
+                    clients,
+                    server.maxConnections());
+        }
+    }
+}

@@ -1,0 +1,64 @@
+package io.raftkv.system.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftkv.system.harness.Build;
+import io.raftkv.testkit.Project;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The flags that bin/raftkv gives to a JVM. {@code -XX:MaxRAM} stands for the limit of a container. */
+@Tag("full")
+class LauncherHeapIT {
+    @TempDir
+    Path folder;
+
+    /** Returns the flags and the properties of the JVM, which runs nothing. */
+    private String flags(String variable, String options, String line) throws Exception {
+        String script =
+                "RAFTKV_JAVA_OPTS=\"$RAFTKV_JAVA_OPTS -XX:+PrintCommandLineFlags -XshowSettings:properties -version\" \"$0\" "
+                        + line + " 2>&1";
+        return Build.output(
+                folder,
+                List.of(
+                        "env",
+                        variable + "=" + options,
+                        "sh",
+                        "-c",
+                        script,
+                        Project.ROOT.resolve("bin/raftkv").toString()));
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            -XX:MaxRAM=256m,                       node,                    128,  true
+            -XX:MaxRAM=2g,                         node,                    1024, false
+            -XX:MaxRAM=2g,                         node --maxmemory 1500mb, 1746, true
+            -XX:MaxRAM=2g -Xms128m,                node --maxmemory 1gb,    1572, false
+            -XX:MaxRAM=2g -Xms1200m,               node,                    1200, false
+            -XX:MaxRAM=2g -XX:MaxRAMPercentage=75, node,                    1536, false
+            -XX:MaxRAM=2g,                         server,                  512,  false
+            """)
+    void theHeapFitsTheContainer(String options, String line, long heapMib, boolean warns) throws Exception {
+        String flags = flags("JAVA_TOOL_OPTIONS", options, line);
+        assertThat(flags).contains("-XX:MaxHeapSize=" + (heapMib << 20) + " ");
+        assertThat(flags.contains("raftkv.missing.mib")).isEqualTo(warns);
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            JAVA_TOOL_OPTIONS, -XX:+UseSerialGC,                     node,   Serial
+            JDK_JAVA_OPTIONS,  @options,                             server, Parallel
+            _JAVA_OPTIONS,     -XX:+UseG1GC,                         ctl,    G1
+            RAFTKV_JAVA_OPTS,  -XX:+UseNUMA -XX:ParallelGCThreads=2, ctl,    Serial
+            """)
+    void theCollectorOfTheUserCounts(String variable, String options, String line, String collector) throws Exception {
+        Files.writeString(folder.resolve("options"), "# A comment.\n\"-XX:+UseParallelGC\"\n");
+        assertThat(flags(variable, options, line)).contains("-XX:+Use" + collector + "GC");
+    }
+}

@@ -1,0 +1,176 @@
+package io.raftkv.system.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftkv.system.harness.Build;
+import io.raftkv.system.harness.JavaOptions;
+import io.raftkv.testkit.FreePorts;
+import io.raftkv.testkit.Peer;
+import io.raftkv.testkit.Project;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Starts and stops a node as the scripts and the units for Redis do. */
+@Tag("full")
+class RedisServerHabitsIT {
+    private static final String PRELUDE = """
+            set -eu
+            PATH=$ROOT/bin/redis:$ROOT/bin:$PATH
+            own="--address 127.0.0.1:$NODE --shards 2"
+            cli() { "$CLI" -s redis.sock "$@"; }
+            await() { for _ in $(seq 1200); do eval "$1" && return; sleep 0.1; done; echo "never: $1"; exit 1; }
+            trap 'kill -9 $(cat raftkv-data/LOCK) $(jobs -p) 2>/dev/null || true; cat log >&2 || true' EXIT
+            """;
+
+    @TempDir
+    Path folder;
+
+    private String run(String script) throws Exception {
+        return Build.output(
+                folder,
+                List.of(
+                        "env",
+                        "-u",
+                        "NOTIFY_SOCKET",
+                        "ROOT=" + Project.ROOT,
+                        "NODE=" + FreePorts.nextNode(),
+                        "PORT=" + FreePorts.next(),
+                        "CLI=" + Path.of(Peer.REDIS_8.program()).resolveSibling("redis-cli"),
+                        "RAFTKV_JAVA_OPTS=" + JavaOptions.ofThisTest(),
+                        "bash",
+                        "-c",
+                        PRELUDE + script));
+    }
+
+    @Test
+    void aDaemonWithOnlyASocket() throws Exception {
+        assertThat(run("""
+                echo 'unixsocketperm 770' | valkey-server <(printf 'daemonize yes\\nport 0\\nunixsocket redis.sock') $own --pidfile pid --logfile log -
+                stat -c %a redis.sock
+                pid=$(cat pid)
+                kill -HUP $pid
+                cli SET k v
+                cli CLIENT INFO | grep -o ' addr=[^ ]*\\|flags=U'
+                for port in $NODE $((NODE + 1000)) $((NODE + 2000)); do
+                    { "$CLI" -p $port PING || true; "$CLI" -p $port --tls --insecure PING || true; } 2>&1 | grep PONG || echo closed
+                done
+                printf 'SHUTDOWN ABORT\\nSHUTDOWN SAVE NOSAVE\\nMULTI\\nSHUTDOWN\\nEXEC' | cli | cut -c -16 | grep .
+                await 'grep -q "no dashboard" log'
+                mv log rotated
+                cli SHUTDOWN NOSAVE
+                await '[ ! -e pid ]'
+                grep -o closed log
+                ls -A
+                """).lines())
+                .containsExactly(
+                        "770",
+                        "OK",
+                        " addr=redis.sock:0",
+                        "flags=U",
+                        "closed",
+                        "closed",
+                        "closed",
+                        "ERR No shutdown ",
+                        "ERR syntax error",
+                        "OK",
+                        "ERR 'shutdown' c",
+                        "EXECABORT Transa",
+                        "closed",
+                        "log",
+                        "raftkv-data",
+                        "rotated");
+    }
+
+    @Test
+    @Tag("soak")
+    void aSecondDaemonFailsAndARestartDoesNot() throws Exception {
+        assertThat(run("""
+                start() { redis-server $own --port $PORT --unixsocket redis.sock --daemonize yes --pidfile pid --logfile log; }
+                start
+                start 2>second || grep -o 'another node uses' second
+                cmp pid raftkv-data/LOCK
+                cli SET k v
+                cli SHUTDOWN NOSAVE
+                start
+                kill -9 $(cat pid)
+                start
+                cli GET k
+                """).lines()).containsExactly("another node uses", "OK", "v");
+    }
+
+    @Test
+    @Tag("soak")
+    void theFileOfAShutdownHasEachAcknowledgedWrite() throws Exception {
+        assertThat(run("""
+                start() { redis-server $own --port 0 --unixsocket redis.sock --daemonize yes --pidfile pid --logfile log --save 3600 1; }
+                start
+                for stop in 'cli SHUTDOWN' 'kill $(cat pid)'; do
+                    rm -f counts
+                    cli -r -1 INCR n >counts 2>/dev/null &
+                    await '[ -s counts ]'
+                    eval "$stop"
+                    wait $! || true
+                    await '[ ! -e pid ]'
+                    rm -r raftkv-data
+                    start
+                    [ $(cli GET n) -ge $(grep -x '[0-9][0-9]*' counts | tail -1) ] && echo complete
+                done
+                """).lines()).containsExactly("complete", "complete");
+    }
+
+    @ParameterizedTest
+    @Tag("soak")
+    @ValueSource(strings = {"", "@"})
+    void systemdGetsItsMessagesAndSuccess(String namespace) throws Exception {
+        Files.writeString(folder.resolve("mock.py"), """
+                import os, socket
+                mock = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+                mock.bind(os.environ["NOTIFY_SOCKET"].replace("@", "\\0", 1))
+                print("bound", flush=True)
+                for _ in range(2):
+                    print(mock.recv(999).decode(), end="", flush=True)
+                """);
+        assertThat(run("export NOTIFY_SOCKET=" + namespace + "$PWD/notify\n" + """
+                python3 mock.py >messages &
+                await '[ -s messages ]'
+                redis-server <(echo requirepass secret) $own --port $PORT --unixsocket redis.sock --supervised systemd --daemonize yes 2>log &
+                await 'grep -q READY=1 messages'
+                cli PING | grep -o NOAUTH
+                kill $!
+                wait $!
+                await 'grep STOPPING messages'
+                """)
+                        .lines())
+                .containsExactly("NOAUTH", "STOPPING=1");
+    }
+
+    @Test
+    @Tag("soak")
+    void clientsLeaveANodeItsOwnFiles() throws Exception {
+        assertThat(run("""
+                (ulimit -n 256; exec raftkv node --address 127.0.0.1:$NODE --port $PORT 2>log) &
+                await 'grep -qs dashboard log'
+                grep -o 'ulimit -n' log
+                trap '' PIPE
+                exec 3<>/dev/tcp/127.0.0.1/$PORT
+                ask() { echo "$1" >&3; read -r -t 120 reply <&3; echo "$reply"; }
+                ask PING
+                for port in $PORT $NODE $((NODE + 1000)) $((NODE + 2000)); do
+                    for i in $(seq 200); do
+                        exec {client}<>/dev/tcp/127.0.0.1/$port
+                        [ $i -gt 100 ] || echo PING >&$client || true
+                    done
+                done
+                ask 'SET k v'
+                ask 'ACL SETUSER ada'
+                ask 'SET k w'
+                grep 'Too many' log || kill -0 $!
+                """).lines()).containsExactly("ulimit -n", "+PONG", "+OK", "+OK", "+OK");
+    }
+}
