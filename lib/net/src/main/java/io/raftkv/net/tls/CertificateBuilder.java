@@ -58,18 +58,21 @@ public final class CertificateBuilder {
     private static final int SERIAL_BITS = 127;
     private static final int KEY_ID_BYTES = 20;
 
+    /** The clock of this machine may be ahead, and those of others may be late. */
+    private static final Instant LONG_AGO = Instant.parse("2000-01-01T00:00:00Z");
+
     private final X500Principal subject;
     private List<String> hosts = List.of();
     private boolean isAuthority;
     private boolean isForClientsOnly;
-    private Instant from = Instant.now().minus(Duration.ofHours(1)); // Clocks of other machines may be late.
-    private Instant to = from.plus(Duration.ofDays(365));
+    private Instant from = LONG_AGO;
+    private Instant to = inDays(365);
 
     private CertificateBuilder(String commonName) {
         subject = new X500Principal("CN=" + Rdn.escapeValue(commonName));
     }
 
-    /** Starts with a common name and a validity of a year. */
+    /** Starts with a common name and a validity from the year 2000 until a year from now. */
     public static CertificateBuilder named(String commonName) {
         return new CertificateBuilder(commonName);
     }
@@ -103,7 +106,11 @@ public final class CertificateBuilder {
 
     /** Sets the days from now on in which the certificate is valid. */
     public CertificateBuilder validDays(int days) {
-        return valid(from, from.plus(Duration.ofDays(days)));
+        return valid(from, from.equals(LONG_AGO) ? inDays(days) : from.plus(Duration.ofDays(days)));
+    }
+
+    private static Instant inDays(int days) {
+        return Instant.now().plus(Duration.ofDays(days));
     }
 
     /** Makes a certificate that is trusted by those who have it. */

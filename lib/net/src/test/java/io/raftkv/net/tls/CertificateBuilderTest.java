@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
@@ -36,6 +37,17 @@ class CertificateBuilderTest {
                 .map(Collection::toString)
                 .containsExactly("[2, kv.example]", "[7, 10.0.0.1]", "[7, 0:0:0:0:0:0:0:1]");
         assertThat(authority.certificate().getBasicConstraints()).isEqualTo(Integer.MAX_VALUE);
+    }
+
+    @Test
+    void aCertificateStaysValidWhenTheClockIsSetBack() {
+        Instant now = Instant.now();
+        X509Certificate made =
+                CertificateBuilder.named("kv").validDays(2).selfSigned().certificate();
+
+        assertThat(made.getNotBefore().toInstant()).isEqualTo("2000-01-01T00:00:00Z");
+        assertThat(made.getNotAfter().toInstant())
+                .isBetween(now.plus(Duration.ofDays(1)), now.plus(Duration.ofDays(3)));
     }
 
     @Test
