@@ -6,6 +6,7 @@ import io.raftkv.kvserver.shard.ShardDirectory;
 import io.raftkv.kvserver.shard.ShardFinder;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.AcrossSlots;
+import io.raftkv.protocol.ErrorCode;
 import io.raftkv.protocol.Genesis;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.SlotOwners;
@@ -39,6 +40,7 @@ import org.jspecify.annotations.Nullable;
 public final class ShardTable implements ShardFinder {
     private static final RespValue NO_MAP = RespValue.error(
             "CLUSTERDOWN this server does not know the shards yet: it has not reached a coordinator since it was created");
+    private static final String DOES_NOT_FIT = " has no leader, and does not fit the heap of ";
 
     /**
      * A shard that has left this server.
@@ -421,9 +423,15 @@ public final class ShardTable implements ShardFinder {
         Topology now = topology();
         // shards() can already count the shards of a map that the topology lacks.
         HostPort owner = shard < now.shards().size() ? now.ownerOf(shard) : null;
-        return owner == null || owner.equals(self)
+        return owner == null || owner.equals(self) || lacksHeap(now.shards().get(shard))
                 ? leaderless(shard, hashSlot, false)
                 : ShardDirectory.moved(hashSlot, owner);
+    }
+
+    /** Without a registered leader, servers with closed replicas would send clients to each other. */
+    private boolean lacksHeap(Topology.Shard shard) {
+        ShardGroup own = group(shard.number());
+        return shard.service() != Topology.Service.SERVED && alive != null && own != null && own.isClosedForMemory();
     }
 
     @Override
@@ -434,12 +442,23 @@ public final class ShardTable implements ShardFinder {
         } else if (number >= shards.size()) {
             return RespValue.error("CLUSTERDOWN this server does not know shard " + number + " yet");
         }
+        ShardGroup own = group(number);
+        if (own != null && own.isClosedForMemory()) {
+            return RespValue.error("CLUSTERDOWN shard " + number + DOES_NOT_FIT + self + ": "
+                    + own.group().status().failure() + " and restart the server; its data are on disk");
+        }
         Topology.Shard shard = shards.get(number);
         if (ledLast && shard.service() != Topology.Service.DOWN) {
             return redirect(number, hashSlot);
         }
         return RespValue.error("CLUSTERDOWN shard " + number + " has no leader, " + shard.alive() + " of its "
                 + shard.members() + " servers are up; for more: raftkv ctl explain " + number);
+    }
+
+    /** Returns whether an error says that a shard has no leader, and that a replica does not fit the heap of its server. */
+    public static boolean isAboutHeap(RespValue error) {
+        return ErrorCode.of(error) == ErrorCode.CLUSTERDOWN
+                && error.errorMessage().contains(DOES_NOT_FIT);
     }
 
     /** Adds a listener for leader changes of this server's shards. It is called on the loop of the shard. */

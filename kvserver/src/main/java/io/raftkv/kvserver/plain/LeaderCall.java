@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.plain;
 
 import io.raftkv.kvserver.apply.Sharing;
+import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.metrics.MeasuredClient;
 import io.raftkv.protocol.ErrorCode;
 import io.raftkv.raft.EventLoop;
@@ -9,6 +10,8 @@ import io.raftkv.raft.session.RetriedCall;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -23,12 +26,19 @@ abstract class LeaderCall extends RetriedCall {
     /** Longer than any election or restart. A client that does not want to wait for so long has a time-out of its own. */
     static final int TIMEOUT_MS = 60_000;
 
+    /** Longer than an election, and than the first pauses of a closed replica. After that, the shard needs an operator. */
+    private static final long HEAP_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(4);
+
+    private final EventLoop loop;
     private final LeaderLink link;
     private final Supplier<ShardWork> work;
     private final Reply reply;
     private final int timeoutMs;
     /** Whether the last attempt was refused because the database is being shared. So no attempt was executed. */
     private boolean isPaused;
+
+    /** When the attempts began to be refused for a lack of heap; empty if the last one had another result. */
+    private OptionalLong heapLacksSinceNanos = OptionalLong.empty();
 
     /** @param work returns the work for each attempt */
     LeaderCall(LeaderLink link, EventLoop loop, Supplier<ShardWork> work, Reply reply) {
@@ -37,6 +47,7 @@ abstract class LeaderCall extends RetriedCall {
 
     LeaderCall(LeaderLink link, EventLoop loop, int timeoutMs, Supplier<ShardWork> work, Reply reply) {
         super(loop, timeoutMs, reply.connection().id());
+        this.loop = loop;
         this.link = link;
         this.work = work;
         this.reply = reply;
@@ -64,9 +75,20 @@ abstract class LeaderCall extends RetriedCall {
     @Override
     protected final @Nullable RaftException refusal(@Nullable Object result) {
         isPaused = Sharing.PAUSED.equals(result);
-        return result instanceof RespValue.Error error && ErrorCode.of(error).isSafeToRepeat()
+        return result instanceof RespValue.Error error && ErrorCode.of(error).isSafeToRepeat() && !needsOperator(error)
                 ? new RaftException.Busy(error.message(), 0)
                 : null;
+    }
+
+    /** Returns whether the client should get an error that names the remedy, before its own time-out hides it. */
+    private boolean needsOperator(RespValue error) {
+        if (mayBeDone() || !ShardTable.isAboutHeap(error)) {
+            heapLacksSinceNanos = OptionalLong.empty();
+            return false;
+        }
+        long sinceNanos = heapLacksSinceNanos.orElse(loop.nowNanos());
+        heapLacksSinceNanos = OptionalLong.of(sinceNanos);
+        return loop.nowNanos() - sinceNanos >= HEAP_PATIENCE_NANOS;
     }
 
     @Override

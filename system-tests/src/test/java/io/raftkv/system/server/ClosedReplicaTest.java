@@ -50,7 +50,9 @@ class ClosedReplicaTest {
             cluster.startWithHeap(0, SMALL);
 
             assertThat(state(server, 1)).matches("closed: the replica needs at least .* are free; raise -Xmx.*");
-            assertThat(client.ask(server, "GET", key(1, 0)).errorMessage()).startsWith("CLUSTERDOWN ");
+            assertThat(client.ask(server, "GET", key(1, 0)).errorMessage())
+                    .startsWith("CLUSTERDOWN ")
+                    .contains("raise -Xmx");
             assertThat(client.ask(server, "RKV.METRICS").asText()).contains("raftkv_replicas{state=\"closed\"} 1");
             empty(server, 0, 24);
             await().until(() -> state(server, 1).equals("serving"));
@@ -84,11 +86,32 @@ class ClosedReplicaTest {
             awaitClosed(cluster.address(1));
             awaitClosed(cluster.address(2));
             cluster.stop(0);
-
             restart(cluster, 1, LARGE);
             restart(cluster, 2, LARGE);
 
             assertAllIsThere(cluster.address(1), 0, 60);
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void bothPortsNameTheRemedyIfNoReplicaFits() throws Exception {
+        try (TestCluster cluster = new TestCluster(folder, 2).startCoordinator(2)) {
+            cluster.startWithHeap(0, LARGE);
+            cluster.startWithHeap(1, LARGE);
+            cluster.joinInGroupsOf(2);
+            fill(cluster.address(0), 0, 60);
+            restart(cluster, 0, SMALL);
+            restart(cluster, 1, SMALL);
+
+            for (HostPort server : cluster.addresses()) {
+                await().untilAsserted(() -> assertThat(
+                                client.ask(server, "STRLEN", key(0, 0)).toString())
+                        .contains("CLUSTERDOWN ", "raise -Xmx"));
+            }
+            assertThat(client.ask(cluster.plain(1), "FLUSHALL").errorMessage())
+                    .startsWith("CLUSTERDOWN ")
+                    .contains("raise -Xmx");
         }
     }
 
