@@ -224,12 +224,17 @@ public record ClusterView(
                         && waitingForDisk(shard).isEmpty()
                         && withFullDisk(shard).isEmpty()
                         && !hasFrozenDatabase(shard)
+                        && !isAhead(shard)
                 ? Severity.OK
                 : Severity.WARNING;
     }
 
     private static boolean hasOldLocks(Shard shard) {
         return shard.status() != null && shard.status().locks().areOld();
+    }
+
+    private static boolean isAhead(Shard shard) {
+        return shard.status() != null && shard.status().clockLeadMs() > 0;
     }
 
     private static boolean hasFrozenDatabase(Shard shard) {
@@ -290,6 +295,9 @@ public record ClusterView(
         }
         if (hasFrozenDatabase(shard)) {
             state.add("writes to database " + leader.frozenDatabase() + " wait until it is shared");
+        }
+        if (isAhead(shard)) {
+            state.add("its time is " + leader.clockLeadMs() / 1_000 + " s ahead of the clock");
         }
         if (!leader.move().isEmpty()) {
             state.add(leader.move());

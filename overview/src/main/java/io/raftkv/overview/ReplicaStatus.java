@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param migration what the split or merge of the shard waits for; empty if it goes on, and for followers
  * @param sharedDatabase the database of the plain port that shows the keys of the cluster; -1 for none
  * @param frozenDatabase the database of this shard whose writes wait until it is shared; -1 for none
+ * @param clockLeadMs how far the time of the shard is ahead of the leader's clock; 0 if that is harmless, and for followers
  */
 public record ReplicaStatus(
         int shard,
@@ -58,7 +59,8 @@ public record ReplicaStatus(
         String migration,
         ShardLocks locks,
         int sharedDatabase,
-        int frozenDatabase) {
+        int frozenDatabase,
+        long clockLeadMs) {
     /** Smaller backlogs are normal under load. Bytes. */
     private static final long MIN_BACKLOG = 1 << 20;
 
@@ -121,7 +123,8 @@ public record ReplicaStatus(
                 text(fields, "migration"),
                 ShardLocks.of(fields),
                 number(fields, "shared-database", -1),
-                number(fields, "frozen-database", -1));
+                number(fields, "frozen-database", -1),
+                fields.get("clock-lead-ms").isNull() ? 0 : fields.number("clock-lead-ms"));
     }
 
     private static List<List<RespValue>> rows(Fields fields, String name) {

@@ -54,6 +54,7 @@ public final class ShardExplanation {
                             ? "The shard refuses writes that add data. Delete data, or free some space."
                             : "The other servers accept writes. Free some space."));
         }
+        addClock(shard, leader.clockLeadMs() / 1_000, lines);
         addLocks(view, shard, leader.locks(), lines);
         if (leader.frozenDatabase() >= 0) {
             lines.add("Database " + leader.frozenDatabase()
@@ -71,6 +72,16 @@ public final class ShardExplanation {
         }
         addSlots(view, shard, lines);
         return lines;
+    }
+
+    private static void addClock(ClusterView.Shard shard, long leadSeconds, List<String> lines) {
+        if (leadSeconds > 0) {
+            lines.add("Its time is " + leadSeconds + " s ahead of the clock of " + shard.leader()
+                    + ". If that clock is late, set it."
+                    + " Otherwise a clock was ahead: dates such as that of EXPIREAT pass too early, and TTLs at half speed. That ends in "
+                    + 2 * leadSeconds
+                    + " s, or with a backup and a restore into a new cluster, see docs/recovery.md.");
+        }
     }
 
     private static void addLocks(ClusterView view, ClusterView.Shard shard, ShardLocks locks, List<String> lines) {

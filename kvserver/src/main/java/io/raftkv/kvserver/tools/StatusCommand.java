@@ -120,6 +120,7 @@ final class StatusCommand implements CommandHandler {
                 .add("open-commits", open.commits())
                 .add("shared-database", PlainDatabases.forClients(table.sharedDatabase()))
                 .add("frozen-database", frozenDatabase(group))
+                .add("clock-lead-ms", view.ready() ? group.clockLeadMs() : 0)
                 .toReply();
     }
 

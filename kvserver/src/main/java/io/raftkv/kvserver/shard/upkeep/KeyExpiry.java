@@ -3,6 +3,7 @@ package io.raftkv.kvserver.shard.upkeep;
 import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.apply.CommandLog;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.kvserver.shard.state.ShardIds;
 import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.EventLoop;
@@ -31,6 +32,7 @@ public final class KeyExpiry {
 
     private final RaftGroup group;
     private final ShardStateMachine state;
+    private final ClockLead lead;
     private EventLoop.@Nullable Scheduled next;
     private final AtomicLong expired = new AtomicLong();
     private final AtomicLong expiredFields = new AtomicLong();
@@ -45,6 +47,7 @@ public final class KeyExpiry {
     public KeyExpiry(RaftGroup group, ShardStateMachine state) {
         this.group = group;
         this.state = state;
+        this.lead = new ClockLead(ShardIds.shardOf(group.id()));
     }
 
     /** Starts the periodic check. It continues while the group hibernates. */
@@ -97,6 +100,7 @@ public final class KeyExpiry {
         long deadlineMs = state.engine().nextDeadlineMs();
         hasDeadlines = deadlineMs != View.NO_DEADLINE;
         long nowMs = group.clusterTimeMs();
+        lead.measure(nowMs, group.loop().wallClockMs());
         trimsFeed = state.log().feed().needsTrim(state.engine(), nowMs);
         return deadlineMs <= nowMs || trimsFeed;
     }
@@ -109,6 +113,11 @@ public final class KeyExpiry {
     /** Returns the number of keys that this server has removed as a leader. Threads: any. */
     public long expiredKeys() {
         return expired.get();
+    }
+
+    /** See {@link ClockLead#ms}. Only a leader measures it. Threads: any. */
+    public long clockLeadMs() {
+        return lead.ms();
     }
 
     public void close() {
