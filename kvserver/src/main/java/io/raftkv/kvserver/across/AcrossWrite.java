@@ -2,6 +2,7 @@ package io.raftkv.kvserver.across;
 
 import io.raftkv.kvserver.across.Plan.Share;
 import io.raftkv.kvserver.apply.AcrossEntries;
+import io.raftkv.kvserver.apply.ScriptDigests;
 import io.raftkv.kvserver.apply.TransactionPart;
 import io.raftkv.kvserver.apply.TransactionPart.Terms;
 import io.raftkv.kvserver.command.Queued;
@@ -190,7 +191,10 @@ final class AcrossWrite {
                 // The reply waits for all shards. So each later command finds the changes, also one that takes no
                 // notice of locks.
                 errand.outcomes.commit(terms, errand.shards, errand.reply, () -> result.accept(plan.merge(replies)));
-            } else if (value.isNull() || errand.learns(value) || value.equals(AcrossEntries.FENCED)) {
+            } else if (value.isNull()
+                    || errand.learns(value)
+                    || value.equals(AcrossEntries.FENCED)
+                    || ScriptDigests.isMissing(value)) {
                 abort(value);
             } else {
                 if (!terms.others().isEmpty()) {
@@ -208,6 +212,8 @@ final class AcrossWrite {
                 hasConflicted = true;
                 patienceMs = why.equals(AcrossEntries.FENCED) ? 2L * terms.patienceMs() : patienceMs;
                 then = () -> errand.repeat(AcrossWrite.this::start, result);
+            } else if (ScriptDigests.isMissing(why)) {
+                then = () -> result.accept(why); // The repetition would meet the locks of this attempt.
             } else {
                 then = () -> {};
                 result.accept(why);

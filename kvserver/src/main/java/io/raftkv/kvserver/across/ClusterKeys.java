@@ -56,6 +56,11 @@ public final class ClusterKeys {
         return shards;
     }
 
+    /** Returns a search among the scripts that the clients of a database can name. The number is that of the engine. */
+    public ScriptSearch scripts(int database, Reply reply) {
+        return new ScriptSearch(routes, shards, database, reply);
+    }
+
     /** Returns a reply for work that no client has asked for. */
     Reply own() {
         return own;
@@ -75,7 +80,7 @@ public final class ClusterKeys {
         CommandSpec spec = queued.command().spec();
         return queued.command().isKeyless()
                 || queued.command() == DataCommands.versions()
-                || AcrossSlots.isDependent(spec)
+                || isDependent(queued)
                 || AcrossSlots.refusal(spec, queued.args(), false) != null;
     }
 
@@ -99,7 +104,7 @@ public final class ClusterKeys {
         } else if (first.command().isKeyless() && !spec.name().equals("flushdb")) {
             result.accept(RespValue.error("ERR '" + spec.name() + "' does not work in a shared database; send it for"
                     + " the keys of the cluster"));
-        } else if (AcrossSlots.isDependent(spec)) {
+        } else if (isDependent(first)) {
             new DependentCommand(errand, commands.get(0), alone).start();
         } else {
             AcrossWrite write = new AcrossWrite(errand, List.of(), commands, true, uncached(sender, commands, result));
@@ -135,6 +140,11 @@ public final class ClusterKeys {
         }
         List<Queued> commands = inCluster(transaction);
         new AcrossWrite(errand(sender, database), watched, commands, false, uncached(sender, commands, result)).start();
+    }
+
+    private static boolean isDependent(Queued queued) {
+        CommandSpec spec = queued.command().spec();
+        return AcrossSlots.isDependent(spec) && AcrossSlots.spansSlots(spec, queued.args());
     }
 
     private static List<Queued> inCluster(List<Queued> commands) {

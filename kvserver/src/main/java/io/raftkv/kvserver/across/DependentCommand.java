@@ -3,22 +3,30 @@ package io.raftkv.kvserver.across;
 import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.command.dump.TransferredKeys;
+import io.raftkv.kvserver.command.string.StringCommands;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.protocol.AcrossSlots;
+import io.raftkv.protocol.KeySlot;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /**
- * Executes one MSETNX, RENAME, RENAMENX or COPY. If its keys are in different shards, it becomes a transaction that watches all that the
- * command depends on: the version of the source, and the absence of keys.
+ * Executes one MSETNX, MSETEX, RENAME, RENAMENX or COPY. If its keys are in different shards, it becomes a transaction that watches all that the
+ * command depends on: the versions of keys, or their absence.
  *
  * <p>Threads: the loop of the connection.
  */
@@ -46,7 +54,9 @@ final class DependentCommand {
                                 ? replies.items().get(0)
                                 : value);
             } else if (name.equals("msetnx")) {
-                setAll();
+                setUnlessAnyExists(List.of(new Queued(0, DataCommands.get("mset"), args)));
+            } else if (name.equals("msetex")) {
+                setWithOptions();
             } else if (Arrays.stream(args).skip(3).allMatch(option -> Args.is(option, "REPLACE"))) {
                 readSource();
             } else {
@@ -97,14 +107,74 @@ final class DependentCommand {
         return new Watched(0, Key.of(key), 0);
     }
 
-    private void setAll() {
-        List<Watched> keys = Arrays.stream(whole.command().spec().keys(args))
-                .mapToObj(place -> absent(args[place]))
+    private byte[][] keys() {
+        return Arrays.stream(whole.command().spec().keys(args))
+                .mapToObj(place -> args[place])
+                .toArray(byte[][]::new);
+    }
+
+    private void setUnlessAnyExists(List<Queued> writes) {
+        write(Arrays.stream(keys()).map(DependentCommand::absent).toList(), writes, this::replyWhetherSet);
+    }
+
+    private void replyWhetherSet(RespValue value) {
+        result.accept(value.isError() ? value : RespValue.integer(value.isNull() ? 0 : 1));
+    }
+
+    private void setWithOptions() {
+        int options = 2 + 2 * keys().length;
+        try {
+            switch (StringCommands.conditionOfMsetex(
+                    new Args(args, whole.command().level()), System.currentTimeMillis())) {
+                case "NX" -> setUnlessAnyExists(bySlot(options));
+                case "XX" -> setIfAllExist(bySlot(options));
+                default -> write(List.of(), bySlot(options), this::replyWhetherSet);
+            }
+        } catch (CommandException e) {
+            result.accept(e.reply());
+        }
+    }
+
+    /** Returns one MSETEX for each hash slot, with the arguments from {@code options} on. */
+    private List<Queued> bySlot(int options) {
+        Map<Integer, List<byte[]>> pieces = new TreeMap<>();
+        for (int at = 2; at < options; at += 2) {
+            Collections.addAll(
+                    pieces.computeIfAbsent(KeySlot.of(args[at]), slot -> new ArrayList<>()), args[at], args[at + 1]);
+        }
+        List<Queued> writes = new ArrayList<>();
+        for (List<byte[]> piece : pieces.values()) {
+            piece.add(0, Decimal.bytesOf(piece.size() / 2));
+            piece.addAll(Arrays.asList(args).subList(options, args.length));
+            writes.add(call(whole.command(), piece.toArray(byte[][]::new)));
+        }
+        return writes;
+    }
+
+    private void setIfAllExist(List<Queued> writes) {
+        byte[][] keys = keys();
+        read(
+                List.of(call(DataCommands.versions(), keys)),
+                versions -> read(List.of(call(DataCommands.get("exists"), keys)), count -> {
+                    if (count.get(0).asLong() < keys.length) {
+                        result.accept(RespValue.integer(0));
+                    } else {
+                        setUnlessChanged(keys, versions.get(0).asList(), writes);
+                    }
+                }));
+    }
+
+    private void setUnlessChanged(byte[][] keys, List<RespValue> versions, List<Queued> writes) {
+        List<Watched> watched = IntStream.range(0, keys.length)
+                .mapToObj(i -> Watched.of(0, Key.of(keys[i]), versions.get(i)))
                 .toList();
-        write(
-                keys,
-                List.of(new Queued(0, DataCommands.get("mset"), args)),
-                value -> result.accept(value.isError() ? value : RespValue.integer(value.isNull() ? 0 : 1)));
+        write(watched, writes, value -> {
+            if (value.isNull()) {
+                errand.repeat(this::start, result);
+            } else {
+                replyWhetherSet(value);
+            }
+        });
     }
 
     private void readSource() {

@@ -6,6 +6,7 @@ import io.raftkv.kvserver.apply.SlotEntries;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.engine.DamagedPageException;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.Migration;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
@@ -62,7 +63,11 @@ final class SlotReceiver extends Stepper {
                 KeyParts.Part part =
                         SlotEntries.readPart(source.engine(), own.nextPartOf(batch.id()), 2 * sizes.batchBytes());
                 SlotEntries.SourceFeed feed = SlotEntries.SourceFeed.of(source.shard(), source.feed());
-                Bytes entry = SlotEntries.part(batch, part, own.served().isEmpty() ? scripts.freeze() : null, feed);
+                boolean leavesScripts = source.ownership().served().isEmpty()
+                        && Feature.SCRIPT_SEARCH.isIn(table.state().level());
+                Bytes entry = leavesScripts
+                        ? SlotEntries.partOfLastBatch(batch, part, scripts.freeze(), feed)
+                        : SlotEntries.part(batch, part, own.served().isEmpty() ? scripts.freeze() : null, feed);
                 shard.proposeWhenFree(batch.slots(), entry, end);
             } catch (DamagedPageException e) {
                 shard.execute(() ->

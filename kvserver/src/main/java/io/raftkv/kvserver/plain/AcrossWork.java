@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * LOOK bytes stamped term newest present command*                reads, unless the keys still have this stamp
  * WALK position command                                          visits the keys from a position to the end of the shard's slots
  * SHARE session sequence database step run                       takes a step of sharing a database
+ * SCRIPT digest                                                  returns the text of a script, or null
  *
  * terms = id patience database pipeline count shard*
  * id    = group session sequence
@@ -177,6 +178,13 @@ public sealed interface AcrossWork extends ShardWork {
         }
     }
 
+    record FindScript(String digest) implements AcrossWork {
+        @Override
+        public void writeTo(WorkWriter out) {
+            out.text("SCRIPT").text(digest);
+        }
+    }
+
     /** See {@link Sharing#encode}. */
     record Share(SessionToken session, long sequence, int database, Sharing.Step step, long run) implements AcrossWork {
         @Override
@@ -203,6 +211,7 @@ public sealed interface AcrossWork extends ShardWork {
                         yield new Forget(ids);
                     }
                     case "settle" -> new Settle(in.id());
+                    case "script" -> new FindScript(CommandSpec.lowerCase(in.next()));
                     case "look" -> Look.read(in);
                     case "walk" -> new Walk(in.number(Position.END - 1), in.rest());
                     case "share" ->

@@ -96,11 +96,14 @@ public final class KeyspaceEvents {
     private void send(byte[] channel, byte[] message, boolean isPlain) {
         if (isPlain || !hasSharedDatabase()) {
             pubsub.publish(null, channel, message);
-        } else {
-            pubsub.publishToClusterClients(channel, message); // For the others, database 0 is a whole one.
-        }
-        if (isShared || isPlain) {
-            peers.publish(channel, message);
+            if (isShared || isPlain) {
+                peers.publish(channel, message);
+            }
+        } else { // For plain clients, database 0 is a whole one.
+            pubsub.publishToClusterClients(channel, message);
+            if (isShared) {
+                peers.publishToClusterClients(channel, message);
+            }
         }
     }
 

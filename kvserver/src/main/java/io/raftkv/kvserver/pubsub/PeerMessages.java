@@ -5,6 +5,7 @@ import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.cluster.Topology;
 import io.raftkv.ledger.Account;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -23,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 public final class PeerMessages {
     private static final byte[] PUBLISH = "RKV.PUBLISH".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] SHARD_PUBLISH = "RKV.SPUBLISH".getBytes(StandardCharsets.US_ASCII);
+
+    private static final byte[] PUBSUB = "RKV.PUBSUB".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] EVENT = "EVENT".getBytes(StandardCharsets.US_ASCII);
 
     private final ShardTable table;
     private final Account account;
@@ -54,6 +58,15 @@ public final class PeerMessages {
         return ask(isSharded ? SHARD_PUBLISH : PUBLISH, channel, message)
                 .thenApply(
                         counts -> counts.stream().mapToLong(RespValue::asLong).sum());
+    }
+
+    /** Sends a keyspace event to the subscribers at the cluster ports. Servers of earlier releases can only send it to all. */
+    void publishToClusterClients(byte[] channel, byte[] message) {
+        if (Feature.SHARED_NUMBER.isIn(table.state().level())) {
+            send(PUBSUB, EVENT, channel, message);
+        } else {
+            publish(channel, message);
+        }
     }
 
     /** Sends a command to all other servers. Returns the replies that arrive in time; never fails. */

@@ -168,9 +168,9 @@ public final class PubSub {
         return SentinelChannel.has(channel) ? 0 : deliver(publisher, channel, message, false);
     }
 
-    /** Sends a message to the subscribers at the cluster port only. */
-    void publishToClusterClients(byte[] channel, byte[] message) {
-        deliver(null, channel, message, true);
+    /** Like {@link #publish}, for the subscribers at the cluster port only. */
+    public int publishToClusterClients(byte[] channel, byte[] message) {
+        return SentinelChannel.has(channel) ? 0 : deliver(null, channel, message, true);
     }
 
     /** Sends a message of this server as a Sentinel. */

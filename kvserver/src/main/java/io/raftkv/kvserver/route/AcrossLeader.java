@@ -20,6 +20,7 @@ import io.raftkv.kvserver.plain.AcrossWork;
 import io.raftkv.kvserver.plain.ShardWork;
 import io.raftkv.kvserver.pubsub.PlainCache;
 import io.raftkv.kvserver.route.Writes.Turn;
+import io.raftkv.kvserver.script.Script;
 import io.raftkv.kvserver.shard.KeyStamps.Stamp;
 import io.raftkv.kvserver.shard.SessionToken;
 import io.raftkv.kvserver.shard.ShardGroup;
@@ -74,6 +75,8 @@ final class AcrossLeader {
             int slot = Position.hashSlotOf(walk.position());
             ShardRead page = new WalkRead(walk, reply.connection().maxReplyBytes());
             shards.submit(ShardTask.readShard(slot, 0, page).inShard(shard), reply);
+        } else if (work instanceof AcrossWork.FindScript find) {
+            findScript(group, find.digest(), reply);
         } else if (work instanceof AcrossWork.Share share) {
             long session = shards.writes.numberOf(new Turn(share.session(), share.sequence()));
             Bytes entry = Sharing.encode(share.database(), share.step(), share.run(), session, share.sequence());
@@ -117,6 +120,26 @@ final class AcrossLeader {
                 }
             }
         });
+    }
+
+    /** The empty read waits until this replica has applied all acknowledged writes. */
+    private void findScript(ShardGroup group, String digest, Reply reply) {
+        ShardRead barrier = view -> table.group(group.shard()) == group ? RespValue.ok() : REOPENED;
+        shards.submit(
+                ShardTask.readShard(ShardTask.NO_SLOT, 0, barrier).inShard(group.shard()), new ForwardedReply(reply) {
+                    @Override
+                    public void send(RespValue passed) {
+                        if (passed.isError()) {
+                            reply.send(passed);
+                            return;
+                        }
+                        group.readScripts(scripts -> {
+                            Script script = scripts.find(digest);
+                            RespValue text = script == null ? RespValue.nil() : RespValue.bulk(script.text());
+                            connection().eventLoop().execute(() -> reply.send(text));
+                        });
+                    }
+                });
     }
 
     private void look(ShardGroup group, AcrossWork.Look work, @Nullable PlainCache cache, Reply reply)

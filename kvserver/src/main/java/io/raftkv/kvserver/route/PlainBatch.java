@@ -5,6 +5,7 @@ import io.raftkv.kvserver.across.ClusterKeys.Sender;
 import io.raftkv.kvserver.across.SharedDatabase;
 import io.raftkv.kvserver.apply.AcrossEntries;
 import io.raftkv.kvserver.apply.DataCommands;
+import io.raftkv.kvserver.apply.ScriptDigests;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.PlainDatabases;
@@ -16,6 +17,7 @@ import io.raftkv.protocol.ScriptError;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -178,6 +180,9 @@ final class PlainBatch {
                 boolean isScript = commands.get(ended).command().isScript();
                 replies.get(ended++).send(isScript ? ScriptError.marked(value) : value);
             }
+        } else if (ScriptDigests.isMissing(result)) {
+            repeatWithScripts(count);
+            return;
         } else if (count > 1 && result.equals(Errors.NO_MEMORY_REPLY)) {
             narrow(count, 1); // Some of the commands may need no memory.
         } else if (count > 1 && shared.contains(commands.get(ended).database()) && isRefusal(result)) {
@@ -192,6 +197,15 @@ final class PlainBatch {
         } else {
             replies.get(ended).connection().eventLoop().execute(this::next);
         }
+    }
+
+    /** If a shard is silent, NOSCRIPT lets the client continue with EVAL. */
+    private void repeatWithScripts(int count) {
+        List<Queued> refused = commands.subList(ended, ended + count);
+        keys.scripts(refused.get(0).database(), replies.get(ended)).complete(refused, completed -> {
+            Collections.copy(refused, completed);
+            next();
+        });
     }
 
     /** Returns whether an error guarantees that nothing has changed, and may concern only some commands. */

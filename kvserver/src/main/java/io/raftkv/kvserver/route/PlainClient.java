@@ -2,7 +2,9 @@ package io.raftkv.kvserver.route;
 
 import io.raftkv.kvserver.across.ClusterKeys;
 import io.raftkv.kvserver.across.ClusterKeys.Sender;
+import io.raftkv.kvserver.across.ScriptSearch;
 import io.raftkv.kvserver.across.SharedDatabase;
+import io.raftkv.kvserver.apply.ScriptDigests;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.Queued;
@@ -140,6 +142,25 @@ public final class PlainClient {
 
     private void send(
             Sender sender, int database, List<Watched> watched, List<Queued> commands, Consumer<RespValue> result) {
+        attempt(sender, database, watched, commands, value -> {
+            if (!ScriptDigests.isMissing(value)) {
+                result.accept(value);
+                return;
+            }
+            ScriptSearch search = keys.scripts(database, sender.reply());
+            search.complete(commands, completed -> {
+                RespValue doubt = search.doubt();
+                if (doubt == null) {
+                    send(sender, database, watched, completed, result);
+                } else {
+                    result.accept(doubt); // With a wrong NOSCRIPT, only a part would be executed.
+                }
+            });
+        });
+    }
+
+    private void attempt(
+            Sender sender, int database, List<Watched> watched, List<Queued> commands, Consumer<RespValue> result) {
         if (shared.isUndecided(database)) {
             result.accept(UNDECIDED);
         } else if (shared.contains(database)) {
@@ -150,7 +171,7 @@ public final class PlainClient {
         } else {
             sender.shards().of(database).execute(watched, commands, sender.reply(), value -> {
                 if (shared.learns(value)) {
-                    send(sender, database, watched, commands, result);
+                    attempt(sender, database, watched, commands, result);
                 } else {
                     result.accept(value);
                 }
@@ -195,5 +216,10 @@ public final class PlainClient {
     /** See {@link DatabaseShards#countElsewhere}. */
     public void countElsewhere(Reply reply, Consumer<long[]> result) {
         shards.countElsewhere(reply, result);
+    }
+
+    /** See {@link ClusterKeys#scripts}. */
+    public ScriptSearch scripts(int database, Reply reply) {
+        return keys.scripts(database, reply);
     }
 }

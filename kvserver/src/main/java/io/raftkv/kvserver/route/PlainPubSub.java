@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.route;
 
+import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.pubsub.PeerMessages;
 import io.raftkv.kvserver.pubsub.PubSub;
 import io.raftkv.kvserver.pubsub.Subscriptions.Kind;
@@ -67,7 +68,13 @@ public final class PlainPubSub {
                 rows,
                 "rkv.spublish",
                 (connection, args, reply) -> reply.integer(pubsub.publishWithoutShard(connection, args[1], args[2])));
-        Handlers.add(rows, "rkv.pubsub", info::command);
+        Handlers.add(rows, "rkv.pubsub", (connection, args, reply) -> {
+            if (args.length == 4 && Args.is(args[1], "EVENT")) {
+                reply.integer(pubsub.publishToClusterClients(args[2], args[3]));
+            } else {
+                info.command(connection, args, reply);
+            }
+        });
     }
 
     /** The message follows the effects of all earlier commands, but does not wait for their replies. */

@@ -95,23 +95,31 @@ public final class PlainRoute implements Route {
         LocalShards.expectValue(command, queued.args(), reply);
         long timeoutMs = command.timeoutMs(queued.args(), level);
         if (timeoutMs == Command.Timeout.NO_WAIT) {
-            plainOf(client).execute(queued, reply);
+            plainOf(client).execute(within(queued), reply);
         } else {
             plainOf(client).await(queued, timeoutMs, client.waits(command, queued.args(), shards.memory, reply));
         }
+    }
+
+    /** See {@link AcrossSlots#withoutOwnDatabase}. A whole database may be shared before the command is executed. */
+    private static Queued within(Queued sent) {
+        byte[][] args = AcrossSlots.withoutOwnDatabase(
+                sent.command().spec(), sent.args(), PlainDatabases.forRights(sent.database()));
+        return args == sent.args() ? sent : new Queued(sent.database(), sent.command(), args);
     }
 
     @Override
     public Queued queue(ClientState client, Transaction transaction, Command command, byte[][] args)
             throws CommandException {
         command.anyKeys(args, shards.limits);
-        CommandException refusal = isSpread() ? PlainDatabases.refusal(command, args) : null;
+        Queued queued = within(new Queued(transaction.database, command, args));
+        CommandException refusal = isSpread() ? PlainDatabases.refusal(command, queued.args()) : null;
         String ofShared =
-                shared.contains(transaction.database) ? AcrossSlots.refusal(command.spec(), args, true) : null;
+                shared.contains(transaction.database) ? AcrossSlots.refusal(command.spec(), queued.args(), true) : null;
         if (refusal != null || ofShared != null) {
             throw refusal != null ? refusal : new CommandException(Objects.requireNonNull(ofShared));
         }
-        Queued queued = new Queued(transaction.database, command, args);
+
         if (command.spec().name().equals("select")) {
             try {
                 transaction.database = PlainDatabases.parse(args[1]);

@@ -1,18 +1,22 @@
 package io.raftkv.kvserver.service;
 
 import io.netty.channel.EventLoop;
+import io.raftkv.kvserver.across.ScriptSearch;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.route.AllShards;
 import io.raftkv.kvserver.route.ClientState;
+import io.raftkv.kvserver.route.PlainClient;
 import io.raftkv.kvserver.route.Port;
 import io.raftkv.kvserver.script.Script;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.protocol.Feature;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 
@@ -24,6 +28,8 @@ import java.util.List;
 final class ScriptCommand implements CommandHandler {
     static final RespValue NOT_BUSY = RespValue.error("NOTBUSY No scripts in execution right now.");
 
+    private static final String NO_SCRIPT = "NOSCRIPT No matching script.";
+
     private final ShardTable table;
     private final AllShards shards;
 
@@ -34,7 +40,17 @@ final class ScriptCommand implements CommandHandler {
 
     @Override
     public void command(RespConnection connection, byte[][] args, Reply reply) {
-        switch (CommandSpec.lowerCase(args[1])) {
+        String name = CommandSpec.lowerCase(args[1]);
+        ClientState client = ClientState.of(connection);
+        PlainClient plain = client.port == Port.PLAIN ? client.plain : null;
+        if (plain != null
+                && (name.equals("exists") || name.equals("show"))
+                && Feature.SCRIPT_SEARCH.isIn(table.state().level())) {
+            client.order.barrier(
+                    reply::nil, done -> findAnywhere(plain.scripts(client.database, reply), args, reply, done));
+            return;
+        }
+        switch (name) {
             case "load" -> shards.execute(connection, args, reply);
             case "flush" -> {
                 if (args.length == 3 && !List.of("async", "sync").contains(CommandSpec.lowerCase(args[2]))) {
@@ -58,16 +74,34 @@ final class ScriptCommand implements CommandHandler {
         }
     }
 
+    /** Executes EXISTS or SHOW for a client whose EVALSHA finds the scripts of all shards. */
+    private static void findAnywhere(ScriptSearch search, byte[][] args, Reply reply, Runnable done) {
+        List<String> digests = digestsIn(args);
+        search.find(digests, texts -> {
+            if (CommandSpec.lowerCase(args[1]).equals("exists")) {
+                reply.send(RespValue.array(digests.stream()
+                        .map(digest -> RespValue.integer(texts.containsKey(digest) ? 1 : 0))
+                        .toList()));
+            } else if (texts.isEmpty()) {
+                reply.error(NO_SCRIPT);
+            } else {
+                reply.bulk(texts.get(digests.get(0)));
+            }
+            done.run();
+        });
+    }
+
+    private static List<String> digestsIn(byte[][] args) {
+        return Arrays.stream(args).skip(2).map(CommandSpec::lowerCase).toList();
+    }
+
     /**
      * A script exists if each replica of this server has it. Some replicas may be behind their leaders. Then clients load the script again, which
      * changes nothing.
      */
     private void exists(RespConnection connection, byte[][] args, Reply reply) {
         EventLoop loop = connection.eventLoop();
-        List<String> digests = new ArrayList<>();
-        for (int i = 2; i < args.length; i++) {
-            digests.add(CommandSpec.lowerCase(args[i]));
-        }
+        List<String> digests = digestsIn(args);
         ClientState.orderOf(connection).barrier(reply::nil, done -> {
             List<ShardGroup> replicas = new ArrayList<>(replicasOf(ClientState.of(connection).port));
             List<RespValue> found =
@@ -108,7 +142,7 @@ final class ScriptCommand implements CommandHandler {
     /** Looks in one replica after the other, because EVAL stores a script only in the shard of its keys. */
     private static void show(List<ShardGroup> shards, String digest, Reply reply, Runnable done) {
         if (shards.isEmpty()) {
-            reply.error("NOSCRIPT No matching script.");
+            reply.error(NO_SCRIPT);
             done.run();
             return;
         }

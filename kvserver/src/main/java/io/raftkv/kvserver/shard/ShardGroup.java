@@ -399,6 +399,11 @@ public final class ShardGroup {
         return keyExpiry.expiredFields();
     }
 
+    /** See {@link KeyExpiry#clockLeadMs}. */
+    public long clockLeadMs() {
+        return keyExpiry.clockLeadMs();
+    }
+
     /** Like {@link #expiredKeys}, for keys that were evicted. */
     public long evictedKeys() {
         return eviction.evictedKeys();

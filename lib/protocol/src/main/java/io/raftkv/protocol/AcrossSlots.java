@@ -3,7 +3,9 @@ package io.raftkv.protocol;
 import io.raftkv.config.Internal;
 import io.raftkv.resp.CommandSpec;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -30,7 +32,7 @@ public final class AcrossSlots {
     private static final Set<String> SEPARABLE = Set.of("mget", "mset", "del", "unlink", "exists", "touch", "watch");
 
     /** What these do in one shard depends on another shard. */
-    private static final Set<String> DEPENDENT = Set.of("msetnx", "rename", "renamenx", "copy");
+    private static final Set<String> DEPENDENT = Set.of("msetnx", "msetex", "rename", "renamenx", "copy");
 
     /** These visit one shard after the other. */
     private static final Set<String> WALKS = Set.of("dbsize", "keys", "scan", "randomkey");
@@ -112,6 +114,26 @@ public final class AcrossSlots {
             return inTransaction ? CROSSSLOT + "send " + upperCase(name) + " outside of MULTI, or " + REMEDY : null;
         }
         return CROSSSLOT + REMEDY;
+    }
+
+    /**
+     * Returns the arguments of a command, without the options {@code DB} of COPY if all of them name the database of the command.
+     *
+     * @param database as clients number it
+     */
+    public static byte[][] withoutOwnDatabase(CommandSpec command, byte[][] args, int database) {
+        if (!command.name().equals("copy") || !namesDatabase(args)) {
+            return args;
+        }
+        List<byte[]> kept = new ArrayList<>();
+        for (int i = 0; i < args.length; i++) {
+            if (i < 3 || !CommandSpec.lowerCase(args[i]).equals("db")) {
+                kept.add(args[i]);
+            } else if (++i == args.length || !CommandSpec.lowerCase(args[i]).equals(Integer.toString(database))) {
+                return args;
+            }
+        }
+        return kept.toArray(byte[][]::new);
     }
 
     private static boolean namesDatabase(byte[][] copy) {

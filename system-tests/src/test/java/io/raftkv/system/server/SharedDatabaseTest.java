@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.netty.channel.EventLoopGroup;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.ReadPolicy;
+import io.raftkv.kvserver.script.Script;
 import io.raftkv.net.SocketIo;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.resp.RespClient;
@@ -16,9 +17,7 @@ import io.raftkv.system.harness.RoutingClient;
 import io.raftkv.system.harness.TestCluster;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.security.MessageDigest;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.BlockingQueue;
@@ -49,6 +48,8 @@ class SharedDatabaseTest {
     /** In the order of their shards. */
     private static final List<String> KEYS = List.of("b", "c", "d", "a");
 
+    private static final String COUNT = "return(redis.call('incr',KEYS[1]))";
+
     private final EventLoopGroup loops = SocketIo.newLoops(1, Thread::new);
     private final RoutingClient router = new RoutingClient();
     private TestCluster cluster;
@@ -58,7 +59,9 @@ class SharedDatabaseTest {
     void start(@TempDir Path folder) throws Exception {
         assertThat(KEYS.stream().map(key -> KeySlot.shardOf(KeySlot.of(key), 4)))
                 .containsExactly(0, 1, 2, 3);
-        cluster = FixedShards.cluster(folder, 3, 1, 4, ReadPolicy.STRICT).startAll();
+        cluster = FixedShards.cluster(folder, 3, 1, 4, ReadPolicy.STRICT)
+                .set("shareKeyspaceEvents", true)
+                .startAll();
         KEYS.forEach(key -> cluster.leader(router, key));
         assertThat(text(router.ask(cluster.address(0), "RKV.SHARE", "2", "SHARE")))
                 .isEqualTo("[2, shared]");
@@ -178,6 +181,11 @@ class SharedDatabaseTest {
     private static final List<String> ALONE = List.of(
             "MSETNX @ # @ #",
             "MSETNX @ # @ # @",
+            "MSETEX 3 @ # @ # @ # PXAT 99999999999999",
+            "MSETEX 2 @ # @ # NX",
+            "MSETEX 2 @ # @ # XX KEEPTTL",
+            "MSETEX 2 @ # @ # NX EX 0",
+            "MSETEX 2x @ # @ #",
             "RENAME @ @",
             "RENAMENX @ @",
             "COPY @ @",
@@ -264,9 +272,79 @@ class SharedDatabaseTest {
     void aTrialLeavesItsScriptInTheCache() throws Exception {
         pipeline(shared, List.of("MULTI", "EVAL return(1) 1 b", "SET a 1", "EXEC"));
 
-        byte[] digest = MessageDigest.getInstance("SHA-1").digest("return(1)".getBytes(StandardCharsets.UTF_8));
-        assertThat(ask(shared, "EVALSHA " + HexFormat.of().formatHex(digest) + " 1 b"))
-                .isEqualTo("1");
+        assertThat(ask(shared, byDigest("return(1)") + " 1 b")).isEqualTo("1");
+    }
+
+    private static String byDigest(String script) {
+        return "EVALSHA " + Script.digestOf(script.getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static String transaction(RespClient client, String... commands) throws Exception {
+        ask(client, "MULTI");
+        pipeline(client, List.of(commands));
+        return ask(client, "EXEC");
+    }
+
+    @Test
+    void aTransactionNamesItsOwnScriptInOtherShards() throws Exception {
+        ask(shared, "SCRIPT FLUSH");
+        String again = byDigest(COUNT);
+        assertThat(transaction(
+                        shared,
+                        "INCR a",
+                        byDigest("unknown") + " 1 d",
+                        "EVAL " + COUNT + " 1 c",
+                        again + " 1 b",
+                        again + " 1 a",
+                        again + " 1 b"))
+                .isEqualTo("[1, NOSCRIPT No matching script. Please use EVAL., 1, 1, 2, 2]");
+        assertThat(ask(shared, "MGET a b c d")).isEqualTo("[2, 2, 1, nil]");
+    }
+
+    @Test
+    void aScriptIsKnownAtEachServerAndDatabaseUntilItIsFlushed() throws Exception {
+        String again = byDigest(COUNT);
+        String exists = again.replace("EVALSHA", "SCRIPT EXISTS");
+        RespClient whole = plain(1, 1);
+        for (int round = 1; round <= 2; round++) {
+            ask(plain(2, 0), "SCRIPT FLUSH");
+            assertThat(ask(shared, again + " 1 c")).startsWith("NOSCRIPT");
+            assertThat(ask(shared, exists)).isEqualTo("[0]");
+
+            String count = ask(plain(0, 2), "EVAL " + COUNT + " 1 a");
+            assertThat(ask(shared, exists)).isEqualTo("[1]");
+            assertThat(ask(shared, again.replace("EVALSHA", "SCRIPT SHOW"))).isEqualTo(COUNT);
+            assertThat(ask(shared, again.replace("EVALSHA", "EVALSHA_RO") + " 1 d"))
+                    .contains("read-only scripts");
+            assertThat(pipeline(shared, List.of("INCR b", again + " 1 c", again + " 1 d")))
+                    .containsOnly(count);
+            assertThat(
+                            round == 1
+                                    ? pipeline(whole, List.of("INCR b", again + " 1 a"))
+                                            .toString()
+                                    : transaction(whole, "INCR b", again + " 1 a"))
+                    .isEqualTo(List.of(count, count).toString());
+        }
+    }
+
+    @Test
+    void aScriptThatImitatesTheRefusalOfItsShardRunsOnce() throws Exception {
+        for (RespClient client : List.of(shared, plain(0, 1))) {
+            assertThat(ask(client, "EVAL redis.call('incr',KEYS[1]);return{err='NEEDSCRIPT\\32x'} 1 a"))
+                    .startsWith("NEEDSCRIPT");
+            assertThat(ask(client, "GET a")).isEqualTo("1");
+        }
+    }
+
+    @Test
+    void copyMayNameTheSharedDatabase() throws Exception {
+        String script = "EVAL return(redis.call('copy',KEYS[1],KEYS[2],'db',ARGV[1])) 2 a {a}y ";
+        ask(shared, "SET a 1");
+        assertThat(pipeline(shared, List.of("COPY a b DB 2", "COPY a b DB 2", "COPY a b DB 2 REPLACE")))
+                .containsExactly("1", "0", "1");
+        assertThat(pipeline(shared, List.of("COPY a c DB 0", "COPY a c DB 2 DB 0", script + 0)))
+                .allMatch(reply -> reply.contains("another database"));
+        assertThat(transaction(shared, "COPY a {a}x DB 2", script + 2)).isEqualTo("[1, 1]");
     }
 
     @Test
@@ -343,12 +421,19 @@ class SharedDatabaseTest {
         listener.send("PSUBSCRIBE", "__keyevent@[02]__:*");
         await().until(() -> !events.isEmpty());
         events.clear();
+        BlockingQueue<String> ofCluster = new LinkedBlockingQueue<>();
+        connect(cluster.address(3), message -> ofCluster.add(text(message))).send("SUBSCRIBE", "__keyevent@0__:set");
+        await().until(() -> !ofCluster.isEmpty());
+        RespClient elsewhere = plain(3, 0, message -> events.add(text(message)));
+        elsewhere.send("PSUBSCRIBE", "__keyevent@0__:*");
+        events.take();
 
         ask(shared, "MSET a 1 b 2");
         ask(shared, "RENAME b c");
 
         await().untilAsserted(() -> assertThat(events.stream().map(event -> event.replaceFirst(".*:", "")))
                 .containsExactlyInAnyOrder("set, a]", "set, b]", "rename_from, b]", "rename_to, c]"));
+        await().until(() -> ofCluster.size() == 3);
         assertThat(ask(shared, "CONFIG SET notify-keyspace-events E")).isEqualTo("OK");
     }
 

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.netty.channel.EventLoopGroup;
 import io.raftkv.config.HostPort;
+import io.raftkv.kvserver.script.Script;
 import io.raftkv.net.SocketIo;
 import io.raftkv.protocol.AcrossSlots;
 import io.raftkv.resp.RespClient;
@@ -114,6 +115,23 @@ class SharedSplitTest {
             assertThat(new String(client.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))
                     .contains("-TRYAGAIN the command was not executed");
         }
+    }
+
+    @Test
+    void aScriptOfEvalOutlastsItsShard() throws Exception {
+        assertThat(step(1, "SHARE")).isEqualTo("1 shared");
+        RespClient client = connect();
+        String script = "return redis.call(ARGV[1], KEYS[1])";
+        String digest = Script.digestOf(script.getBytes(StandardCharsets.UTF_8));
+        cluster.splitAt("d");
+        cluster.awaitMigrations();
+        assertThat(get(client.send("EVAL", script, "1", "d", "incr")).asLong()).isEqualTo(1);
+        cluster.mergeBack();
+        assertThat(router.call(cluster.servers.get(0), "EVALSHA", digest, "1", "d", "incr")
+                        .asLong())
+                .isEqualTo(2);
+        assertThat(get(client.send("EVALSHA", digest, "1", "b", "incr")).asLong())
+                .isEqualTo(1);
     }
 
     @Test

@@ -9,8 +9,11 @@ import io.raftkv.resp.RespValue;
 import io.raftkv.transfer.ServerLink;
 import io.raftkv.transfer.redis.Lanes.Lane;
 import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +59,8 @@ final class SharedReplay {
             for (int at = 1; at + 1 < words.length; at += 2) {
                 lanes.add(laneOf(words[at]), command.offset(), word("SET"), words[at], words[at + 1]);
             }
+        } else if (command.name().equals("msetex")) {
+            setEach(command.offset(), words, 2 + 2 * command.keys().size());
         } else if (AcrossSlots.isSeparable(spec)) {
             command.keys().forEach(key -> lanes.add(laneOf(key), command.offset(), words[0], key));
         } else {
@@ -63,6 +68,21 @@ final class SharedReplay {
             if (!command.name().equals("copy")) {
                 lanes.add(laneOf(words[1]), command.offset(), word("DEL"), words[1]);
             }
+        }
+    }
+
+    /** Divides MSETEX, whose options begin at {@code options}. Redis logs it only if its condition was met. */
+    private void setEach(long offset, byte[][] words, int options) {
+        List<byte[]> expiry = Arrays.stream(words)
+                .skip(options)
+                .filter(option -> !CommandSpec.lowerCase(option).matches("nx|xx"))
+                .toList();
+        for (int at = 2; at < options; at += 2) {
+            lanes.add(
+                    laneOf(words[at]),
+                    offset,
+                    Stream.concat(Stream.of(word("SET"), words[at], words[at + 1]), expiry.stream())
+                            .toArray(byte[][]::new));
         }
     }
 

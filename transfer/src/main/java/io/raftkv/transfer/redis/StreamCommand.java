@@ -1,5 +1,6 @@
 package io.raftkv.transfer.redis;
 
+import io.raftkv.protocol.AcrossSlots;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.transfer.ServerLink;
@@ -24,6 +25,12 @@ import org.jspecify.annotations.Nullable;
 record StreamCommand(String name, int database, long offset, byte[][] words) {
     /** Redis sends these also when keys and fields expire. */
     private static final Set<String> DELETIONS = Set.of("del", "unlink", "hdel");
+
+    StreamCommand {
+        if (name.equals("copy")) {
+            words = AcrossSlots.withoutOwnDatabase(KvCommands.get(name), words, database);
+        }
+    }
 
     static String option(byte[] word) {
         return new String(word, 0, Math.min(word.length, 32), StandardCharsets.ISO_8859_1).toUpperCase(Locale.ROOT);

@@ -125,7 +125,8 @@ final class Refusals {
         if (command.name().equals("swapdb") && (names(args[1]) || names(args[2]))) {
             return "a shared database cannot be swapped; use whole databases";
         } else if (line.database() == database) {
-            String error = AcrossSlots.refusal(command, args, isPart);
+            String error =
+                    AcrossSlots.refusal(command, AcrossSlots.withoutOwnDatabase(command, args, database), isPart);
             return error == null ? null : error.substring(error.indexOf(' ') + 1);
         }
         boolean reaches =

@@ -380,7 +380,7 @@ public final class CommandLog {
             case LoggedCommand.TRANSACTION -> execution.transaction(database == 1, in.args(), length);
             case LoggedCommand.PIPELINE -> execution.pipeline(database == 1, in);
             case LoggedCommand.PARTS -> parts(entry, in.args(), allowance, engine);
-            case LoggedCommand.SLOTS -> slots(entry, in.args(), engine, active);
+            case LoggedCommand.SLOTS -> slots(entry, level, in.args(), engine, active);
             case LoggedCommand.ACROSS ->
                 new AcrossSteps(this, entry, level, engine, active).apply(database, in.args(), allowance, length);
             case LoggedCommand.SHARING -> share(entry, database, in.args(), engine, active);
@@ -446,7 +446,15 @@ public final class CommandLog {
                 : RespValue.array(RespValue.integer(removed - fields[0]), RespValue.integer(fields[0]));
     }
 
-    private RespValue slots(EntryInfo entry, byte[][] args, Engine engine, @Nullable Observer active) {
+    private void takeScripts(Scripts ofSource, int level) {
+        if (ownership.served().isEmpty()) {
+            scripts = ofSource;
+        } else if (Feature.SCRIPT_SEARCH.isIn(level)) {
+            scripts.adopt(ofSource);
+        }
+    }
+
+    private RespValue slots(EntryInfo entry, int level, byte[][] args, Engine engine, @Nullable Observer active) {
         if (args[1][0] == SlotEntries.REPORT) {
             BitSet wanted = BitSet.valueOf(args[3]);
             BitSet served = ownership.served();
@@ -466,7 +474,7 @@ public final class CommandLog {
                         transactions.locked(),
                         departed,
                         feed,
-                        received -> scripts = received)
+                        received -> takeScripts(received, level))
                 .apply(args);
         checksum.add(RespValue.ok(), engine.size(), engine.bytes());
         own(next);

@@ -197,6 +197,14 @@ sealed class Execution permits EarlyExecution, PartExecution {
         return slot >= 0 && log.transactions().locked().touches(slot) ? AcrossEntries.LOCKED : null;
     }
 
+    /** Returns whether the server of the client must look for a script in the other shards. Cluster clients get NOSCRIPT. */
+    final boolean lacksScript(Queued call) {
+        return call.command().isScript()
+                && Feature.SCRIPT_SEARCH.isIn(level)
+                && (call.database() != 0 || sharedDatabase() != Calls.NOT_SHARED)
+                && ScriptDigests.lacks(log.scripts(), call);
+    }
+
     /** A script can return any error. If that looked like a refusal, the script would be executed again. */
     private RespValue unmistakable(RespValue reply) {
         return WrongShard.parse(reply) != null && log.ownership().hasGate(level)
@@ -372,7 +380,11 @@ sealed class Execution permits EarlyExecution, PartExecution {
         Meter meter = log.writes.meter();
         long replyBytes = 0;
         for (T command : commands) {
-            RespValue reply = execute(decoder.apply(command));
+            Queued call = decoder.apply(command);
+            if (lacksScript(call)) {
+                throw new LimitException(ScriptDigests.MISSING.message());
+            }
+            RespValue reply = execute(call);
             replies.add(reply);
             meter.step(1);
             long bytes = reply == RespValue.ok() ? Long.BYTES : REPLY_COPIES * ReplySize.of(reply);
@@ -404,6 +416,8 @@ sealed class Execution permits EarlyExecution, PartExecution {
             RespValue refusal = gate(call);
             if (refusal != null) {
                 return isFirst ? refusal : RespValue.array(replies);
+            } else if (lacksScript(call)) {
+                return isFirst ? ScriptDigests.MISSING : RespValue.array(replies);
             }
             boolean isFull = !isFirst
                     && (log.steps - before >= Engine.MAX_STEPS

@@ -68,7 +68,7 @@ final class PartExecution extends Execution {
 
     /** Returns an array of replies, or the error of a limit. Then nothing has changed. */
     RespValue executeAll(List<Queued> commands, int length) {
-        if (terms.shards().size() == 1 && commands.size() == 1 && terms.isPipeline()) {
+        if (terms.shards().size() == 1 && commands.size() == 1 && terms.isPipeline() && !lacksScript(commands.get(0))) {
             return RespValue.array(
                     Objects.requireNonNull(alone(commands.get(0), length, true))); // Without a savepoint.
         }

@@ -42,7 +42,7 @@ final class SlotChanges {
 
     /**
      * @param departed receives keys that the shard serves no longer
-     * @param scripts receives those of the source, which replace the own ones
+     * @param scripts receives those of the source
      */
     SlotChanges(
             EntryInfo entry,
@@ -123,7 +123,7 @@ final class SlotChanges {
         if (in.available() > 0) {
             feed.attached(Readers.Feed.read(in), new FeedRecord.Source(in.readInt(), in.readLong()));
         }
-        if (args.length > 3 && before.served().isEmpty()) {
+        if (args.length > 3) {
             DataInputStream texts = new DataInputStream(new ByteArrayInputStream(args[3]));
             scripts.accept(Scripts.read(texts.readInt(), texts));
         }

@@ -113,6 +113,21 @@ public final class SlotEntries {
     /** Like the method before, for a source that may have a feed. */
     public static Bytes part(
             Ownership.Batch batch, KeyParts.Part part, Scripts.@Nullable Output scripts, @Nullable SourceFeed feed) {
+        return part(feed == null ? Feature.SPLITS : Feature.CHANGE_FEED, batch, part, scripts, feed);
+    }
+
+    /** Returns a part of the last batch of a source. A target with slots adds the scripts of EVAL to its own. */
+    public static Bytes partOfLastBatch(
+            Ownership.Batch batch, KeyParts.Part part, Scripts.Output scripts, @Nullable SourceFeed feed) {
+        return part(Feature.SCRIPT_SEARCH, batch, part, scripts, feed);
+    }
+
+    private static Bytes part(
+            Feature needed,
+            Ownership.Batch batch,
+            KeyParts.Part part,
+            Scripts.@Nullable Output scripts,
+            @Nullable SourceFeed feed) {
         EntryFields fields = out -> {
             SlotCodec.write(out, batch.id());
             SlotCodec.write(out, batch.slots());
@@ -127,7 +142,7 @@ public final class SlotEntries {
         if (!part.isLast()) {
             return encode(PART, fields, part.bytes());
         }
-        Feature needed = feed == null ? Feature.SPLITS : Feature.CHANGE_FEED;
+
         if (scripts == null) {
             return encode(needed, ATTACH, fields, part.bytes());
         }

@@ -19,6 +19,9 @@ public final class Script {
     /** Longer texts would delay the other clients of the shard while they are compiled. */
     public static final int MAX_BYTES = 1 << 20;
 
+    /** The length of a {@linkplain #digestOf digest}. */
+    public static final int DIGEST_CHARS = 40;
+
     static final List<String> FLAGS =
             List.of("no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys");
 

@@ -78,12 +78,23 @@ public final class Scripts {
         if (saved == null) {
             saved = new LinkedHashMap<>(executed);
         }
-        executed.put(digest, script);
-        executedBytes += text.length;
+        addExecuted(script);
+        return script;
+    }
+
+    private void addExecuted(Script script) {
+        executed.put(script.digest(), script);
+        executedBytes += script.text().length;
         while (executed.size() > MAX_EXECUTED || executedBytes > MAX_EXECUTED_BYTES) {
             removeExecuted(executed.keySet().iterator().next());
         }
-        return script;
+    }
+
+    /** Adds the scripts that EVAL has stored in another shard. */
+    public void adopt(Scripts other) {
+        other.executed.values().stream()
+                .filter(script -> find(script.digest()) == null)
+                .forEach(this::addExecuted);
     }
 
     /** Notes the state to which {@link #undo} goes back. */

@@ -35,7 +35,7 @@ public final class ScriptCommands {
     private static final Logger LOG = LoggerFactory.getLogger(ScriptCommands.class);
     private static final String NO_SCRIPT = "NOSCRIPT No matching script. Please use EVAL.";
     private static final RespValue UNKNOWN = RespValue.error("ERR Unknown Redis command called from script");
-    private static final int DIGEST_CHARS = 40;
+
     private static final int FIRST_KEY = 3;
     private static final int START_STEPS = 10;
     private static final int COMPILED_BYTES_PER_STEP = 2;
@@ -90,7 +90,7 @@ public final class ScriptCommands {
     /** @param user null if the script may do everything */
     private static RespValue eval(Args args, boolean byDigest, boolean isReadOnly, @Nullable User user)
             throws CommandException {
-        if (byDigest && args.get(1).length != DIGEST_CHARS) {
+        if (byDigest && args.get(1).length != Script.DIGEST_CHARS) {
             throw new CommandException(NO_SCRIPT);
         }
         int keys = keys(args, Errors.NOT_AN_INTEGER);
@@ -283,7 +283,7 @@ public final class ScriptCommands {
             }
             hasWritten =
                     hasWritten || command.isWrite() && command.spec().flags().contains("write");
-            RespValue reply = calls.call(command, args);
+            RespValue reply = spec.name().equals("copy") ? copy(command, args) : calls.call(command, args);
             CommandException spread = reply.isError() ? PlainDatabases.refusal(command, args) : null;
             if (spread != null && reply.equals(spread.reply())) {
                 own(reply);
@@ -292,6 +292,16 @@ public final class ScriptCommands {
                 calls.select(PlainDatabases.inEngine((int) Decimal.valueOf(args[1])));
             }
             return reply;
+        }
+
+        /** The engine has another number for the shared database than the script. */
+        private RespValue copy(Command copy, byte[][] args) {
+            if (calls.sharedDatabase() == Calls.NOT_SHARED || !script.has(Feature.SHARED_NUMBER)) {
+                return calls.call(copy, args);
+            }
+            byte[][] within = AcrossSlots.withoutOwnDatabase(copy.spec(), args, calls.sharedDatabase());
+            String refusal = AcrossSlots.refusal(copy.spec(), within, true);
+            return refusal == null ? calls.call(copy, within) : own(RespValue.error(refusal));
         }
 
         /** Notes an error that Redis does not have. The script may catch it. */

@@ -46,7 +46,8 @@ public final class ScriptRights {
                 : command.spec().flags().contains("readonly");
     }
 
-    private static boolean hasRights(Command command) {
+    /** Returns whether a command is the one with rights. */
+    public static boolean hasRights(Command command) {
         return command.isScript() && command.spec().name().equals(NAME);
     }
 

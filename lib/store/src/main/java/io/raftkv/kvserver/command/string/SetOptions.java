@@ -141,6 +141,14 @@ final class SetOptions {
         return true;
     }
 
+    /** See {@link StringCommands#conditionOfMsetex}. */
+    String checkedCondition(long nowMs) throws CommandException {
+        if (Deadline.isUnit(expiry)) {
+            Deadline.parse(expiry, time, nowMs, "msetex");
+        }
+        return condition;
+    }
+
     /** Returns whether an option of SET or DELEX compares the old value or its digest with an argument. */
     static boolean comparesValue(String option, int level) {
         return switch (option) {

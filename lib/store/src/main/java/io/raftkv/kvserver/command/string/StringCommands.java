@@ -283,6 +283,11 @@ public final class StringCommands {
     }
 
     private static RespValue msetex(Tx tx, Args args) throws CommandException {
+        int end = endOfPairs(args);
+        return RespValue.integer(SetOptions.ofMsetex(args, end).setAll(tx, args, 2, end) ? 1 : 0);
+    }
+
+    private static int endOfPairs(Args args) throws CommandException {
         String error = "ERR invalid numkeys value";
         long keys = Decimal.parse(args.get(1), error);
         if (keys < 1 || keys > Integer.MAX_VALUE) {
@@ -290,8 +295,16 @@ public final class StringCommands {
         } else if (2 + 2 * keys > args.count()) {
             throw new CommandException("ERR wrong number of key-value pairs");
         }
-        int end = 2 + 2 * (int) keys;
-        return RespValue.integer(SetOptions.ofMsetex(args, end).setAll(tx, args, 2, end) ? 1 : 0);
+        return 2 + 2 * (int) keys;
+    }
+
+    /**
+     * Checks the arguments of MSETEX.
+     *
+     * @return NX, XX or an empty text
+     */
+    public static String conditionOfMsetex(Args args, long nowMs) throws CommandException {
+        return SetOptions.ofMsetex(args, endOfPairs(args)).checkedCondition(nowMs);
     }
 
     private static void checkPairs(Args args, String name) throws CommandException {
