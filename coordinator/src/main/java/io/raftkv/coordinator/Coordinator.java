@@ -41,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -78,9 +79,10 @@ public final class Coordinator implements AutoCloseable {
      *
      * @param mayFound whether it may found a cluster with the configured members. Otherwise it only joins
      * @param seeds the addresses of further coordinator nodes
+     * @param openFrom see {@link io.raftkv.access.Users#keepPasswordUntil}
      */
     @Internal
-    public record InNode(boolean mayFound, List<HostPort> seeds) {
+    public record InNode(boolean mayFound, List<HostPort> seeds, CompletionStage<Long> openFrom) {
         public InNode {
             seeds = List.copyOf(seeds);
         }
@@ -125,6 +127,9 @@ public final class Coordinator implements AutoCloseable {
     private static Coordinator start(
             CoordinatorConfig config, Ledger ledger, @Nullable InNode inNode, CloseStack resources) throws IOException {
         ProcessSecurity security = ProcessSecurity.open(config.tls(), config.password(), config.insecure());
+        if (inNode != null) {
+            security.users().keepPasswordUntil(inNode.openFrom());
+        }
         OldCoordinator.convert(new FileDisk(config.data()), PROGRAM);
         ServerFolder folder = resources.add("the data folder", ServerFolder.open(config.data(), PROGRAM));
         NodeFiles files = new NodeFiles(folder.disk());

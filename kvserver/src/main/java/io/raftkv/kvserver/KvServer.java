@@ -21,6 +21,7 @@ import io.raftkv.kvserver.cluster.ClusterSettings;
 import io.raftkv.kvserver.cluster.ClusterState;
 import io.raftkv.kvserver.cluster.ClusterUsers;
 import io.raftkv.kvserver.cluster.CoordinatorLink;
+import io.raftkv.kvserver.cluster.NodeConfiguration;
 import io.raftkv.kvserver.cluster.PeerCalls;
 import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.cluster.ServerReporter;
@@ -39,6 +40,7 @@ import io.raftkv.kvserver.service.KvHandler;
 import io.raftkv.kvserver.survey.ServerSurvey;
 import io.raftkv.kvserver.tools.PlainData;
 import io.raftkv.kvserver.tools.Shutdown;
+import io.raftkv.kvserver.tools.SettingChanges;
 import io.raftkv.ledger.Ledger;
 import io.raftkv.net.SocketIo;
 import io.raftkv.net.UnixSocket;
@@ -104,12 +106,16 @@ public final class KvServer implements AutoCloseable {
     private @Nullable AdminServer admin;
     private @Nullable RespServer server;
     private @Nullable Shutdown shutdown;
+    private @Nullable SettingChanges settingChanges;
 
     /** The process of {@code raftkv node} around a server. The coordinator places such a server, and its plain port opens by {@link #listenPlain}. */
     @Internal
     public interface InNode {
         /** Returns further pages for the port for operators. */
         Map<String, Page> pages(ProcessSecurity security, EventLoopGroup loops);
+
+        /** Returns the lines of the node. */
+        NodeConfiguration configuration();
     }
 
     private KvServer(
@@ -139,8 +145,9 @@ public final class KvServer implements AutoCloseable {
         this.replicas = new ReplicaManager(config, security.peerKey(), folder, shards, loops, control, this::fail);
         ClusterFile file = new ClusterFile(config.data());
         CoordinatorClient changes = CoordinatorClient.open(coordinator, loops);
-        this.users = new ClusterUsers(security.users(), table, file, changes, this::fail);
-        this.settings = new ClusterSettings(table, file, changes, this::fail);
+        NodeConfiguration lines = inNode == null ? null : inNode.configuration();
+        this.users = new ClusterUsers(security.users(), table, file, changes, lines, this::fail);
+        this.settings = new ClusterSettings(table, file, changes, lines, this::fail);
         this.access = security.control(users);
         this.reporter = new ServerReporter(table, config.placement(), inNode != null, changes);
         Migrator.start(table, memory, shards::pacer, Migrator.Sizes.DEFAULT);
@@ -218,6 +225,7 @@ public final class KvServer implements AutoCloseable {
         ServerPages pages =
                 new ServerPages(shards, replicas.counters(), replicas::startedNode, handler, security.tls());
         handler.setMetrics(pages::metrics);
+        settingChanges = handler.settings();
         Path disk = config.engine() == StorageEngine.ROCKSDB ? config.data() : null;
         reporter.use(new ServerSurvey(shards, handler.statistics(), loops, Migrator.Sizes.DEFAULT, disk));
         selectEvents(handler);
@@ -342,6 +350,12 @@ public final class KvServer implements AutoCloseable {
     @Internal
     public String clusterId() {
         return table.state().clusterId();
+    }
+
+    /** Returns the settings of this server within its cluster. */
+    @Internal
+    public SettingChanges settings() {
+        return Objects.requireNonNull(settingChanges);
     }
 
     /** Returns the users whom this server accepts. */

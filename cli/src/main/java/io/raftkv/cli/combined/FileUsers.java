@@ -2,48 +2,68 @@ package io.raftkv.cli.combined;
 
 import io.raftkv.access.RuleException;
 import io.raftkv.access.User;
+import io.raftkv.access.Users;
 import io.raftkv.cli.conf.ConfFile;
 import io.raftkv.cli.conf.Directive;
+import io.raftkv.config.ConfigException;
 import io.raftkv.config.Secret;
-import io.raftkv.transfer.file.WholeFile;
-import java.io.IOException;
+import io.raftkv.protocol.UserLines;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The users that the configuration of a node names, with {@code requirepass}. Users belong to the cluster, so the node sends a user there when
- * its rules in the configuration have changed. Changes by {@code ACL SETUSER} last until then. A node that comes to a cluster with users
- * neither adds nor overwrites one, because its configuration may be older.
+ * The users that the configuration of a node names, with {@code requirepass}.
  *
  * <p>Threads: immutable.
  *
- * @param rules by the name of the user, with hashes in place of passwords
+ * @param lines the rules of each user, with hashes in place of passwords
+ * @param withQuotes the same as release 0.4 has read them, which took the quotes in an ACL file as those of redis.conf
  */
-record FileUsers(SortedMap<String, String> rules) {
-    static final FileUsers NONE = new FileUsers(new TreeMap<>());
+record FileUsers(Lines lines, Lines withQuotes) {
+    static final FileUsers NONE = new FileUsers(Lines.NONE, Lines.NONE);
     static final String DELETE = "USER.DELETE";
 
-    private static final Logger LOG = LoggerFactory.getLogger(FileUsers.class);
     private static final String RESET = "reset";
 
-    /** @throws ConfigException if a rule is not valid */
+    /**
+     * Reads the ACL file as Redis does. A file that Redis refuses may have the form of redis.conf.
+     *
+     * @throws ConfigException if a rule is not valid
+     */
     static FileUsers of(NodeSettings settings, Secret password) {
-        List<Directive> lines = new ArrayList<>(settings.users());
         Path file = settings.path(NodeOption.ACLFILE);
-        lines.addAll(file == null ? List.of() : ConfFile.read(file));
+        if (file == null) {
+            Lines lines = linesOf(settings, password, List.of());
+            return new FileUsers(lines, lines);
+        }
+        String content = ConfFile.contentOf(file);
+        List<Lines> valid = new ArrayList<>();
+        List<ConfigException> faults = new ArrayList<>();
+        for (ConfFile.Syntax syntax : List.of(ConfFile.Syntax.ACL_FILE, ConfFile.Syntax.REDIS_CONF)) {
+            try {
+                valid.add(linesOf(settings, password, ConfFile.read(file, content, syntax)));
+            } catch (ConfigException e) {
+                faults.add(e);
+            }
+        }
+        if (valid.isEmpty()) {
+            throw faults.get(0);
+        }
+        return new FileUsers(valid.get(0), valid.get(valid.size() - 1));
+    }
+
+    private static Lines linesOf(NodeSettings settings, Secret password, List<Directive> ofFile) {
+        List<Directive> lines = new ArrayList<>(settings.users());
+        lines.addAll(ofFile);
         String channels = settings.find(NodeOption.ACL_PUBSUB_DEFAULT)
                 .map(FileUsers::channels)
                 .orElse("resetchannels");
@@ -66,7 +86,7 @@ record FileUsers(SortedMap<String, String> rules) {
                                     + hashed(List.of(">" + password.reveal())).get(0))
                             .strip());
         }
-        return new FileUsers(rules);
+        return new Lines(rules);
     }
 
     private static String channels(Directive directive) {
@@ -98,83 +118,76 @@ record FileUsers(SortedMap<String, String> rules) {
         return List.of(rules.split(" "));
     }
 
+    /** Returns these users as release 0.4 has read them. */
+    FileUsers asReleased() {
+        return new FileUsers(withQuotes, withQuotes);
+    }
+
     /** Returns whether the configuration has rules for the default user, beyond a password. */
     boolean definesDefault() {
-        return rules.getOrDefault(User.DEFAULT_NAME, "").startsWith(RESET);
+        return ofDefault(lines).startsWith(RESET);
     }
 
     /** Returns whether a client needs a password or a name. */
     boolean protectsDefault() {
-        return !isOpen(User.DEFAULT.with(words(rules.getOrDefault(User.DEFAULT_NAME, ""))));
+        return !User.DEFAULT.with(words(ofDefault(lines))).isOpen();
     }
 
-    /** Returns the users that a node has sent last; null if it has never come so far. */
-    static @Nullable FileUsers load(Path file) throws IOException {
-        if (!Files.exists(file)) {
-            return null;
-        }
-        SortedMap<String, String> rules = new TreeMap<>();
-        for (String line : Files.readAllLines(file)) {
-            String[] nameAndRules = line.split(" ", 2);
-            rules.put(nameAndRules[0], nameAndRules.length < 2 ? "" : nameAndRules[1]);
-        }
-        return new FileUsers(rules);
-    }
-
-    void store(Path file) throws IOException {
-        WholeFile.write(
-                file,
-                rules.entrySet().stream()
-                        .map(user -> user.getKey() + " " + user.getValue() + "\n")
-                        .collect(Collectors.joining()));
+    private static String ofDefault(Lines some) {
+        return some.byName().getOrDefault(User.DEFAULT_NAME, "");
     }
 
     /**
-     * Returns the commands for the coordinator that bring the changes to the cluster. They may be repeated.
-     *
-     * @param sent see {@link #load}
-     * @param present the lines of the users of the cluster
-     * @param mayOpen whether the default user loses its password when the configuration has none any more
+     * Returns the users that a start sends: the edited ones, and a default user whom any client can be against the configuration. A node that
+     * comes to a cluster with users sends no other, because its configuration may be older.
      */
-    List<String[]> changes(@Nullable FileUsers sent, Map<String, String> present, boolean mayOpen) {
-        List<String[]> commands = new ArrayList<>();
-        rules.forEach((name, wanted) -> {
-            boolean isDue =
-                    sent == null ? mayOverwrite(name, present.get(name), wanted) : !wanted.equals(sent.rules.get(name));
-            if (isDue) {
-                commands.add(set(name, wanted));
-            }
+    SortedSet<String> dueAtStart(@Nullable Lines recorded, UserLines present) {
+        SortedSet<String> due = lines.editedSince(recorded);
+        boolean restrictsDefault = recorded == null ? !ofDefault(lines).isEmpty() : protectsDefault();
+        if (restrictsDefault
+                && User.parse(present.lines().getOrDefault(User.DEFAULT_NAME, User.DEFAULT.line()))
+                        .isOpen()) {
+            due.add(User.DEFAULT_NAME);
+        }
+        return due;
+    }
+
+    /** Returns the users that ACL LOAD sends: all that differ. But a default user who never had a line here stays as it is. */
+    SortedSet<String> dueAtLoad(@Nullable Lines recorded, UserLines present) {
+        SortedSet<String> due = new TreeSet<>(present.lines().keySet());
+        due.remove(User.DEFAULT_NAME);
+        due.addAll(lines.byName().keySet());
+        due.removeIf(name -> {
+            String line = present.lines().get(name);
+            return line != null && isInForce(User.parse(line));
         });
-        Set<String> removed = new TreeSet<>(sent == null ? Set.of() : sent.rules.keySet());
-        removed.removeAll(rules.keySet());
-        for (String name : removed) {
-            if (!name.equals(User.DEFAULT_NAME)) {
-                commands.add(new String[] {DELETE, name});
-            } else if (mayOpen) {
-                commands.add(set(name, RESET + User.DEFAULT.line().substring(name.length())));
-            } else {
-                LOG.warn(
-                        "the default user keeps its password and rules, which all nodes share; change them by ACL SETUSER");
+        due.addAll(lines.editedSince(recorded));
+        return due;
+    }
+
+    /**
+     * Returns the commands for the coordinator that give some users the rules of their lines. They may be repeated. Deletions come last, so
+     * that an interruption locks no administrator out.
+     *
+     * @param mayOpen whether the default user returns to all rights when its line is gone
+     */
+    List<String[]> changes(Set<String> names, @Nullable Lines recorded, boolean mayOpen) {
+        List<String[]> changes = new ArrayList<>();
+        List<String[]> deletions = new ArrayList<>();
+        for (String name : names) {
+            String rules = lines.get(name);
+            boolean isDefault = name.equals(User.DEFAULT_NAME);
+            boolean hadRules = recorded != null && ofDefault(recorded).startsWith(RESET);
+            if (isDefault && mayOpen && (rules == null || hadRules)) {
+                changes.add(set(name, RESET + User.DEFAULT.line().substring(name.length()) + " " + ofDefault(lines)));
+            } else if (rules != null) {
+                changes.add(set(name, rules));
+            } else if (!isDefault) {
+                deletions.add(new String[] {DELETE, name});
             }
         }
-        return commands;
-    }
-
-    /** Returns whether a node that is new in its cluster sends a user: only to restrict a default user whom anyone can be. */
-    private static boolean mayOverwrite(String name, @Nullable String line, String wanted) {
-        User present = line == null ? null : User.parse(line);
-        if (name.equals(User.DEFAULT_NAME) && (present == null || isOpen(present))) {
-            return true;
-        } else if (present == null || !present.with(words(wanted)).line().equals(line)) {
-            LOG.warn(
-                    "user {} of the configuration is not taken, because the cluster has its users already; change them by ACL SETUSER",
-                    name);
-        }
-        return false;
-    }
-
-    private static boolean isOpen(User user) {
-        return user.isOn() && user.needsNoPassword();
+        changes.addAll(deletions);
+        return changes;
     }
 
     private static String[] set(String name, String rules) {
@@ -183,9 +196,48 @@ record FileUsers(SortedMap<String, String> rules) {
                 .toArray(String[]::new);
     }
 
-    /** Shows no hashes. */
-    @Override
-    public String toString() {
-        return rules.keySet().toString();
+    private boolean isInForce(User present) {
+        String rules = lines.get(present.name());
+        return rules != null && areEqual(present, present.with(words(rules)));
+    }
+
+    /** Ignores the flag for payloads, which has no effect, and which {@code reset} adds. */
+    private static boolean areEqual(User one, User other) {
+        List<String> flag = List.of("sanitize-payload");
+        return one.with(flag).line().equals(other.with(flag).line());
+    }
+
+    /** Returns one sentence for each line that is not in force. */
+    List<String> notInForce(Users present, String remedy) {
+        List<String> lost = new ArrayList<>();
+        for (String name : lines.byName().keySet()) {
+            User user = present.find(name);
+            if (user == null || !isInForce(user)) {
+                lost.add(label(name) + ": the cluster has "
+                        + (user == null ? "no such user" : "other passwords or rules") + ". Change the line, or send "
+                        + remedy);
+            }
+        }
+        return lost;
+    }
+
+    /** Names the users of the cluster that the lines of this node do not explain. */
+    List<String> withoutLine(Users present) {
+        return present.all().stream()
+                .filter(user -> !isExplained(user))
+                .map(user -> label(user.name()))
+                .toList();
+    }
+
+    private boolean isExplained(User user) {
+        if (!user.name().equals(User.DEFAULT_NAME)) {
+            return lines.get(user.name()) != null;
+        }
+        List<String> rules = words(ofDefault(lines));
+        return areEqual(user.with(rules), User.DEFAULT.with(rules));
+    }
+
+    private static String label(String name) {
+        return "user " + name + (name.equals(User.DEFAULT_NAME) ? " (requirepass)" : "");
     }
 }

@@ -10,6 +10,7 @@ import io.raftkv.ledger.Ledger;
 import io.raftkv.protocol.CoordinatorNodes;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -27,12 +28,19 @@ final class NodeCoordinator implements AutoCloseable {
     private final NodePlan plan;
     private final NodeFolder folder;
     private final Account share;
+    private final CompletionStage<Long> openFrom;
     private final Consumer<Throwable> onFailure;
 
     private volatile @Nullable Coordinator node;
     private @Nullable Ledger ledger;
 
-    NodeCoordinator(NodePlan plan, NodeFolder folder, Ledger ofProcess, Consumer<Throwable> onFailure) {
+    NodeCoordinator(
+            NodePlan plan,
+            NodeFolder folder,
+            Ledger ofProcess,
+            CompletionStage<Long> openFrom,
+            Consumer<Throwable> onFailure) {
+        this.openFrom = openFrom;
         this.plan = plan;
         this.folder = folder;
         this.share = ofProcess.open("coordinator", Account.Kind.LASTING, bytesOf(ofProcess.heapBytes()));
@@ -56,7 +64,8 @@ final class NodeCoordinator implements AutoCloseable {
 
     private void start(boolean mayFound, List<HostPort> seeds) throws IOException {
         Ledger own = new Ledger(share.guaranteedBytes());
-        Coordinator started = Coordinator.start(plan.coordinator(), own, new Coordinator.InNode(mayFound, seeds));
+        Coordinator started =
+                Coordinator.start(plan.coordinator(), own, new Coordinator.InNode(mayFound, seeds, openFrom));
         started.failure().thenAccept(onFailure);
         ledger = own;
         node = started;

@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * server, coordinator   the data folders of both parts
  * keys                  see {@link NodeKeys}
  * node                  the stage, the address, and the last known coordinators
- * users                 see {@link FileUsers}
+ * users, settings       see {@link Lines}
  * client.yaml           the configuration for raftkv ctl and the other commands
  * </pre>
  *
@@ -225,6 +225,10 @@ final class NodeFolder implements AutoCloseable {
 
     Path coordinator() {
         return path.resolve("coordinator");
+    }
+
+    Path settings() {
+        return path.resolve("settings");
     }
 
     Path users() {

@@ -19,7 +19,8 @@ enum NodeOption {
             "PASSWORD",
             "The password of the default user. Other users of this machine can see options: prefer the file, or requirepass-file."),
     USER("NAME RULE...", "A user, with the rules of ACL SETUSER. All nodes get it."),
-    ACLFILE("FILE", "A file with lines of users."),
+    ACLFILE("FILE", "A file with lines of users. ACL LOAD reads it again."),
+    RENAME_COMMAND("COMMAND \"\"", "Disables a command for the clients of all nodes, also in scripts."),
     ACL_PUBSUB_DEFAULT(
             "allchannels|resetchannels", "The channels of these users before their rules. Default: resetchannels."),
     DIR("DIR", "Where relative paths start, and where Redis has left its data. Default: the working directory."),

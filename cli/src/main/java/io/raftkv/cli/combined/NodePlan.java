@@ -19,6 +19,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +36,7 @@ record NodePlan(
         ServerConfig server,
         CoordinatorConfig coordinator,
         PlainPorts ports,
-        FileUsers users,
+        NodeLines lines,
         RedisFiles files,
         boolean dashboardKeys) {
     private static final Logger LOG = LoggerFactory.getLogger(NodePlan.class);
@@ -79,7 +80,7 @@ record NodePlan(
                     address.server().host(),
                     address);
         }
-        return of(settings, folder, founding, server, ports, users);
+        return of(settings, folder, founding, server, ports, built -> NodeLines.of(settings, built, users, password));
     }
 
     /** Returns the plan of a node that no client and no other node can use. It has the data of this one. */
@@ -99,7 +100,7 @@ record NodePlan(
                 new Founding(address, List.of(address), List.of(), null),
                 closed,
                 own,
-                FileUsers.NONE);
+                built -> NodeLines.NONE);
     }
 
     private static NodePlan of(
@@ -108,7 +109,7 @@ record NodePlan(
             Founding founding,
             ConfigBuilder<ServerConfig> builder,
             PlainPorts ports,
-            FileUsers users) {
+            Function<ServerConfig, NodeLines> lines) {
         NodeAddress address = founding.address();
         ServerConfig server = settings.build(builder.set("ip", address.server())
                 .set("announce", address.server())
@@ -130,7 +131,7 @@ record NodePlan(
                 server,
                 coordinator.build(),
                 ports,
-                users,
+                lines.apply(server),
                 new RedisFiles(settings),
                 settings.isYes(NodeOption.DASHBOARD_KEYS, false));
     }
@@ -170,7 +171,8 @@ record NodePlan(
         NodeKeys keys = NodeKeys.in(folder.path());
         Path file = settings.path(NodeOption.KEY_FILE);
         boolean needsKeys = !settings.isYes("insecure")
-                || !users.rules().isEmpty()
+                || !users.equals(FileUsers.NONE)
+                || !settings.disabledCommands().isEmpty()
                 || settings.port() == 0
                 || settings.tlsPort() != 0
                 || settings.isYes("tls-only");

@@ -4,6 +4,7 @@ import io.raftkv.cli.conf.Deviations;
 import io.raftkv.cli.conf.Directive;
 import io.raftkv.cli.conf.OtherDirectives;
 import io.raftkv.cli.console.Console;
+import io.raftkv.cli.console.Suggestion;
 import io.raftkv.cli.node.Logging;
 import io.raftkv.config.ConfigBuilder;
 import io.raftkv.config.ConfigException;
@@ -12,6 +13,8 @@ import io.raftkv.config.DefaultPassword;
 import io.raftkv.config.Secret;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.config.SettingRow;
+import io.raftkv.protocol.DisabledCommands;
+import io.raftkv.protocol.RedisNames;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,6 +26,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -69,6 +75,7 @@ final class NodeSettings {
     private final List<Directive> users = new ArrayList<>();
     private final Deviations deviations = new Deviations();
     private final List<Directive> saves = new ArrayList<>();
+    private final SortedMap<String, Directive> disabled = new TreeMap<>();
 
     /** @throws ConfigException if a directive is refused or unknown */
     NodeSettings(List<Directive> directives) {
@@ -82,6 +89,8 @@ final class NodeSettings {
                 users.add(directive);
             } else if (option == NodeOption.SAVE) {
                 saves.add(directive);
+            } else if (option == NodeOption.RENAME_COMMAND) {
+                disabled.put(disabledBy(directive), directive);
             } else if (option != null) {
                 own.put(option, directive);
             } else if (row != null && DERIVED.containsKey(row.name())) {
@@ -95,6 +104,20 @@ final class NodeSettings {
         }
         own.replaceAll((option, directive) -> deviations.nearest(option.toString(), directive));
         ofServer.replaceAll((row, directive) -> deviations.nearest(row.redisName(), directive));
+    }
+
+    private static String disabledBy(Directive directive) {
+        List<String> words = directive.values();
+        if (words.size() != 2 || !words.get(1).isEmpty()) {
+            throw directive.wrong(
+                    "RaftKV renames no command; disable it by the new name \"\", or take it from some users by their rules");
+        }
+        String name = words.get(0).toLowerCase(Locale.ROOT);
+        if (!RedisNames.all().contains(name)) {
+            throw directive.wrong(
+                    "'" + words.get(0) + "' is no command of Redis" + Suggestion.of(name, RedisNames.all()));
+        }
+        return name;
     }
 
     private static Map<String, SettingRow> rows() {
@@ -148,6 +171,22 @@ final class NodeSettings {
     /** Returns where the node does less than its directives say. */
     List<String> warnings() {
         return deviations.warnings();
+    }
+
+    DisabledCommands disabledCommands() {
+        return new DisabledCommands(new TreeSet<>(disabled.keySet()));
+    }
+
+    /** Returns where the settings of the server and of the cluster stand, by their names in Redis. */
+    Map<String, String> places() {
+        Map<String, String> places = new HashMap<>();
+        ofServer.forEach((row, directive) -> {
+            if (!isUnlimited(row, directive)) {
+                places.put(row.redisName(), directive.place());
+            }
+        });
+        disabled.values().forEach(directive -> places.putIfAbsent(DisabledCommands.SETTING, directive.place()));
+        return places;
     }
 
     Path dir() {

@@ -9,6 +9,7 @@ import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.config.NodeAddress;
 import io.raftkv.coordinator.DashboardGuard;
 import io.raftkv.kvserver.KvServer;
+import io.raftkv.kvserver.cluster.NodeConfiguration;
 import io.raftkv.ledger.HeapWatch;
 import io.raftkv.ledger.Ledger;
 import io.raftkv.overview.dashboard.Dashboard;
@@ -34,15 +35,18 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threads: any. One thread of its own opens the ports, and one runs the {@link NodeWatch}.
  */
-final class RunningNode implements AutoCloseable {
+final class RunningNode implements KvServer.InNode, AutoCloseable {
     private static final long WATCH_MS = 1_000;
     private static final Duration POLL_PAUSE = Duration.ofMillis(20);
     private static final int REQUEST_MS = 2_000;
+    /** The shards may have a majority while the coordinator has none. */
+    private static final Duration COORDINATOR_PATIENCE = Duration.ofSeconds(3);
 
     private final NodePlan plan;
     private final NodeFolder folder;
     private final Ledger ledger = Ledger.ofHeap();
     private final NodeCoordinator coordinator;
+    private final LineSender lines;
     private final ScheduledExecutorService threads =
             Executors.newScheduledThreadPool(2, new DefaultThreadFactory("raftkv-node", true));
 
@@ -57,10 +61,11 @@ final class RunningNode implements AutoCloseable {
     private BooleanSupplier lastSave = () -> true;
     private volatile boolean isClosed;
 
-    private RunningNode(NodePlan plan, NodeFolder folder) {
+    private RunningNode(NodePlan plan, NodeFolder folder, LineSender lines) {
+        this.lines = lines;
         this.plan = plan;
         this.folder = folder;
-        this.coordinator = new NodeCoordinator(plan, folder, ledger, failure::complete);
+        this.coordinator = new NodeCoordinator(plan, folder, ledger, lines.openFrom(), failure::complete);
         parts.push(coordinator);
     }
 
@@ -72,7 +77,8 @@ final class RunningNode implements AutoCloseable {
      */
     static RunningNode start(NodePlan plan, NodeFolder folder, Consumer<String> messages, @Nullable String said)
             throws IOException {
-        RunningNode node = new RunningNode(plan, folder);
+        RunningNode node =
+                new RunningNode(plan, folder, new LineSender(plan.lines(), plan.founding(), folder, messages));
         try {
             node.start(messages, said);
             return node;
@@ -90,7 +96,7 @@ final class RunningNode implements AutoCloseable {
         // Side by side, because the server may load its shards for long, and others may need this coordinator node for
         // a majority.
         threads.execute(guarded(coordinator::start));
-        KvServer server = KvServer.start(plan.server(), ledger, this::pages);
+        KvServer server = KvServer.start(plan.server(), ledger, this);
         parts.push(server);
         server.failure().thenAccept(failure::complete);
         if (folder.state().stage() != NodeFolder.Stage.IMPORTING) {
@@ -125,7 +131,13 @@ final class RunningNode implements AutoCloseable {
         };
     }
 
-    private Map<String, Page> pages(ProcessSecurity security, EventLoopGroup loops) {
+    @Override
+    public NodeConfiguration configuration() {
+        return lines;
+    }
+
+    @Override
+    public Map<String, Page> pages(ProcessSecurity security, EventLoopGroup loops) {
         DashboardGuard guard = new DashboardGuard(PageGate.of(security));
         Dashboard dashboard =
                 new Dashboard(this::member, loops, RespClient.Options.DEFAULT.withTls(security.toMembers()));
@@ -147,18 +159,18 @@ final class RunningNode implements AutoCloseable {
             throw new IllegalArgumentException(folder.path() + " belongs to a cluster of this node alone, and "
                     + stranger.get() + " to another one; to join that, name an empty folder by --data");
         }
-        if (folder.state().stage() != NodeFolder.Stage.IMPORTING) {
+        boolean isMember = folder.state().stage() != NodeFolder.Stage.IMPORTING;
+        if (isMember) {
             folder.markMember(plan.founding());
-            long version = new UserSender(
-                            plan.users(),
-                            folder.users(),
-                            client,
-                            plan.founding().isAlone())
-                    .send();
-            await(() -> server.users().version() >= version);
+            boolean isUrgent = lines.isUrgent();
+            long begin = System.nanoTime();
+            lines.send(server, client, () -> isUrgent || System.nanoTime() - begin < COORDINATOR_PATIENCE.toNanos());
         }
         plan.ports().open(server);
         listening.complete(null);
+        if (isMember) {
+            lines.send(server, client, () -> true);
+        }
     }
 
     private static void await(BooleanSupplier condition) throws InterruptedException {

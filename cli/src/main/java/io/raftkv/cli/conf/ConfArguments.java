@@ -59,7 +59,8 @@ public final class ConfArguments {
         Matcher withEquals = WITH_EQUALS.matcher(word);
         Directive begun = withEquals.matches()
                 ? new Directive(withEquals.group(1), List.of(withEquals.group(2)), null, 0)
-                : ConfFile.parse(word.substring(2).getBytes(StandardCharsets.UTF_8), null, 0);
+                : ConfFile.parse(
+                        word.substring(2).getBytes(StandardCharsets.UTF_8), ConfFile.Syntax.REDIS_CONF, null, 0);
         List<String> values = new ArrayList<>(begun.values());
         while (!rest.isEmpty()
                 && (!rest.element().startsWith("--") || values.isEmpty() && PASSWORDS.contains(begun.name()))) {

@@ -44,11 +44,45 @@ public final class ConfFile {
     /** The last {@code dir}. Redis changes to it at once, so later relative paths start there. */
     private Path folder = Path.of("");
 
+    /** How a line is split into words. */
+    public enum Syntax {
+        /** With quotes and escapes. */
+        REDIS_CONF,
+        /** Only at spaces. */
+        ACL_FILE;
+
+        List<byte[]> split(byte[] line) {
+            return this == REDIS_CONF
+                    ? ArgumentSplitter.splitDirective(line)
+                    : Stream.of(new String(line, StandardCharsets.ISO_8859_1)
+                                    .strip()
+                                    .split(" +"))
+                            .map(word -> word.getBytes(StandardCharsets.ISO_8859_1))
+                            .toList();
+        }
+    }
+
     /** Returns the directives of a file and its includes, in their order. */
     public static List<Directive> read(Path file) {
         ConfFile reader = new ConfFile();
         reader.addAll(file);
         return reader.directives();
+    }
+
+    /** Like {@link #read(Path)}, for the result of {@link #contentOf}. */
+    public static List<Directive> read(Path file, String content, Syntax syntax) {
+        ConfFile reader = new ConfFile();
+        reader.addLines(file, content, syntax);
+        return reader.directives();
+    }
+
+    /** Reads a file once, because it may be a pipe. */
+    public static String contentOf(Path file) {
+        try {
+            return bytesOf(file);
+        } catch (IOException e) {
+            throw unreadable(file, e);
+        }
     }
 
     ConfFile() {}
@@ -63,18 +97,26 @@ public final class ConfFile {
             if (!open.add(real)) {
                 throw new ConfigException(file, 0, null, "includes itself");
             }
-            int number = 0;
-            for (String line : bytesOf(file).split("\r\n|\n|\r", -1)) {
-                number++;
-                if (!line.isBlank() && !line.strip().startsWith("#")) {
-                    add(parse(line.getBytes(StandardCharsets.ISO_8859_1), file, number));
-                }
-            }
+            addLines(file, bytesOf(file), Syntax.REDIS_CONF);
             open.remove(real);
         } catch (IOException e) {
-            String reason = e instanceof NoSuchFileException ? "there is no such file" : FailureText.of(e);
-            throw new ConfigException(file, 0, null, "cannot be read: " + reason);
+            throw unreadable(file, e);
         }
+    }
+
+    private void addLines(Path file, String content, Syntax syntax) {
+        int number = 0;
+        for (String line : content.split("\r\n|\n|\r", -1)) {
+            number++;
+            if (!line.isBlank() && !line.strip().startsWith("#")) {
+                add(parse(line.getBytes(StandardCharsets.ISO_8859_1), syntax, file, number));
+            }
+        }
+    }
+
+    private static ConfigException unreadable(Path file, IOException failure) {
+        String reason = failure instanceof NoSuchFileException ? "there is no such file" : FailureText.of(failure);
+        return new ConfigException(file, 0, null, "cannot be read: " + reason);
     }
 
     /** Returns one character for each byte of UTF-8. Comments may have any encoding. */
@@ -94,10 +136,10 @@ public final class ConfFile {
     }
 
     /** @param file null for an option */
-    static Directive parse(byte[] line, @Nullable Path file, int number) {
+    static Directive parse(byte[] line, Syntax syntax, @Nullable Path file, int number) {
         List<String> words = new ArrayList<>();
         try {
-            for (byte[] word : ArgumentSplitter.splitDirective(line)) {
+            for (byte[] word : syntax.split(line)) {
                 words.add(StandardCharsets.UTF_8
                         .newDecoder()
                         .decode(ByteBuffer.wrap(word))

@@ -75,6 +75,11 @@ public record Directive(
         }
     }
 
+    /** Returns the file and the line, or the option. */
+    public String place() {
+        return file == null ? "--" + name : file + ":" + line;
+    }
+
     /** Returns a fault with the name and the place of this directive. */
     public ConfigException wrong(String what) {
         return placed(new ConfigException(name, what));

@@ -3,7 +3,6 @@ package io.raftkv.cli.conf;
 import io.raftkv.cli.console.Suggestion;
 import io.raftkv.config.WithoutEffect;
 import java.util.Collection;
-import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -61,14 +60,7 @@ public final class OtherDirectives {
     public static void requireHarmless(Directive directive, Collection<String> taken) {
         String name = directive.name();
         Refused refused = REFUSED.get(name);
-        if (name.equals("rename-command")) {
-            String command = directive.values().isEmpty()
-                    ? "COMMAND"
-                    : directive.values().get(0).toLowerCase(Locale.ROOT);
-            throw directive.wrong(
-                    "RaftKV renames no command; take it from the users instead, as in: user default on >PASSWORD ~* &* +@all -"
-                            + command);
-        } else if (refused != null) {
+        if (refused != null) {
             if (!String.join(" ", directive.values()).equalsIgnoreCase(refused.harmless())) {
                 throw directive.wrong(refused.reason());
             }

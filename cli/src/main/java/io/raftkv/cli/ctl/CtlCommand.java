@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
             "Show and change the state of the cluster: at a prompt, by one command given as arguments, or by lines from"
                     + " standard input.",
             "Commands: query, join, leave, move, split, merge, cancel, replace, retire, plan, database, feed, services, watch, remove-service, slots, setslot, clearslot, alive,"
-                    + " members, status, servers, top, bigkeys, explain, info, coordinator, upgrade, users, restart-plan, can-stop, wait, help.",
+                    + " members, status, servers, top, bigkeys, explain, info, coordinator, upgrade, config, users, restart-plan, can-stop, wait, help.",
             "With lines from standard input all lines are run, and the exit code is 1 if one of them failed."
         },
         footer = {"", "Help on a command: raftkv ctl COMMAND --help", "Example: raftkv ctl join 1 :7001,:7002,:7003"})

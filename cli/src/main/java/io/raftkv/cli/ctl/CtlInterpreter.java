@@ -60,6 +60,7 @@ final class CtlInterpreter implements LineLoop.Interpreter {
                 .addMethod("info", services)
                 .add("coordinator", () -> new NodesCommand(session))
                 .add("upgrade", () -> new UpgradeCommand(session))
+                .add("config", () -> new ConfigCommand(session))
                 .add("users", () -> new UsersCommand(session))
                 .add("restart-plan", () -> new RestartPlanCommand(session))
                 .add("can-stop", () -> new CanStopCommand(session))

@@ -5,6 +5,7 @@ import io.raftkv.cli.console.Table;
 import io.raftkv.config.DatabaseLayout;
 import io.raftkv.overview.ClusterView;
 import io.raftkv.overview.Json;
+import io.raftkv.overview.ProcessStatus;
 import io.raftkv.overview.ReplicaStatus;
 import io.raftkv.overview.Severity;
 import io.raftkv.overview.Survival;
@@ -35,9 +36,16 @@ final class StatusCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         ClusterView view = session.shownView();
-        VersionReport versions = new VersionReport(session.processes(view));
+        List<ProcessStatus> processes = session.processes(view);
+        VersionReport versions = new VersionReport(processes);
+        List<String> running = processes.stream()
+                .filter(process -> !process.isCoordinator() && process.hasMetrics())
+                .map(ProcessStatus::address)
+                .toList();
+        List<String> warnings =
+                ConfigView.read(session.servers(), running, view.map()).warnings();
         if (output.json()) {
-            session.print(json(view, versions));
+            session.print(json(view, versions, warnings));
         } else {
             ClusterInfo coordinator = session.coordinator().info();
             session.printSummary(view, coordinator);
@@ -55,6 +63,7 @@ final class StatusCommand implements Callable<Integer> {
                     session.print(UpgradeCommand.summary(levels) + "; for more: upgrade");
                 }
             }
+            warnings.forEach(line -> session.print(Table.text(session.console(), Severity.WARNING, line)));
             table(view).forEach(session::print);
         }
         return ExitCode.OK;
@@ -115,7 +124,7 @@ final class StatusCommand implements Callable<Integer> {
         return !view.map().layout().isFounding();
     }
 
-    private static String json(ClusterView view, VersionReport versions) {
+    private static String json(ClusterView view, VersionReport versions, List<String> warnings) {
         Map<String, Object> whole = new LinkedHashMap<>();
         whole.put("version", view.map().version());
         List<Map<String, Object>> shards =
@@ -134,6 +143,9 @@ final class StatusCommand implements Callable<Integer> {
         whole.put("survives", survives);
         whole.put("mixed-releases", versions.isMixed());
         whole.put("processes", versions.toFields());
+        if (!warnings.isEmpty()) {
+            whole.put("warnings", warnings);
+        }
         return Json.of(whole);
     }
 

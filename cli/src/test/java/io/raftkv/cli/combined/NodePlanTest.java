@@ -14,7 +14,6 @@ import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -85,7 +84,8 @@ class NodePlanTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
-            --rename-command FLUSHALL ''         | --rename-command: RaftKV renames no command
+            --rename-command FLUSHAL ''          | --rename-command: 'FLUSHAL' is no command of Redis; did you mean
+            --rename-command FLUSHALL ab         | --rename-command: RaftKV renames no command
             --replicaof 127.0.0.1 6379           | --replicaof: a node is no replica
             --loadmodule a.so                    | --loadmodule: RaftKV has no modules
             --cluster-enabled yes                | --cluster-enabled: cluster clients
@@ -204,45 +204,5 @@ class NodePlanTest {
     void aFolderOfAnotherProgramIsRefused() throws IOException {
         Files.writeString(dir.resolve("dump.rdb"), "");
         assertThatThrownBy(() -> plan("--data .")).hasMessageContaining("not the data folder of a node");
-    }
-
-    private FileUsers users(String line) {
-        NodeSettings settings = settings(line);
-        return FileUsers.of(settings, settings.password(CONSOLE));
-    }
-
-    private static List<String> names(List<String[]> changes) {
-        return changes.stream().map(command -> command[0] + " " + command[1]).toList();
-    }
-
-    @Test
-    void onlyChangedUsersGoToTheCluster() {
-        FileUsers before = users("--requirepass x --user a on >1 --user b on --user c on");
-        FileUsers now = users("--user a on >2 --user b on --user d on");
-
-        assertThat(names(now.changes(before, Map.of(), false)))
-                .containsExactly("USER.SET a", "USER.SET d", "USER.DELETE c");
-        assertThat(names(now.changes(before, Map.of(), true))).contains("USER.SET default");
-        assertThat(now.changes(now, Map.of(), true)).isEmpty();
-    }
-
-    @Test
-    void aNewNodeSendsNoUserButAnOpenDefault() {
-        FileUsers users = users("--requirepass x --user a on --user b on");
-
-        assertThat(names(users.changes(null, Map.of("default", "default off", "a", "a off"), false)))
-                .isEmpty();
-        assertThat(names(users.changes(null, Map.of("default", "default on nopass"), false)))
-                .containsExactly("USER.SET default");
-    }
-
-    @Test
-    void requirepassCountsBesideADefaultUserWithoutPassword() throws IOException {
-        FileUsers users = users("--user default on nopass +get --requirepass secret");
-
-        assertThat(users.protectsDefault()).isTrue();
-        users.store(dir.resolve("users"));
-        assertThat(dir.resolve("users")).content().doesNotContain("secret");
-        assertThat(FileUsers.load(dir.resolve("users"))).isEqualTo(users);
     }
 }

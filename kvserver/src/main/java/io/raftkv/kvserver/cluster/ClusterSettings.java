@@ -3,6 +3,7 @@ package io.raftkv.kvserver.cluster;
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.kvserver.resources.SideThread;
 import io.raftkv.protocol.Feature;
+import io.raftkv.protocol.SettingEdit;
 import io.raftkv.protocol.SettingValues;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -15,6 +16,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Brings the settings of the cluster to this server, and their changes to the coordinator. The data folder contains the last values, so they
@@ -30,19 +33,37 @@ public final class ClusterSettings implements SharedSettings {
     private final ClusterFile file;
     private final CoordinatorClient coordinator;
     private final Consumer<Exception> onFatal;
+    private final @Nullable NodeConfiguration node;
     private final Executor writer = SideThread.named("settings");
     /** Values that are in use here, and that the coordinator has not confirmed. */
     private final Map<String, String> unstored = new ConcurrentHashMap<>();
 
     private Consumer<Map<String, String>> listener = values -> {};
+    private volatile Function<SettingValues, CompletableFuture<List<SettingEdit>>> proposer =
+            stored -> CompletableFuture.completedFuture(List.of());
 
     /** @param onFatal called if the data folder cannot be written */
     public ClusterSettings(
-            ShardTable table, ClusterFile file, CoordinatorClient coordinator, Consumer<Exception> onFatal) {
+            ShardTable table,
+            ClusterFile file,
+            CoordinatorClient coordinator,
+            @Nullable NodeConfiguration node,
+            Consumer<Exception> onFatal) {
+        this.node = node;
         this.table = table;
         this.file = file;
         this.coordinator = coordinator.withRequestTimeoutMs(TIMEOUT_MS);
         this.onFatal = onFatal;
+    }
+
+    @Override
+    public @Nullable NodeConfiguration node() {
+        return node;
+    }
+
+    @Override
+    public void completeBy(Function<SettingValues, CompletableFuture<List<SettingEdit>>> newProposer) {
+        proposer = newProposer;
     }
 
     @Override
@@ -101,6 +122,18 @@ public final class ClusterSettings implements SharedSettings {
             received(session.settings());
             storeAgain();
         }
+        if (Feature.SETTING_SOURCES.isIn(table.state().level())) {
+            complete(table.state().settings()); // If it fails, the next round repeats it.
+        }
+    }
+
+    private CompletableFuture<Void> complete(SettingValues stored) {
+        return proposer.apply(stored)
+                .thenCompose(edits -> edits.isEmpty()
+                        ? CompletableFuture.completedFuture(null)
+                        : coordinator
+                                .call(SettingEdit.command(stored.version(), edits))
+                                .thenCompose(done -> read()));
     }
 
     private void storeAgain() {
@@ -116,8 +149,8 @@ public final class ClusterSettings implements SharedSettings {
             Map<String, String> before = table.state().settings().values();
             // A value that was stored meanwhile is newer than one that waits here.
             unstored.keySet()
-                    .removeIf(name ->
-                            !Objects.equals(before.get(name), read.values().get(name)));
+                    .removeIf(name -> read.sourceOf(name).isChange()
+                            && !Objects.equals(before.get(name), read.values().get(name)));
             table.update(state -> state.withSettings(read));
             file.save(table);
             Map<String, String> used = new TreeMap<>(read.values());

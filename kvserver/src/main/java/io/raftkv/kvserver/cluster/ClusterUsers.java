@@ -5,6 +5,7 @@ import io.raftkv.access.UserStore;
 import io.raftkv.access.Users;
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.callback.CoordinatorException;
+import io.raftkv.kvserver.resources.SideThread;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.UserLines;
 import io.raftkv.resp.RespClient;
@@ -12,9 +13,12 @@ import io.raftkv.resp.RespValue;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +40,8 @@ public final class ClusterUsers implements UserStore, AutoCloseable {
     private final ClusterFile file;
     private final CoordinatorClient coordinator;
     private final Consumer<Exception> onFatal;
+    private final @Nullable NodeConfiguration node;
+    private final Executor loader = SideThread.named("users");
     /** Called after the next read, with the reason if it has failed. */
     private List<Consumer<@Nullable Throwable>> waiting = new ArrayList<>();
 
@@ -44,6 +50,7 @@ public final class ClusterUsers implements UserStore, AutoCloseable {
     /**
      * @param users what the connections of this server check
      * @param coordinator closed with this object
+     * @param node null unless the server is part of a node
      * @param onFatal called if the data folder cannot be written
      */
     public ClusterUsers(
@@ -51,12 +58,17 @@ public final class ClusterUsers implements UserStore, AutoCloseable {
             ShardTable table,
             ClusterFile file,
             CoordinatorClient coordinator,
+            @Nullable NodeConfiguration node,
             Consumer<Exception> onFatal) {
+        this.node = node;
         this.users = users;
         this.table = table;
         this.file = file;
         this.coordinator = coordinator.withRequestTimeoutMs(TIMEOUT_MS);
         this.onFatal = onFatal;
+        if (node != null) {
+            users.keepPasswordUntil(node.openFrom());
+        }
     }
 
     /** Uses the users in the data folder, unless the folder is new. */
@@ -109,13 +121,38 @@ public final class ClusterUsers implements UserStore, AutoCloseable {
         change(args, done);
     }
 
-    /** Changes the users at the coordinator, and replies when this server uses the change. */
+    @Override
+    public boolean hasFile() {
+        return node != null && node.hasAclFile();
+    }
+
+    @Override
+    public void load(Consumer<RespValue> done) {
+        replyWhenUsed(CompletableFuture.supplyAsync(this::loadFile, loader), done);
+    }
+
+    private RespValue loadFile() {
+        try {
+            Objects.requireNonNull(node).loadUsers(coordinator);
+            return RespValue.ok();
+        } catch (IOException e) {
+            return RespValue.error("ERR " + e.getMessage());
+        }
+    }
+
     private void change(List<String> command, Consumer<RespValue> done) {
-        coordinator.call(command.toArray(String[]::new)).whenComplete((reply, failure) -> {
-            if (failure == null) {
-                read(notRead -> done.accept(notRead == null ? reply : notUsedYet(notRead)));
-            } else {
+        replyWhenUsed(coordinator.call(command.toArray(String[]::new)), done);
+    }
+
+    /** Passes on the result of a change at the coordinator when this server uses the change. */
+    private void replyWhenUsed(CompletableFuture<RespValue> change, Consumer<RespValue> done) {
+        change.whenComplete((reply, failure) -> {
+            if (failure != null) {
                 done.accept(errorOf(failure));
+            } else if (reply.isError()) {
+                done.accept(reply);
+            } else {
+                read(notRead -> done.accept(notRead == null ? reply : notUsedYet(notRead)));
             }
         });
     }

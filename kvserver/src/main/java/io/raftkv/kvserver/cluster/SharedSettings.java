@@ -1,8 +1,13 @@
 package io.raftkv.kvserver.cluster;
 
+import io.raftkv.protocol.SettingEdit;
+import io.raftkv.protocol.SettingValues;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the settings that belong to the whole cluster.
@@ -21,4 +26,12 @@ public interface SharedSettings {
 
     /** Reads the values again, because another server has changed them. */
     CompletableFuture<?> refresh();
+
+    /** Returns the configuration of the node around this server, or null. */
+    default @Nullable NodeConfiguration node() {
+        return null;
+    }
+
+    /** Sets what proposes values for the settings that the cluster has not stored. It is asked every few seconds, and must not block. */
+    default void completeBy(Function<SettingValues, CompletableFuture<List<SettingEdit>>> proposer) {}
 }

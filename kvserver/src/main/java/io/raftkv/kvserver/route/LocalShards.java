@@ -31,6 +31,7 @@ public final class LocalShards {
     public final ServerDisk disk = new ServerDisk();
     public final RoutingSettings routing = new RoutingSettings();
     public final BackgroundSave save = new BackgroundSave();
+    public final DisabledGate disabled = new DisabledGate();
     public final Limits limits;
     public final UpgradeGate levels;
     public final Writes writes;

@@ -87,13 +87,14 @@ final class CommandTables {
         for (OfPort port : List.of(cluster, plain, sentinel)) {
             port.commands.describe(KvCommands::withHints);
             statistics.observe(port.commands);
-            port.commands.guard(gate::of);
+            port.commands.guard(spec -> shards.disabled.before(gate.of(spec)));
         }
     }
 
     /** Lets the errors for the commands of another port name that port. Commands that a port has are not affected. */
     void explainWrongPorts(String advice) {
-        List<String> names = new ArrayList<>(List.of("rkv.status", "rkv.across", "rkv.share", "rkv.mark"));
+        List<String> names =
+                new ArrayList<>(List.of("rkv.status", "rkv.config", "rkv.across", "rkv.share", "rkv.mark"));
         CoordinatorCommands.all().forEach(row -> names.add(row.name()));
         cluster.commands.explain(names, "this is the cluster port of a KV server; " + advice);
         plain.commands.explain(names, "this is the plain port; " + advice);
@@ -131,7 +132,8 @@ final class CommandTables {
         for (Command script : RightsEncoder.scripts()) {
             CommandHandler unrestricted = on(route, script);
             rows.register(script.spec(), (connection, args, reply) -> {
-                byte[][] logged = RightsEncoder.addTo(args, ClientState.userOf(connection), shards.levels.level());
+                byte[][] logged = RightsEncoder.addTo(
+                        args, ClientState.userOf(connection), shards.disabled.commands(), shards.levels.level());
                 ClientState client = ClientState.of(connection);
                 Reply result = client.cacheWithoutNotes(shards.levels.level()) == null
                         ? reply

@@ -18,6 +18,7 @@ import io.raftkv.kvserver.pubsub.ChangeNotifier;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.route.ClientMessages;
 import io.raftkv.kvserver.route.ClientState;
+import io.raftkv.kvserver.route.DisabledGate;
 import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.route.Port;
 import io.raftkv.kvserver.route.Transaction;
@@ -26,6 +27,7 @@ import io.raftkv.kvserver.shard.delivery.PipelineOrder;
 import io.raftkv.kvserver.shard.request.BlockingCall;
 import io.raftkv.kvserver.tools.ClientPause;
 import io.raftkv.kvserver.tools.Shutdown;
+import io.raftkv.kvserver.tools.SettingChanges;
 import io.raftkv.kvserver.tools.ToolCommands;
 import io.raftkv.protocol.WrongPort;
 import io.raftkv.resp.CommandSpec;
@@ -57,6 +59,7 @@ public final class KvHandler implements RespHandler {
 
     private final UserGate gate;
     private final SizeGate sizes;
+    private final DisabledGate disabled;
     private final ServerActivity activity;
     private final ClientMessages messages;
     private final ToolCommands tools;
@@ -71,6 +74,7 @@ public final class KvHandler implements RespHandler {
      */
     public KvHandler(LocalShards shards, ServerConfig config, AccessControl access, SharedSettings shared) {
         sizes = new SizeGate(shards.levels);
+        disabled = shards.disabled;
         sentinelPort = config.operation().sentinelPort();
         gate = new UserGate(access);
         gate.transactions(connection -> ClientState.of(connection).transaction != null);
@@ -123,6 +127,11 @@ public final class KvHandler implements RespHandler {
 
     public Shutdown shutdown() {
         return tools.shutdown();
+    }
+
+    /** Returns the settings of this server within its cluster. */
+    public SettingChanges settings() {
+        return tools.settings();
     }
 
     /** Returns the source of keyspace events. */
@@ -251,7 +260,10 @@ public final class KvHandler implements RespHandler {
         }
         String refusal = messages.commands().refusal(connection, port.commands(), args);
         String excess = sizes.refusal(args);
-        if (excess != null) {
+        String unknown = disabled.refusal(connection, args); // Before the check of its arguments.
+        if (unknown != null) {
+            TransactionCommands.refuse(connection, unknown, reply);
+        } else if (excess != null) {
             TransactionCommands.refuse(connection, excess, reply);
         } else if (refusal != null) {
             reply.error(refusal);

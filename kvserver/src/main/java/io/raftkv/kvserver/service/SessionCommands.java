@@ -131,7 +131,8 @@ final class SessionCommands {
         try {
             byte[][] sent = Arrays.copyOfRange(args, COMMAND_AT, args.length);
             Command named = writeOf(connection, sent);
-            byte[][] inner = RightsEncoder.addTo(sent, ClientState.userOf(connection), shards.levels.level());
+            byte[][] inner = RightsEncoder.addTo(
+                    sent, ClientState.userOf(connection), shards.disabled.commands(), shards.levels.level());
             Command command = inner == sent ? named : RightsEncoder.command();
             Key[] own = command.keys(inner, limits);
             Key[] keys = own.length == 0 ? new Key[] {limits.key(args[1])} : own; // A script may have no keys.

@@ -153,7 +153,8 @@ final class TransactionCommands {
                     client.queueLocal(transaction, args);
                 }
             } else {
-                byte[][] logged = RightsEncoder.addTo(args, ClientState.userOf(connection), shards.levels.level());
+                byte[][] logged = RightsEncoder.addTo(
+                        args, ClientState.userOf(connection), shards.disabled.commands(), shards.levels.level());
                 Queued queued =
                         check(client, logged == args ? name : CommandSpec.lowerCase(logged[0]), logged, transaction);
                 if (!transaction.isBroken) {

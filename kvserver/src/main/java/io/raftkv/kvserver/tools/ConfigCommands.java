@@ -4,6 +4,7 @@ import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.metrics.CommandStatistics;
 import io.raftkv.protocol.KvCommands;
+import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandTable;
 import io.raftkv.resp.Fields;
 import io.raftkv.resp.Glob;
@@ -18,6 +19,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /** Executes CONFIG on the {@link Settings} of this server, which both ports share. Threads: the loops of the connections. */
 final class ConfigCommands {
@@ -115,6 +117,17 @@ final class ConfigCommands {
         } catch (CommandException e) {
             reply.send(e.reply());
         }
+    }
+
+    /** Returns the handler of RKV.CONFIG. It shows nothing to a client that may not send CONFIG GET. */
+    CommandHandler report(CommandTable rows) {
+        byte[][] get = Stream.of("CONFIG", "GET", "*")
+                .map(word -> word.getBytes(StandardCharsets.US_ASCII))
+                .toArray(byte[][]::new);
+        return (connection, args, reply) -> {
+            String refusal = rows.refusal(connection, get);
+            reply.send(refusal == null ? changer.report().toReply() : RespValue.error(refusal));
+        };
     }
 
     /** Executes RKV.SETTINGS, by which another server says that it has changed the settings of the cluster. */

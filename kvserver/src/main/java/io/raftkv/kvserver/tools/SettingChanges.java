@@ -1,19 +1,26 @@
 package io.raftkv.kvserver.tools;
 
+import io.raftkv.access.Users;
 import io.raftkv.config.SettingRow;
 import io.raftkv.config.SettingScope;
+import io.raftkv.kvserver.cluster.NodeConfiguration;
 import io.raftkv.kvserver.cluster.SharedSettings;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.pubsub.PeerMessages;
+import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.protocol.AcrossSlots;
+import io.raftkv.protocol.ConfigReport;
+import io.raftkv.protocol.DisabledCommands;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,39 +29,69 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: any.
  */
-final class SettingChanges {
+public final class SettingChanges {
     private static final Logger LOG = LoggerFactory.getLogger(SettingChanges.class);
 
     private final Settings settings;
     private final SharedSettings shared;
     private final PeerMessages peers;
-    /** The values of the cluster that were logged last. */
-    private Map<String, String> logged = Map.of();
+    private final LocalShards shards;
+    private final SettingReports reports;
+    private final @Nullable NodeConfiguration node;
+    /** The last values of the cluster. */
+    private Map<String, String> received = Map.of();
+    /** The lines that were not in force with these values. */
+    private List<String> logged = List.of();
 
-    SettingChanges(Settings settings, SharedSettings shared, PeerMessages peers) {
+    SettingChanges(Settings settings, SharedSettings shared, PeerMessages peers, LocalShards shards, Users users) {
         this.settings = settings;
         this.shared = shared;
         this.peers = peers;
+        this.shards = shards;
+        this.node = shared.node();
+        this.reports = new SettingReports(settings, shards, users, peers, node);
     }
 
     /** Uses the settings of the configuration file, and over them those of the cluster from now on. */
     void start() {
         settings.start();
         shared.follow(this::use);
+        shared.completeBy(reports::agreed);
+        if (node != null) {
+            node.sent().thenRun(this::useAgain);
+        }
+    }
+
+    private synchronized void useAgain() {
+        use(received);
     }
 
     private synchronized void use(Map<String, String> stored) {
+        Map<String, String> values = new TreeMap<>(stored);
+        values.remove(AcrossSlots.SETTING); // A fact, which no command changes.
+        // An edit counts at once. An earlier policy could evict keys until the cluster has the new one.
+        values.keySet().removeIf(name -> node != null && node.isPending(name));
+        // Like a password, a line that disables a command is always in force at its own node.
+        shards.disabled.set(DisabledCommands.parse(Objects.toString(values.remove(DisabledCommands.SETTING), "") + " "
+                + (node == null ? "" : node.disabledCommands())));
+        useRows(values);
+        received = Map.copyOf(stored);
+        if (node == null) { // A node names these lines itself.
+            List<String> lost = report().notInForce();
+            lost.stream().filter(line -> !logged.contains(line)).forEach(line -> LOG.warn("not in force: {}", line));
+            logged = lost;
+        }
+    }
+
+    private void useRows(Map<String, String> values) {
         List<Map.Entry<String, String>> usable = new ArrayList<>();
-        stored.forEach((name, value) -> {
-            if (name.equals(AcrossSlots.SETTING)) {
-                return; // A fact, which no command changes.
-            }
-            boolean isNew = !value.equals(logged.get(name));
+        values.forEach((name, value) -> {
+            boolean isNew = !value.equals(received.get(name));
             try {
-                SettingRow row = check(name, value);
+                check(name, value);
                 usable.add(Map.entry(name, value));
                 if (isNew) {
-                    logStored(row, value);
+                    LOG.info("the cluster has the setting {} = '{}'", name, value);
                 }
             } catch (IllegalArgumentException e) {
                 if (isNew) {
@@ -66,7 +103,6 @@ final class SettingChanges {
                 }
             }
         });
-        logged = Map.copyOf(stored);
         try {
             settings.set(usable);
         } catch (CommandException e) {
@@ -74,7 +110,7 @@ final class SettingChanges {
         }
     }
 
-    private SettingRow check(String name, String value) {
+    private void check(String name, String value) {
         SettingRow row = settings.row(name);
         if (row == null
                 || row.scope() != SettingScope.CLUSTER
@@ -82,20 +118,23 @@ final class SettingChanges {
             throw new IllegalArgumentException("it is no setting of the cluster");
         }
         settings.parse(row, value);
-        return row;
     }
 
-    private void logStored(SettingRow row, String value) {
-        String own = row.redisText(settings.atStart());
-        if (own.equals(value)) {
-            LOG.info("the cluster has the setting {} = '{}'", row.redisName(), value);
-        } else {
-            LOG.info(
-                    "the cluster has the setting {} = '{}' from CONFIG SET; it replaces '{}' from this server's file, options or defaults",
-                    row.redisName(),
-                    value,
-                    own);
-        }
+    /** Returns the settings of this server with their sources. */
+    public ConfigReport report() {
+        return reports.own();
+    }
+
+    /** Returns the {@link ConfigReport#differences} among all servers; none if one of them does not reply. */
+    public CompletableFuture<List<String>> differences() {
+        return reports.ofAll()
+                .thenApply(all ->
+                        ConfigReport.differences(all, shards.table.state().map()));
+    }
+
+    /** Lets the other servers read the settings again. Completes when those that reply in time use them, and never fails. */
+    public CompletableFuture<List<RespValue>> announce() {
+        return peers.ask(bytes("RKV.SETTINGS"));
     }
 
     /**
@@ -123,8 +162,7 @@ final class SettingChanges {
             return CompletableFuture.completedFuture(null);
         }
         return shared.store(ofCluster)
-                .handle((stored, failure) ->
-                        failure == null ? peers.ask(bytes("RKV.SETTINGS")) : notStored(ofCluster, failure, isPlain))
+                .handle((stored, failure) -> failure == null ? announce() : notStored(ofCluster, failure, isPlain))
                 .thenCompose(asked -> asked);
     }
 
@@ -143,8 +181,8 @@ final class SettingChanges {
         return peers.ask(command.toArray(byte[][]::new));
     }
 
-    /** Reads the settings that another server has changed. */
-    CompletableFuture<?> refresh() {
+    /** Reads the settings of the cluster again. */
+    public CompletableFuture<?> refresh() {
         return shared.refresh();
     }
 

@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -86,6 +87,15 @@ final class Settings {
 
     ServerConfig atStart() {
         return atStart;
+    }
+
+    ServerConfig present() {
+        return present;
+    }
+
+    /** Returns what CONFIG GET shows. */
+    String shown(SettingRow row) {
+        return Objects.requireNonNull(shown.get(row.redisName())).get().toString();
     }
 
     /** Returns the row with this name in files or in Redis, in any letter case. */

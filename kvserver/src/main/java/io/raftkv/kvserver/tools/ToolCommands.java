@@ -85,7 +85,8 @@ public final class ToolCommands {
         this.gate = gate;
         statistics.onReset(gate.control().log()::resetTotals);
         Settings all = ServerSettings.of(shards, config, statistics, activity, messages.notifier(), gate);
-        this.changes = new SettingChanges(all, shared, messages.peers());
+        this.changes = new SettingChanges(
+                all, shared, messages.peers(), shards, gate.control().users());
         this.settings = new ConfigCommands(all, changes, new PasswordSetting(gate), statistics);
         this.plainClients = new PlainClientList(shards.levels, messages.peers());
         this.zone = config.placement().zone();
@@ -94,6 +95,10 @@ public final class ToolCommands {
 
     public Shutdown shutdown() {
         return shutdown;
+    }
+
+    public SettingChanges settings() {
+        return changes;
     }
 
     public Sentinel sentinel() {
@@ -159,6 +164,7 @@ public final class ToolCommands {
             Handlers.add(rows, "rkv.reserve", new ReserveCommand(new ArrivingShards(table, shards.memory, freeDisk())));
             Handlers.add(rows, "rkv.clients", plainClients::forPeer);
             Handlers.add(rows, "rkv.settings", settings::forPeer);
+            Handlers.add(rows, "rkv.config", settings.report(rows));
             Handlers.add(rows, "rkv.sentinel", sentinel::forPeer);
         } else {
             Handlers.add(rows, "sentinel", new SentinelCommand(sentinel, false));

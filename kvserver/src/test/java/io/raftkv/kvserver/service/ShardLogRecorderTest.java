@@ -33,6 +33,7 @@ import io.raftkv.kvserver.service.CommandGrammar.Form;
 import io.raftkv.kvserver.service.CommandGrammar.Generated;
 import io.raftkv.kvserver.shard.LoneReplica;
 import io.raftkv.protocol.Bookmark;
+import io.raftkv.protocol.DisabledCommands;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.FeedSettings;
 import io.raftkv.protocol.KeySlot;
@@ -215,7 +216,7 @@ class ShardLogRecorderTest {
 
     /** Returns null for a command that a server would refuse, and for one on stored scripts, which is added at once. */
     private @Nullable Queued queue(int database, Generated generated, @Nullable User user) {
-        byte[][] args = RightsEncoder.addTo(generated.args(), user, LEVEL);
+        byte[][] args = RightsEncoder.addTo(generated.args(), user, DisabledCommands.NONE, LEVEL);
         String name = CommandSpec.lowerCase(args[0]);
         Command command = database == 0 ? DataCommands.find(name) : DataCommands.findOnDatabase(name);
         try {

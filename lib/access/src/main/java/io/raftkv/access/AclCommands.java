@@ -30,6 +30,8 @@ public final class AclCommands {
             "ERR This Redis instance is not configured to use an ACL file. You may want to specify users via"
                     + " the ACL SETUSER command and then issue a CONFIG REWRITE (assuming you have a Redis configuration file set) in order to"
                     + " store users in the Redis configuration.";
+    private static final String NOT_SAVED =
+            "ERR RaftKV does not write the ACL file. The cluster has stored all users, and keeps them until ACL LOAD or an edit of their lines";
     private static final int USUAL_BITS = 256;
     private static final int MAX_BITS = 4_096;
     private static final int USUAL_ENTRIES = 10;
@@ -58,12 +60,22 @@ public final class AclCommands {
                         "list",
                         (connection, args, reply) ->
                                 reply.send(each(user -> "user " + user.shown().line())))
-                .on("load", (connection, args, reply) -> reply.error(NO_FILE))
+                .on("load", this::load)
                 .on("log", this::log)
-                .on("save", (connection, args, reply) -> reply.error(NO_FILE))
+                .on(
+                        "save",
+                        (connection, args, reply) -> reply.error(control.store().hasFile() ? NOT_SAVED : NO_FILE))
                 .on("setuser", this::set)
                 .on("users", (connection, args, reply) -> reply.send(each(User::name)))
                 .on("whoami", AclCommands::name);
+    }
+
+    private void load(RespConnection connection, byte[][] args, Reply reply) {
+        if (control.store().hasFile()) {
+            gate.load(connection, reply::send);
+        } else {
+            reply.error(NO_FILE);
+        }
     }
 
     private RespValue each(Function<User, String> text) {

@@ -1,5 +1,6 @@
 package io.raftkv.access;
 
+import io.raftkv.protocol.RedisNames;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -54,7 +55,9 @@ final class CommandRules {
     private static @Nullable String mistake(String rule) {
         CommandCatalog catalog = CommandCatalog.instance();
         String target = rule.substring(1);
-        if (target.startsWith("@")) {
+        if (RedisNames.isOnlyInRules(target.toLowerCase(Locale.ROOT))) {
+            return null;
+        } else if (target.startsWith("@")) {
             return catalog.category(target.substring(1)) == null ? UNKNOWN : null;
         }
         int bar = target.lastIndexOf('|');

@@ -213,6 +213,11 @@ public final class User implements ConnectionUser {
         return settings.needsNoPassword;
     }
 
+    /** Returns whether each client can be this user. */
+    public boolean isOpen() {
+        return settings.isOn && settings.needsNoPassword;
+    }
+
     /** Returns whether a client with this password is this user. */
     public boolean accepts(byte[] password) {
         if (!settings.isOn || settings.needsNoPassword) {

@@ -137,6 +137,19 @@ public final class UserGate implements Authenticator {
         control.store().delete(names, result -> afterUpdates(caller, () -> done.accept(result)));
     }
 
+    /** Loads the users, as {@link UserStore#load}. A caller whose user is gone gets the result before its connection is closed. */
+    void load(RespConnection caller, Consumer<RespValue> done) {
+        User own = (User) caller.user();
+        deletesOwnUser(caller);
+        caller.pauseInput(); // So each connection has one load at most that waits.
+        control.store()
+                .load(result -> afterUpdates(caller, () -> {
+                    done.accept(result);
+                    ownUserDeleted(caller, own != null && users.present(own) == null);
+                    onLoop(caller, caller::resumeInput);
+                }));
+    }
+
     /** Runs a task after the updates of all connections, which were given to their loops before. */
     private static void afterUpdates(RespConnection caller, Runnable task) {
         AtomicInteger open = new AtomicInteger(1);

@@ -34,4 +34,14 @@ public interface UserStore {
 
     /** Executes ACL DELUSER. The result is the number of deleted users, or an error. */
     void delete(List<String> names, Consumer<RespValue> done);
+
+    /** Returns whether the configuration of this process names an ACL file. */
+    default boolean hasFile() {
+        return false;
+    }
+
+    /** Executes ACL LOAD, if there is a file. The result is OK as soon as this process uses the users of the file, or an error. */
+    default void load(Consumer<RespValue> done) {
+        throw new IllegalStateException("there is no ACL file");
+    }
 }

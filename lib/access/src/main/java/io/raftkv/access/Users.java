@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,11 @@ public final class Users {
     private final User initialDefault;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile Present present;
+
+    /** The last argument of {@link #replaceAll}. */
+    private @Nullable UserLines stored;
+    /** In earlier versions, an open default user gets the password of the initial one. */
+    private long openFromVersion;
 
     /**
      * Creates the users of a new cluster.
@@ -103,8 +109,35 @@ public final class Users {
                     known != null && known.created() == created && known.line().equals(line);
             users.put(name, isUnchanged ? known : User.parse(line).createdIn(created));
         });
+        if (changed.version() < openFromVersion) {
+            users.computeIfPresent(User.DEFAULT_NAME, (name, user) -> user.isOpen() ? withInitialPassword(user) : user);
+        }
+        stored = changed;
         present = new Present(changed.version(), users);
         listeners.forEach(Runnable::run);
+    }
+
+    private User withInitialPassword(User user) {
+        return user.with(
+                initialDefault.hashes().stream().map(hash -> "#" + hash).toList());
+    }
+
+    /**
+     * Lets the default user keep its initial password while the users of the cluster have none for it, up to a version that is not known
+     * yet. Must precede the first {@link #replaceAll}.
+     *
+     * @param version the first one that counts as it is
+     */
+    public void keepPasswordUntil(CompletionStage<Long> version) {
+        openFrom(Long.MAX_VALUE);
+        version.thenAccept(this::openFrom);
+    }
+
+    private synchronized void openFrom(long version) {
+        openFromVersion = version;
+        if (stored != null) {
+            replaceAll(stored);
+        }
     }
 
     /** Adds a listener for changes of users. */

@@ -10,7 +10,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Rules and lines are those of Redis. */
 class UserTest {
@@ -224,5 +227,16 @@ class UserTest {
         assertThat(user("+@keyspace", "+@read", "+@write", "~*").check(moveShard, args, 0))
                 .isNotNull();
         assertThat(user("+@cluster").check(moveShard, args, 0)).isNull();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"module|load", "CLUSTER|RESET", "commandlog|get", "hotkeys|start", "@array", "@json", "ft.search"
+            })
+    void aRuleMayNameWhatOnlyRedisHas(String name) {
+        assertThat(User.DEFAULT.with(List.of("-" + name)).maySend(KvCommands.get("time")))
+                .isTrue();
+        User user = User.named("u").with(List.of("+" + name));
+        assertThat(user.line(KvCommands.all(), true)).doesNotContainPattern("\\+(?!" + Pattern.quote(name) + ")");
     }
 }

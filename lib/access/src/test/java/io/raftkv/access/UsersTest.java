@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.protocol.UserLines;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Users who change while a client is connected. */
@@ -33,5 +35,21 @@ class UsersTest {
         User before = users.defaultUser();
         users.replaceAll(UserLines.NONE.with("default", "default on >secret ~* +@all"));
         assertThat(users.present(before)).isSameAs(users.defaultUser());
+    }
+
+    @Test
+    void theInitialPasswordStaysUntilTheClusterHasConfirmedOne() {
+        Users users = Users.unknown("secret");
+        CompletableFuture<Long> confirmed = new CompletableFuture<>();
+        users.keepPasswordUntil(confirmed);
+        Map<String, String> open = Map.of("default", "default on nopass +get");
+
+        users.replaceAll(new UserLines(1, open));
+        assertThat(users.defaultUser().line())
+                .isEqualTo(User.parse("default on >secret +get").line());
+        confirmed.complete(2L);
+        assertThat(users.defaultUser().isOpen()).isFalse();
+        users.replaceAll(new UserLines(3, open));
+        assertThat(users.defaultUser().isOpen()).isTrue();
     }
 }

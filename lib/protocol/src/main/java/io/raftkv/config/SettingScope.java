@@ -11,6 +11,6 @@ public enum SettingScope {
      * running servers.
      */
     SERVERS,
-    /** All servers. The coordinator stores the value, and it replaces that of their files. */
+    /** All servers. The coordinator stores the value, and it replaces that of their files until a node has an edit. */
     CLUSTER
 }

@@ -1,5 +1,6 @@
 package io.raftkv.protocol;
 
+import io.raftkv.config.Internal;
 import java.util.List;
 
 /**
@@ -45,7 +46,21 @@ public final class RedisNames {
             module|load module|loadex module|unload
             """.strip().split("\\s+"));
 
+    /** The categories that RaftKV does not have, and the subcommands of commands that it does not have. */
+    private static final List<String> IN_RULES = List.of("""
+            @array @bloom @cms @cuckoo @json @search @tdigest @timeseries @topk commandlog|get commandlog|help commandlog|len
+            commandlog|reset hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop
+            """.strip().split("\\s+"));
+
     private RedisNames() {}
+
+    /** Returns whether a name in lower case is a category, a subcommand or a module's command that only Redis has. A rule for it has no effect. */
+    @Internal
+    public static boolean isOnlyInRules(String name) {
+        return IN_RULES.contains(name)
+                || SUBCOMMANDS.contains(name)
+                || MODULES.stream().anyMatch(name::startsWith);
+    }
 
     public static List<String> all() {
         return List.of(ALL.strip().split("\\s+"));

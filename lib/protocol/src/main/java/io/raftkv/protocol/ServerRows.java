@@ -392,6 +392,13 @@ final class ServerRows {
                         "admin",
                         "internal")
                 .keyless(
+                        "rkv.config",
+                        1,
+                        SHARED,
+                        "Returns the settings of this server with their sources. Also needs the right to CONFIG GET.",
+                        "admin",
+                        "noscript")
+                .keyless(
                         "rkv.settings",
                         1,
                         SHARED,

@@ -111,7 +111,13 @@ final class SubcommandRows {
                         "",
                         "Returns the rules of all users, in the form of Redis's configuration.",
                         ADMIN)
-                .subcommand("acl|load", 2, SHARED, "", "Is refused: the coordinators store the users.", ADMIN)
+                .subcommand(
+                        "acl|load",
+                        2,
+                        SHARED,
+                        "",
+                        "Replaces the users of the cluster by those in the configuration of this node.",
+                        ADMIN)
                 .subcommand(
                         "acl|log",
                         -2,

@@ -145,8 +145,8 @@ class CoordinatorLinkTest {
         ClientConfig config = cluster.clientConfig().withService("kv");
         ScheduledExecutorService control = Executors.newSingleThreadScheduledExecutor();
         ClusterFile file = new ClusterFile(folder);
-        ClusterUsers users = new ClusterUsers(new Users(), table, file, client, fatal::add);
-        ClusterSettings settings = new ClusterSettings(table, file, client, fatal::add);
+        ClusterUsers users = new ClusterUsers(new Users(), table, file, client, null, fatal::add);
+        ClusterSettings settings = new ClusterSettings(table, file, client, null, fatal::add);
         try (CoordinatorLink link = new CoordinatorLink(
                 config,
                 table,

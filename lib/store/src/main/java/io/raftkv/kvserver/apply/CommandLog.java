@@ -1,10 +1,10 @@
 package io.raftkv.kvserver.apply;
 
 import io.raftkv.access.MissingRight;
-import io.raftkv.access.User;
 import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Errors;
+import io.raftkv.kvserver.command.ScriptCaller;
 import io.raftkv.kvserver.command.hash.Hash;
 import io.raftkv.kvserver.command.script.ScriptCommands;
 import io.raftkv.kvserver.engine.Engine;
@@ -115,7 +115,7 @@ public final class CommandLog {
 
     private @Nullable ScriptListener scriptListener;
     private Evictions.Listener evictionListener = (timeMs, removedBytes, score) -> {};
-    private final Map<Bytes, User> users = new LinkedHashMap<>();
+    private final Map<Bytes, ScriptCaller> users = new LinkedHashMap<>();
     private final Observers observers = new Observers();
     private final LongWork longWork;
 
@@ -539,12 +539,13 @@ public final class CommandLog {
         return lastMicros;
     }
 
-    /** Returns the user with the rights that {@link ScriptRights} has written to the log. */
-    User user(byte[] rights) {
+    /** Returns the caller with the rights that {@link ScriptRights} has written to the log. */
+    ScriptCaller caller(byte[] rights) {
         if (users.size() > MAX_USERS) {
             users.clear();
         }
-        return users.computeIfAbsent(Bytes.wrap(rights), key -> User.parse(new String(rights, StandardCharsets.UTF_8)));
+        return users.computeIfAbsent(
+                Bytes.wrap(rights), key -> ScriptCaller.parse(new String(rights, StandardCharsets.UTF_8)));
     }
 
     /** Returns the scripts and functions of the shard. */

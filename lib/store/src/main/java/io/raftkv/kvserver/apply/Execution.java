@@ -15,6 +15,7 @@ import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.RequestSize;
+import io.raftkv.kvserver.command.ScriptCaller;
 import io.raftkv.kvserver.command.key.KeylessCommands;
 import io.raftkv.kvserver.command.key.MessageCommands;
 import io.raftkv.kvserver.command.script.ScriptRights;
@@ -528,8 +529,8 @@ sealed class Execution permits EarlyExecution, PartExecution {
         }
 
         @Override
-        public User user(byte[] rights) {
-            return log.user(rights);
+        public ScriptCaller caller(byte[] rights) {
+            return log.caller(rights);
         }
 
         @Override

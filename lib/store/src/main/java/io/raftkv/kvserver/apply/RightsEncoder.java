@@ -2,7 +2,10 @@ package io.raftkv.kvserver.apply;
 
 import io.raftkv.access.User;
 import io.raftkv.kvserver.command.Command;
+import io.raftkv.kvserver.command.ScriptCaller;
 import io.raftkv.kvserver.command.script.ScriptRights;
+import io.raftkv.protocol.DisabledCommands;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.resp.CommandSpec;
 import java.nio.charset.StandardCharsets;
@@ -27,7 +30,7 @@ public final class RightsEncoder {
     private static final Map<User, Rights> KNOWN = Collections.synchronizedMap(new WeakHashMap<>());
 
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
-    private record Rights(int level, byte[] line) {}
+    private record Rights(int level, DisabledCommands disabled, byte[] line) {}
 
     private RightsEncoder() {}
 
@@ -46,15 +49,17 @@ public final class RightsEncoder {
      *
      * @param user null if the client may do everything
      * @param level of the cluster
-     * @return {@code args} if the command is no script, or if the user may do everything
+     * @return {@code args} if the command is no script, or if nothing limits it
      */
-    public static byte[][] addTo(byte[][] args, @Nullable User user, int level) {
-        if (user == null || user.isUnrestricted() || !SCRIPTS.contains(CommandSpec.lowerCase(args[0]))) {
+    public static byte[][] addTo(byte[][] args, @Nullable User user, DisabledCommands disabled, int level) {
+        if (user == null
+                || user.isUnrestricted() && disabled.isEmpty()
+                || !SCRIPTS.contains(CommandSpec.lowerCase(args[0]))) {
             return args;
         }
         Rights rights = KNOWN.get(user);
-        if (rights == null || rights.level != level) {
-            rights = new Rights(level, line(user, level).getBytes(StandardCharsets.UTF_8));
+        if (rights == null || rights.level != level || !rights.disabled.equals(disabled)) {
+            rights = new Rights(level, disabled, text(user, disabled, level).getBytes(StandardCharsets.UTF_8));
             KNOWN.put(user, rights);
         }
         byte[][] all = new byte[args.length + ScriptRights.ADDED][];
@@ -64,14 +69,22 @@ public final class RightsEncoder {
         return all;
     }
 
+    private static String text(User user, DisabledCommands disabled, int level) {
+        if (!Feature.DISABLED_COMMANDS.isIn(level)) {
+            return line(user, disabled, level); // Earlier releases can only forbid a command.
+        }
+        return ScriptCaller.format(user.isUnrestricted() ? "" : line(user, disabled, level), disabled);
+    }
+
     /**
      * During an upgrade, some replicas could not read the names of later commands. The line then allows none of those, because the level
      * may rise before the script is proposed.
      */
-    private static String line(User user, int level) {
+    private static String line(User user, DisabledCommands disabled, int level) {
         List<CommandSpec> callable = Stream.concat(DataCommands.all().stream(), DataCommands.onDatabases().stream())
                 .filter(command -> command.feature().isIn(level))
                 .map(Command::spec)
+                .filter(command -> !disabled.names().contains(command.name()))
                 .filter(command -> !command.flags().contains("noscript"))
                 .toList();
         return user.line(callable, level < FeatureLevel.NEWEST);

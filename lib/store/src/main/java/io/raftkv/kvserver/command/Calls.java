@@ -54,8 +54,8 @@ public interface Calls {
     /** Returns the cluster time of the entry, in ms since 1970. */
     long timeMs();
 
-    /** Returns the user with the rights that {@link ScriptRights} has written to the log. */
-    User user(byte[] rights);
+    /** Returns the caller with the rights that {@link ScriptRights} has written to the log. */
+    ScriptCaller caller(byte[] rights);
 
     /** Notes that a script had no right to call a command. */
     void refused(User user, MissingRight missing);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.access.User;
 import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.protocol.DisabledCommands;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.CommandSpec;
@@ -75,7 +76,10 @@ class ReleasedScriptCallsTest {
         List<String> replies = new ArrayList<>();
         for (int arguments = 0; arguments <= MOST_ARGUMENTS; arguments++, words.add("1")) {
             byte[][] args = RightsEncoder.addTo(
-                    words.stream().map(word -> word.getBytes(UTF_8)).toArray(byte[][]::new), READER, level);
+                    words.stream().map(word -> word.getBytes(UTF_8)).toArray(byte[][]::new),
+                    READER,
+                    DisabledCommands.NONE,
+                    level);
             RespValue reply = shard.apply(CommandEncoder.encode(
                     DataCommands.get(CommandSpec.lowerCase(args[0])), level, args, LoneShard.LIMITS));
             String text =

@@ -27,6 +27,7 @@ final class KnownCommands {
             Map.entry("rkv.across", Feature.ONE_KEYSPACE),
             Map.entry("rkv.bookmark", Feature.CHANGE_FEED),
             Map.entry("rkv.changes", Feature.CHANGE_FEED),
+            Map.entry("rkv.config", Feature.SETTING_SOURCES),
             Map.entry("rkv.cut", Feature.SCRIPT_SAVES),
             Map.entry("rkv.feed", Feature.CHANGE_FEED),
             Map.entry("rkv.mark", Feature.SCRIPT_MARKS),

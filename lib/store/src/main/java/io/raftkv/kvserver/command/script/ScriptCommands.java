@@ -10,6 +10,7 @@ import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.kvserver.command.PlainDatabases;
+import io.raftkv.kvserver.command.ScriptCaller;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.LimitException;
 import io.raftkv.kvserver.engine.Meter;
@@ -20,6 +21,7 @@ import io.raftkv.kvserver.script.ScriptHost;
 import io.raftkv.kvserver.script.ScriptRun;
 import io.raftkv.kvserver.script.Scripts;
 import io.raftkv.protocol.AcrossSlots;
+import io.raftkv.protocol.DisabledCommands;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.resp.CommandSpec;
@@ -59,13 +61,13 @@ public final class ScriptCommands {
 
     /** Returns a command whose reply may be of any size. It is a write also if the script only reads, because the log orders all scripts. */
     private static Command script(int number, String name, boolean byDigest, boolean isReadOnly) {
-        return Command.write(number, name, (tx, args) -> eval(args, byDigest, isReadOnly, null))
+        return Command.write(number, name, (tx, args) -> eval(args, byDigest, isReadOnly, ScriptCaller.UNLIMITED))
                 .returnsValue(args -> true)
                 .since(Feature.REDIS_7);
     }
 
     private static Command function(int number, String name, boolean isReadOnly) {
-        return Command.write(number, name, (tx, args) -> call(args, isReadOnly, null))
+        return Command.write(number, name, (tx, args) -> call(args, isReadOnly, ScriptCaller.UNLIMITED))
                 .returnsValue(args -> true)
                 .since(Feature.REDIS_7);
     }
@@ -78,17 +80,16 @@ public final class ScriptCommands {
     }
 
     private static RespValue runWithRights(Args args) throws CommandException {
-        User user = args.calls().user(args.get(1));
+        ScriptCaller caller = args.calls().caller(args.get(1));
         Args script = args.without(ScriptRights.ADDED);
         String name = CommandSpec.lowerCase(script.get(0));
         boolean isReadOnly = name.endsWith("_ro");
         return name.startsWith("fcall")
-                ? call(script, isReadOnly, user)
-                : eval(script, name.startsWith("evalsha"), isReadOnly, user);
+                ? call(script, isReadOnly, caller)
+                : eval(script, name.startsWith("evalsha"), isReadOnly, caller);
     }
 
-    /** @param user null if the script may do everything */
-    private static RespValue eval(Args args, boolean byDigest, boolean isReadOnly, @Nullable User user)
+    private static RespValue eval(Args args, boolean byDigest, boolean isReadOnly, ScriptCaller caller)
             throws CommandException {
         if (byDigest && args.get(1).length != Script.DIGEST_CHARS) {
             throw new CommandException(NO_SCRIPT);
@@ -96,7 +97,7 @@ public final class ScriptCommands {
         int keys = keys(args, Errors.NOT_AN_INTEGER);
         Scripts scripts = args.calls().scripts();
         long compiled = scripts.compiledBytes();
-        Host host = new Host(args, keys, user);
+        Host host = new Host(args, keys, caller);
         ScriptRun run = new ScriptRun(host);
         try {
             Script script = byDigest ? scripts.find(CommandSpec.lowerCase(args.get(1))) : scripts.execute(args.get(1));
@@ -116,11 +117,11 @@ public final class ScriptCommands {
         }
     }
 
-    private static RespValue call(Args args, boolean isReadOnly, @Nullable User user) throws CommandException {
+    private static RespValue call(Args args, boolean isReadOnly, ScriptCaller caller) throws CommandException {
         int keys = keys(args, "ERR Bad number of keys provided");
         String name = new String(args.get(1), StandardCharsets.ISO_8859_1);
         List<byte[]> all = List.of(args.all());
-        Host host = new Host(args, keys, user);
+        Host host = new Host(args, keys, caller);
         ScriptRun run = new ScriptRun(host);
         try {
             return host.ended(run.call(
@@ -201,6 +202,7 @@ public final class ScriptCommands {
     private static final class Host implements ScriptHost {
         private final Args script;
         private final Calls calls;
+        private final DisabledCommands disabled;
         /** Null if the script may do everything. */
         private final @Nullable User user;
         /** Null if the script has no keys. */
@@ -209,8 +211,9 @@ public final class ScriptCommands {
         private boolean hasWritten;
         private @Nullable String ownError;
 
-        Host(Args script, int keys, @Nullable User user) {
-            this.user = user;
+        Host(Args script, int keys, ScriptCaller caller) {
+            this.user = caller.user();
+            this.disabled = caller.disabled();
             this.script = script;
             this.calls = script.calls();
             this.first = keys == 0 ? null : script.key(FIRST_KEY);
@@ -222,7 +225,7 @@ public final class ScriptCommands {
         }
 
         private @Nullable Callee find(byte[] name) {
-            Callee callee = calls.find(name);
+            Callee callee = disabled.has(name) ? null : calls.find(name);
             return callee != null && KnownCommands.has(script.level(), callee, callee.spec()) ? callee : null;
         }
 

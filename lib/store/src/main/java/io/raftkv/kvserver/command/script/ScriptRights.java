@@ -10,7 +10,7 @@ import java.util.Arrays;
 
 /**
  * Adds the rights of a user to a script, because every replica runs the script and must refuse the same commands. Scripts of users who may do
- * everything are not changed.
+ * everything are not changed, unless a command is disabled.
  *
  * <p>The command with rights has the form {@code RKV.SCRIPT rights name argument*}, where the name is EVAL or a similar one. Clients cannot
  * send it.

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.access.User;
 import io.raftkv.kvserver.apply.RightsEncoder;
+import io.raftkv.protocol.DisabledCommands;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.resp.CommandSpec;
@@ -19,13 +20,16 @@ class ScriptRightsTest {
 
     private static String rights(String... rules) {
         User user = User.named("u").with(List.of(rules));
-        return new String(RightsEncoder.addTo(EVAL, user, FeatureLevel.NEWEST)[1], StandardCharsets.UTF_8);
+        return new String(
+                RightsEncoder.addTo(EVAL, user, DisabledCommands.NONE, FeatureLevel.NEWEST)[1], StandardCharsets.UTF_8);
     }
 
     @Test
     void usersWhoMayDoEverythingChangeNothing() {
-        assertThat(RightsEncoder.addTo(EVAL, null, FeatureLevel.NEWEST)).isSameAs(EVAL);
-        assertThat(RightsEncoder.addTo(EVAL, User.DEFAULT, FeatureLevel.NEWEST)).isSameAs(EVAL);
+        assertThat(RightsEncoder.addTo(EVAL, null, DisabledCommands.NONE, FeatureLevel.NEWEST))
+                .isSameAs(EVAL);
+        assertThat(RightsEncoder.addTo(EVAL, User.DEFAULT, DisabledCommands.NONE, FeatureLevel.NEWEST))
+                .isSameAs(EVAL);
     }
 
     /** A category can have other commands at a replica of the next release. */
@@ -48,7 +52,7 @@ class ScriptRightsTest {
     @Test
     void theKeysAreThoseOfTheScript() throws Exception {
         User user = User.named("u").with(List.of("~a"));
-        byte[][] logged = RightsEncoder.addTo(EVAL, user, FeatureLevel.NEWEST);
+        byte[][] logged = RightsEncoder.addTo(EVAL, user, DisabledCommands.NONE, FeatureLevel.NEWEST);
         CommandSpec spec = RightsEncoder.command().spec();
         assertThat(spec.accepts(logged.length)).isTrue();
         assertThat(spec.keys(logged)).containsExactly(5);
@@ -60,9 +64,21 @@ class ScriptRightsTest {
     void duringAnUpgradeTheRightsNameAndAllowNoLaterCommand() {
         User user = User.parse("app on nopass ~* +@all -@hash");
         String line = new String(
-                RightsEncoder.addTo(EVAL, user, Feature.FIELD_DEADLINES.level() - 1)[1], StandardCharsets.UTF_8);
+                RightsEncoder.addTo(EVAL, user, DisabledCommands.NONE, Feature.FIELD_DEADLINES.level() - 1)[1],
+                StandardCharsets.UTF_8);
         assertThat(line).contains("-@all", "+get ").doesNotContain("hexpire", "+@all");
-        assertThat(new String(RightsEncoder.addTo(EVAL, user, FeatureLevel.NEWEST)[1], StandardCharsets.UTF_8))
+        assertThat(new String(
+                        RightsEncoder.addTo(EVAL, user, DisabledCommands.NONE, FeatureLevel.NEWEST)[1],
+                        StandardCharsets.UTF_8))
                 .contains("+@all", "-hexpire");
+    }
+
+    @Test
+    void aClusterOfAnEarlierLevelForbidsADisabledCommand() {
+        byte[][] logged = RightsEncoder.addTo(
+                EVAL, User.DEFAULT, DisabledCommands.parse("del"), Feature.DISABLED_COMMANDS.level() - 1);
+        assertThat(new String(logged[1], StandardCharsets.UTF_8))
+                .contains("-@all", " +get ")
+                .doesNotContain("\n", " +del ");
     }
 }
