@@ -6,6 +6,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
+import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import io.raftkv.net.HostLookup;
 import io.raftkv.net.SocketIo;
 import io.raftkv.net.tls.ClientTls;
@@ -153,8 +154,12 @@ public final class RespClient implements AutoCloseable {
                         greet(server, channel, handler, options, result);
                     } else {
                         channel.close();
+                        String text = "no TLS connection to " + server + ": " + failure.getMessage();
+                        // A busy server has refused nothing.
                         result.completeExceptionally(
-                                new NoAccess("no TLS connection to " + server + ": " + failure.getMessage(), failure));
+                                failure.getCause() instanceof SslHandshakeTimeoutException
+                                        ? new IOException(text, failure)
+                                        : new NoAccess(text, failure));
                     }
                 });
             } else {

@@ -75,7 +75,7 @@ public final class ClientTls {
             if (certificate != null) {
                 int own = pems.size() - 2;
                 Identity identity = Identity.of(pems.get(own), pems.get(own + 1));
-                builder.keyManager(identity.key(), identity.chainArray());
+                builder.keyManager(identity.keyManagers());
             }
             return Tls13.build(builder, versions);
         });

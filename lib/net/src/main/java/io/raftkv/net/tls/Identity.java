@@ -2,6 +2,7 @@ package io.raftkv.net.tls;
 
 import java.io.IOException;
 import java.security.GeneralSecurityException;
+import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.Signature;
 import java.security.cert.X509Certificate;
@@ -9,6 +10,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import javax.net.ssl.KeyManagerFactory;
 import javax.security.auth.x500.X500Principal;
 
 /**
@@ -71,6 +73,21 @@ record Identity(PrivateKey key, List<X509Certificate> chain) {
             return signature.verify(signed);
         } catch (GeneralSecurityException ofAnotherAlgorithm) {
             return false;
+        }
+    }
+
+    /** The key passes through a store in memory. Netty would take PKCS12 for servers, which hashes its empty password 20,000 times. */
+    KeyManagerFactory keyManagers() throws IOException {
+        char[] password = {};
+        try {
+            KeyStore store = KeyStore.getInstance("JKS");
+            store.load(null, password);
+            store.setKeyEntry("key", key, password, chainArray());
+            KeyManagerFactory managers = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+            managers.init(store, password);
+            return managers;
+        } catch (GeneralSecurityException e) {
+            throw new IOException("a certificate cannot be used: " + e.getMessage(), e);
         }
     }
 

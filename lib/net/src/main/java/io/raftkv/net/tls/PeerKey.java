@@ -54,11 +54,11 @@ public final class PeerKey {
         Identity own = Identity.of(file, file);
         Trust trust = Trust.in(file);
         trust.checkAccepts(own, file.path());
-        SslContext server = Tls13.build(SslContextBuilder.forServer(own.key(), own.chainArray())
+        SslContext server = Tls13.build(SslContextBuilder.forServer(own.keyManagers())
                 .trustManager(trust)
                 .clientAuth(ClientAuth.REQUIRE));
         SslContext client = Tls13.build(SslContextBuilder.forClient()
-                .keyManager(own.key(), own.chainArray())
+                .keyManager(own.keyManagers())
                 .trustManager(trust)
                 .serverName(new SNIHostName(SERVER_NAME))
                 .endpointIdentificationAlgorithm(null)); // All members may share one certificate.

@@ -90,7 +90,7 @@ public final class ServerTls {
         }
         WatchedFiles<SslContext> files = WatchedFiles.open(paths, pems -> {
             Identity own = Identity.of(pems.get(0), pems.get(1));
-            SslContextBuilder builder = SslContextBuilder.forServer(own.key(), own.chainArray());
+            SslContextBuilder builder = SslContextBuilder.forServer(own.keyManagers());
             if (pems.size() > 2) {
                 builder.trustManager(Trust.inAll(pems.get(2)))
                         .clientAuth(forClients.isRequired() ? ClientAuth.REQUIRE : ClientAuth.OPTIONAL);

@@ -35,9 +35,6 @@ final class Tls13 {
             "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
             "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384");
 
-    /** Netty passes keys through a store in memory. The default, PKCS12, would derive a key from its empty password, in 10,000 rounds. */
-    private static final String KEY_STORE = "JKS";
-
     /** How long the closing of a connection may wait for the other side to read the end of the data. */
     private static final int FAREWELL_MS = 200;
 
@@ -119,10 +116,8 @@ final class Tls13 {
 
     static SslContext build(SslContextBuilder builder, String... versions) throws IOException {
         try {
-            return builder.sslProvider(SslProvider.JDK)
-                    .keyStoreType(KEY_STORE)
-                    .protocols(versions)
-                    .build();
+            return builder.sslProvider(SslProvider.JDK).protocols(versions).build();
+
         } catch (SSLException | IllegalArgumentException e) {
             throw new IOException("a certificate cannot be used: " + TlsReasons.of(e), e);
         }
