@@ -15,6 +15,7 @@ import io.raftkv.config.HostPort;
 import io.raftkv.config.Internal;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.config.StorageEngine;
+import io.raftkv.kvserver.across.SharingWatch;
 import io.raftkv.kvserver.admin.ServerPages;
 import io.raftkv.kvserver.cluster.ClusterFile;
 import io.raftkv.kvserver.cluster.ClusterSettings;
@@ -150,6 +151,7 @@ public final class KvServer implements AutoCloseable {
         this.settings = new ClusterSettings(table, file, changes, lines, this::fail);
         this.access = security.control(users);
         this.reporter = new ServerReporter(table, config.placement(), inNode != null, changes);
+        SharingWatch.start(table, memory.cache(), security.users(), control);
         Migrator.start(table, memory, shards::pacer, Migrator.Sizes.DEFAULT);
         this.link = new CoordinatorLink(
                 coordinator,

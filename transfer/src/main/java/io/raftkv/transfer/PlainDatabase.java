@@ -98,7 +98,7 @@ public record PlainDatabase(ClusterServers cluster, int number, Checkpoint check
         }
     }
 
-    /** The eviction policies of the keys, before and after the copy. */
+    /** The eviction policies of the keys, and of their copies until the database is shared. */
     public record Policies(EvictionPolicy before, EvictionPolicy after) {}
 
     public Policies policies() throws IOException {

@@ -3,10 +3,9 @@ package io.raftkv.transfer;
 import io.raftkv.config.DatabasePolicies;
 import io.raftkv.config.EvictionPolicy;
 import io.raftkv.config.EvictionSettings;
+import io.raftkv.protocol.SharedPolicy;
 import java.io.IOException;
 import java.util.Map;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,21 +39,24 @@ public record WriteOrder(EvictionSettings ofSource, EvictionSettings ofTarget) {
      * @param saved the settings of the source by name. The target's policies stand in for absent ones
      */
     public static WriteOrder of(ClusterServers target, Map<String, String> saved) throws IOException {
-        EvictionSettings present = policiesOf(target);
-        return new WriteOrder(with(present, saved.get(POLICY), saved.get(OVERRIDES)), present);
+        EvictionSettings ofSource = with(settingsOf(target), saved.get(POLICY), saved.get(OVERRIDES));
+        return new WriteOrder(new SharedPolicy(ofSource, target.sharedDatabase(), true).inForce(), policiesOf(target));
     }
 
-    /** A user who may not read the settings gets no policy. A shared database has the policy of the keys of cluster clients. */
+    /** Returns the policies in force. That of a shared database depends on the release of the server, so the server names it. */
     static EvictionSettings policiesOf(ClusterServers cluster) throws IOException {
-        EvictionSettings stored = with(EvictionSettings.NONE, cluster.setting(POLICY), cluster.setting(OVERRIDES));
+        EvictionSettings settings = settingsOf(cluster);
         int shared = cluster.sharedDatabase();
-        if (shared == ClusterServers.NONE_SHARED) {
-            return stored;
+        if (shared == ClusterServers.NONE_SHARED || settings.equals(EvictionSettings.NONE)) {
+            return settings;
         }
-        SortedMap<Integer, EvictionPolicy> overrides =
-                new TreeMap<>(stored.maxmemoryPolicyOverrides().byDatabase());
-        overrides.put(shared, stored.policyOf(DatabasePolicies.CLUSTER));
-        return stored.withOverrides(new DatabasePolicies(overrides));
+        String policy = cluster.ask(link -> link.info("memory").getOrDefault("maxmemory_policy", "noeviction"));
+        return new SharedPolicy(settings, shared, true).with(EvictionPolicy.parse(policy));
+    }
+
+    /** A user who may not read the settings gets no policy. */
+    private static EvictionSettings settingsOf(ClusterServers cluster) throws IOException {
+        return with(EvictionSettings.NONE, cluster.setting(POLICY), cluster.setting(OVERRIDES));
     }
 
     private static EvictionSettings with(EvictionSettings others, @Nullable String policy, @Nullable String overrides) {

@@ -44,6 +44,11 @@ record DatabaseShare(CtlSession session, int number, FormatOption format) {
                 if (cancels) {
                     printCancelled(run, complete(run, run::cancel));
                 } else {
+                    if (cluster.sharedDatabase() == ClusterServers.NONE_SHARED) {
+                        new SharingWarnings(session, number, session.serverAddresses())
+                                .expected()
+                                .forEach(session::warn);
+                    }
                     printShared(complete(run, run::share));
                 }
                 return ExitCode.OK;

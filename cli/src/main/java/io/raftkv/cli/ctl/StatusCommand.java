@@ -58,6 +58,10 @@ final class StatusCommand implements Callable<Integer> {
             Severity severity = versions.isMixed() ? Severity.WARNING : Severity.OK;
             versions.lines().forEach(line -> session.print(Table.text(session.console(), severity, line)));
             if (coordinator.leader() != null) {
+                new SharingWarnings(
+                                session, view.sharedDatabase(), view.replicas().keySet())
+                        .present()
+                        .forEach(line -> session.print(Table.text(session.console(), Severity.WARNING, line)));
                 FeatureLevels levels = session.coordinator().levels();
                 if (levels.isUnfinished()) {
                     session.print(UpgradeCommand.summary(levels) + "; for more: upgrade");

@@ -71,6 +71,7 @@ public final class ShardTable implements ShardFinder {
     private final List<Consumer<ShardGroup>> removalListeners = new CopyOnWriteArrayList<>();
     private final List<Consumer<ShardGroup>> slotListeners = new CopyOnWriteArrayList<>();
     private final List<Runnable> mapListeners = new CopyOnWriteArrayList<>();
+    private final List<Runnable> sharingListeners = new CopyOnWriteArrayList<>();
     private final AtomicLong changes = new AtomicLong();
     private volatile @Nullable Topology topology;
 
@@ -159,8 +160,12 @@ public final class ShardTable implements ShardFinder {
             if (shared.matches("\\d|1[0-5]")) {
                 sharedDatabase = PlainDatabases.inEngine(Integer.parseInt(shared));
             }
+            boolean hasNewSettings = !next.settings().equals(state.settings());
             state = next;
             changed();
+            if (hasNewSettings) {
+                sharingListeners.forEach(Runnable::run);
+            }
             if (isNewMap) {
                 learn(next.map().owners());
                 mapListeners.forEach(Runnable::run);
@@ -216,8 +221,16 @@ public final class ShardTable implements ShardFinder {
     }
 
     /** Notes that the log of its shard has shared a database. That never changes again. */
-    public void share(int database) {
-        sharedDatabase = database;
+    public synchronized void share(int database) {
+        if (sharedDatabase != database) {
+            sharedDatabase = database;
+            sharingListeners.forEach(Runnable::run);
+        }
+    }
+
+    /** Adds a listener for the {@link #sharedDatabase} and the settings of the cluster. It must not block. Threads: any, one at a time. */
+    public void onSharingChange(Runnable listener) {
+        sharingListeners.add(listener);
     }
 
     /** Returns the shard of a database while that is whole. The number is that of the engine. */

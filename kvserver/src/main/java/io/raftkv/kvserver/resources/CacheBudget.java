@@ -7,6 +7,8 @@ import io.raftkv.kvserver.apply.Evictions.Score;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeatureLevel;
+import io.raftkv.protocol.SettingValues;
+import io.raftkv.protocol.SharedPolicy;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
@@ -31,6 +33,11 @@ public final class CacheBudget {
     private volatile EvictionSettings settings = EvictionSettings.NONE;
     private volatile IntSupplier level = FeatureLevel::own;
     private volatile boolean isOnDisk;
+
+    /** As clients number it; -1 for none. */
+    private int sharedDatabase = -1;
+
+    private SettingValues stored = SettingValues.NONE;
     /** The policy of each database of the engine; empty while no key may be evicted. */
     private volatile List<EvictionPolicy> policies = List.of();
 
@@ -46,10 +53,22 @@ public final class CacheBudget {
 
     public synchronized void change(EvictionSettings next) {
         settings = next;
+        EvictionSettings inForce = sharedPolicy().inForce();
         List<EvictionPolicy> all = IntStream.rangeClosed(0, PlainDatabases.COUNT)
-                .mapToObj(database -> next.policyOf(PlainDatabases.forClients(database)))
+                .mapToObj(database -> inForce.policyOf(PlainDatabases.forClients(database)))
                 .toList();
         policies = all.stream().allMatch(EvictionPolicy.NOEVICTION::equals) ? List.of() : all;
+    }
+
+    /** Sets what decides the {@link #sharedPolicy} besides the settings of this server. */
+    public synchronized void share(int database, SettingValues ofCluster) {
+        sharedDatabase = database;
+        stored = ofCluster;
+        change(settings);
+    }
+
+    public synchronized SharedPolicy sharedPolicy() {
+        return SharedPolicy.of(settings, sharedDatabase, stored);
     }
 
     /** Returns whether some database has a policy. */

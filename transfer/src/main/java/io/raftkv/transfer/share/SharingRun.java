@@ -1,5 +1,6 @@
 package io.raftkv.transfer.share;
 
+import io.raftkv.config.EvictionPolicy;
 import io.raftkv.overview.ReplicaReader;
 import io.raftkv.resp.RespValue;
 import io.raftkv.transfer.ClusterServers;
@@ -112,12 +113,12 @@ public final class SharingRun {
     /** Takes all steps before SWITCH. Returns null if the database was empty, and is shared. */
     private Comparison.@Nullable Result copy(Phase begun, DatabaseCopy copy) throws IOException {
         database.spreadScripts(listener);
-        warnOfPolicy();
         requireGoingOn();
         if (begun == Phase.WHOLE && take(Step.SHARE) == Phase.SHARED) {
             return null;
         }
         requireClock();
+        warnOfPolicy();
         if (begun != Phase.COPYING) {
             requireNoCommonKeys();
             CopyRoom.require(
@@ -148,9 +149,10 @@ public final class SharingRun {
 
     private void warnOfPolicy() throws IOException {
         PlainDatabase.Policies policies = database.policies();
-        if (policies.before() != policies.after()) {
+        if (policies.before() != policies.after() && policies.after() != EvictionPolicy.NOEVICTION) {
             listener.message("warning: database " + number + " has the eviction policy " + policies.before()
-                    + ". A shared database has that of the cluster's keys, which is " + policies.after()
+                    + ". Until the end of this run, its copies have that of the cluster's keys, which is "
+                    + policies.after()
                     + "; see maxmemory-policy-overrides");
         }
     }
