@@ -130,7 +130,7 @@ public final class ShardService {
         this.followerReads =
                 new ReadsAtFollower(group, state, reads, departures, locks, memory.cache(), this::redirectOrHold);
         this.writes = new WriteProposer(group, state, sessions, memory, eviction);
-        this.writeHold = new WriteHold(group.loop(), state, held::willWait);
+        this.writeHold = new WriteHold(group.loop(), state, held::letOthersPass);
     }
 
     public WriteHold writeHold() {
@@ -497,8 +497,8 @@ public final class ShardService {
             giveUp(request);
         } else if (held.add(request)) {
             if (writeHold.isOn()) {
-                // The hold waits for the ends of transactions, whose replies may follow this one.
-                request.reply().willWait();
+                // The hold waits for the ends of transactions, which may follow on the same connection.
+                request.letOthersPass();
             }
             planRetry();
         } else {

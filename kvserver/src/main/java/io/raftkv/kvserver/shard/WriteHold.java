@@ -2,8 +2,8 @@ package io.raftkv.kvserver.shard;
 
 import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.raft.EventLoop;
-import java.util.HashSet;
-import java.util.Set;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -23,7 +23,8 @@ public final class WriteHold {
     private final EventLoop loop;
     private final ShardStateMachine state;
     private final Runnable onBegin;
-    private final Set<Long> owners = new HashSet<>();
+    /** When the hold of each owner ends, in nanoseconds of the loop. */
+    private final Map<Long, Long> owners = new HashMap<>();
     /** The writes of clients that were proposed, and have no outcome yet. */
     private int proposed;
 
@@ -43,8 +44,7 @@ public final class WriteHold {
      */
     public void begin(long owner, Consumer<Boolean> result) {
         if (leads) {
-            owners.add(owner);
-            loop.schedule(TimeUnit.SECONDS.toNanos(LIMIT_SECONDS), () -> end(owner));
+            owners.put(owner, loop.nowNanos() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS));
             onBegin.run();
         }
         awaitRest(owner, result);
@@ -55,8 +55,9 @@ public final class WriteHold {
         boolean rests = proposed == 0
                 && state.log().transactions().counts().commits() == 0
                 && state.log().ownership().outgoing() == null;
-        if (rests || !owners.contains(owner)) {
-            result.accept(owners.contains(owner));
+        boolean lasts = isOn() && owners.containsKey(owner);
+        if (rests || !lasts) {
+            result.accept(lasts);
         } else {
             loop.schedule(CHECK_NANOS, () -> awaitRest(owner, result));
         }
@@ -64,10 +65,14 @@ public final class WriteHold {
 
     /** Ends a hold. Returns whether it has lasted until now. */
     public boolean end(long owner) {
-        return owners.remove(owner);
+        return owners.remove(owner) != null;
     }
 
+    /** Ends the holds that have reached their limit. Returns whether one remains. */
     boolean isOn() {
+        if (!owners.isEmpty()) {
+            owners.values().removeIf(endNanos -> loop.nowNanos() - endNanos >= 0);
+        }
         return !owners.isEmpty();
     }
 

@@ -27,7 +27,7 @@ record FileSettings(BackgroundSave save) {
     private Runnable check(String text) {
         FileSaves file = save.file();
         if (file == null && !text.isEmpty()) {
-            throw new IllegalArgumentException("RaftKV supports only '' on a server that is no node");
+            throw new IllegalArgumentException("RaftKV supports only ''");
         }
         SavePoints points = SavePoints.parse(text);
         return file == null ? () -> {} : () -> file.setPoints(points);

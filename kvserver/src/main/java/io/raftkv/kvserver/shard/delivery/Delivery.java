@@ -31,7 +31,7 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
     private final PipelineOrder order;
     private final ShardFinder shards;
     private final Reply reply;
-    /** Whether the connection belongs to several clients, which must not wait for this request. */
+    /** Whether the connection may belong to several clients. They must not wait for a blocking command. */
     private final boolean isShared;
 
     /** Null on the loop of the connection before the request has a shard. */
@@ -63,7 +63,7 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
 
     /** Creates a request whose caller keeps the order of the client's commands. The connection may belong to several clients. */
     public Delivery(ShardFinder shards, ShardTask task, Reply reply) {
-        this(new PipelineOrder(), shards, task, reply, task.blocking() != null);
+        this(new PipelineOrder(), shards, task, reply, true);
     }
 
     private Delivery(PipelineOrder order, ShardFinder shards, ShardTask task, Reply reply, boolean isShared) {
@@ -169,9 +169,18 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
 
     @Override
     public void holdClient() {
-        if (!holdsClient && !isShared) {
+        if (!holdsClient && !(isShared && mayWait())) {
             holdsClient = true;
             reply.connection().pauseInput();
+        }
+    }
+
+    @Override
+    public void letOthersPass() {
+        reply.willWait();
+        if (holdsClient && isShared) {
+            holdsClient = false;
+            reply.connection().resumeInput();
         }
     }
 

@@ -37,9 +37,9 @@ public final class HeldRequests {
         return true;
     }
 
-    /** Lets the replies to later requests of other servers pass these requests. */
-    public void willWait() {
-        queue.forEach(request -> request.reply().willWait());
+    /** See {@link Request#letOthersPass}. */
+    public void letOthersPass() {
+        queue.forEach(Request::letOthersPass);
     }
 
     /** Returns the oldest request, or null. */

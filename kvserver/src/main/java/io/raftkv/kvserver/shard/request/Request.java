@@ -44,6 +44,9 @@ public abstract class Request {
     /** Stops reading from the client until this request has its reply, so that TCP slows the client down. */
     public abstract void holdClient();
 
+    /** Lets the requests of other clients on the same connection, and their replies, pass this waiting request. */
+    public abstract void letOthersPass();
+
     /** Returns the place of the reply in its connection. Only {@link #replyWith} may send it. */
     public abstract Reply reply();
 
