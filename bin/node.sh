@@ -4,6 +4,12 @@
 
 trap '' HUP # As Redis, a node outlives its terminal. The JVM leaves an ignored signal as it is.
 
+# With fewer files, Java would only report missing classes.
+# shellcheck disable=SC3045 # A shell without these options skips the check.
+if [ "$(ulimit -H -n 2>/dev/null)" -lt 128 ] 2>/dev/null; then
+    die "this process can open only $(ulimit -H -n) files; raise that limit to 256 or more (ulimit -n)"
+fi
+
 # Sets the variables that Launch prints. The node finds its directives among them, and reads no source again.
 read_settings() {
     shift
@@ -21,9 +27,9 @@ read_settings() {
 # Starts a program in a session of its own, and shows its messages until it has started or failed.
 start_daemon() {
     if setsid -f true 2>/dev/null; then
-        setsid -f "$@" 2>&1 >>"$raftkv_daemon_output" </dev/null
+        setsid -f "$@" 2>&1 >>"$raftkv_daemon_output"
     else
-        "$@" 2>&1 >>"$raftkv_daemon_output" </dev/null &
+        { "$@" 2>&1 >>"$raftkv_daemon_output" <&9 9<&- & } 9<&0 # The input may have a password, and & alone would drop it.
     fi | {
         while IFS= read -r raftkv_line; do
             case $raftkv_line in *raftkv_detached) exit 0 ;; esac

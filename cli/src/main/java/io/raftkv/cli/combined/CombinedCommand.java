@@ -46,11 +46,10 @@ import picocli.CommandLine.Command;
         },
         sortOptions = false)
 public final class CombinedCommand implements Callable<Integer> {
-
     private static final Set<String> HELP = Set.of("-h", "--help");
 
     /** The first arguments that start no node. */
-    private static final Set<String> OTHER_TASKS = Set.of("init", "key", "-v", "--version");
+    private static final Set<String> OTHER_TASKS = Set.of("init", "key", "heap", "-v", "--version");
 
     private final Console console;
     private final List<String> arguments = new ArrayList<>();
@@ -86,6 +85,7 @@ public final class CombinedCommand implements Callable<Integer> {
         return switch (arguments.isEmpty() ? "" : arguments.get(0)) {
             case "init" -> init(settings(1));
             case "key" -> writeKeyFile();
+            case "heap" -> printHeap();
             case "-v", "--version" -> printVersion();
             case Launch.OPTION -> printVariables(arguments.subList(1, arguments.size()));
             default -> run(settings(0));
@@ -112,7 +112,7 @@ public final class CombinedCommand implements Callable<Integer> {
             folder.storeClientConfig(plan.founding().coordinators(), plan.peerKey());
 
             String alone = plan.founding().isAlone() ? NodeStatus.ALONE : null;
-            RunningNode node = RunningNode.start(plan, folder, alone == null ? life::sayState : log::message, alone);
+            RunningNode node = RunningNode.start(plan, folder, log::message, alone);
             node.listening().thenRun(() -> greet(plan, folder, alone, log));
             return node;
         });
@@ -201,6 +201,12 @@ public final class CombinedCommand implements Callable<Integer> {
                                 : " with keys for a new cluster, because there is no node in ")
                         + data);
         console.err().println("It gives all rights. Copy it to each new node, and name it there by --key-file.");
+        return ExitCode.OK;
+    }
+
+    /** Prints the MiB of heap that {@code maxmemory} needs, or 0. */
+    private int printHeap() throws IOException {
+        console.out().println(MachineLimits.neededHeapBytes(settings(1)) >> 20);
         return ExitCode.OK;
     }
 

@@ -2,6 +2,7 @@ package io.raftkv.cli.combined;
 
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.callback.CoordinatorException;
+import io.raftkv.cli.options.LocalNode;
 import io.raftkv.config.HostPort;
 import io.raftkv.config.NodeAddress;
 import io.raftkv.kvserver.KvServer;
@@ -10,6 +11,7 @@ import io.raftkv.transfer.ClusterServers;
 import io.raftkv.transfer.Poll;
 import io.raftkv.transfer.ServerLink;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.LinkedHashSet;
@@ -47,6 +49,8 @@ record CopyCheck(NodePlan plan, NodeFolder folder) {
             addressInCluster(servers, id).ifPresent(earlier::add);
             earlier.remove(plan.founding().address().server());
             for (HostPort address : earlier) {
+                Files.deleteIfExists(
+                        folder.path().resolve(LocalNode.CLIENT_CONFIG)); // It would lead commands to the original.
                 awaitEnd(servers, address, id, messages);
             }
         }

@@ -68,8 +68,9 @@ record Launch(Console console) {
         return text.isEmpty() ? ConfArguments.read(arguments) : decode(text);
     }
 
-    /** Lets the script of a daemon return with success. Closing standard error points it to /dev/null. */
+    /** Lets the script of a daemon return with success. Closing a standard stream points it to /dev/null. */
     static void detach() throws IOException {
+        System.in.close();
         try (OutputStream script = new FileOutputStream(FileDescriptor.err)) {
             script.write("raftkv_detached\n".getBytes(StandardCharsets.US_ASCII));
         }

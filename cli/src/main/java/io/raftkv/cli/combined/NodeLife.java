@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,7 +32,6 @@ final class NodeLife {
     private final ProcessSettings settings;
     private final Console caller;
     private final Console log;
-    private final AtomicBoolean scriptWaits;
     private final CompletableFuture<@Nullable Void> signal = new CompletableFuture<>();
     private final CompletableFuture<Integer> exitCode = new CompletableFuture<>();
 
@@ -42,7 +40,6 @@ final class NodeLife {
     NodeLife(ProcessSettings settings, Console caller) throws IOException {
         this.settings = settings;
         this.caller = caller;
-        this.scriptWaits = new AtomicBoolean(settings.isDaemon());
         Path file = settings.logFile();
         try {
             this.log = file == null ? caller : Logging.toFile(file, caller);
@@ -103,10 +100,14 @@ final class NodeLife {
     private void awaitEnd(RunningNode node) throws ExecutionException {
         CompletableFuture<?> end = CompletableFuture.anyOf(signal, node.shutdownRequest(), node.failure());
         try {
+            CompletableFuture.anyOf(end, node.listening(), node.waitsForOthers())
+                    .get();
+            if (settings.isDaemon() && !end.isDone()) {
+                detach(node);
+            }
             CompletableFuture.anyOf(end, node.listening()).get();
             if (!end.isDone()) {
                 notifySystemd("STATUS=Ready to accept connections\nREADY=1\n");
-                detach();
             }
             end.get();
         } catch (InterruptedException asSignal) {
@@ -130,20 +131,13 @@ final class NodeLife {
         return Failures.report(failure, caller.err());
     }
 
-    /** Says the state of a node that depends on others. A daemon detaches now, because its caller may start those next. */
-    void sayState(String state) {
-        log.message(state);
-        if (scriptWaits.get() && settings.logFile() != null) {
-            caller.message(state);
+    /** A daemon that waits for other nodes detaches too, because its caller may start those next. */
+    private void detach(RunningNode node) {
+        if (!node.listening().isDone() && settings.logFile() != null) {
+            caller.message(node.waitsForOthers().join());
         }
-        detach();
-    }
-
-    private void detach() {
         try {
-            if (scriptWaits.getAndSet(false)) {
-                Launch.detach();
-            }
+            Launch.detach();
         } catch (IOException e) {
             LOG.info("the start script has ended before the node has started: {}", e.getMessage());
         }

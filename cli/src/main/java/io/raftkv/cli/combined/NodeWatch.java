@@ -8,6 +8,7 @@ import io.raftkv.kvserver.KvServer;
 import io.raftkv.protocol.CoordinatorNodes;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -27,6 +28,8 @@ final class NodeWatch {
     private final KvServer server;
     private final CoordinatorClient client;
     private final Consumer<String> messages;
+
+    private final CompletableFuture<String> waitsForOthers = new CompletableFuture<>();
 
     private volatile HostPort member;
     private @Nullable String said;
@@ -61,13 +64,13 @@ final class NodeWatch {
         coordinator.count();
         List<String> missing = coordinator.missingFounders();
         if (!missing.isEmpty()) {
-            say("waiting for " + String.join(" and ", missing) + " to found the cluster");
+            sayWaiting("waiting for " + String.join(" and ", missing) + " to found the cluster");
             return;
         }
         try {
             follow(client.nodes());
             if (server.isAddressTaken()) {
-                say(
+                sayWaiting(
                         "this node has lost its data; waiting until the others give it its place again. If that lasts, see: raftkv ctl plan");
             } else if (server.clusterId().isEmpty()) {
                 failed();
@@ -84,7 +87,7 @@ final class NodeWatch {
     /** A few failures are usual during a start or an election. */
     private void failed() {
         if (++failures >= USUAL_FAILURES && !Thread.currentThread().isInterrupted()) {
-            say(waiting());
+            sayWaiting(waiting());
         }
     }
 
@@ -127,6 +130,18 @@ final class NodeWatch {
                 .map(row -> HostPort.parse(row.address()))
                 .distinct()
                 .toList();
+    }
+
+    /** Completes with the reason when the node first has to wait for other nodes. Threads: any. */
+    CompletableFuture<String> waitsForOthers() {
+        return waitsForOthers;
+    }
+
+    private void sayWaiting(String reason) {
+        say(reason);
+        if (!plan.founding().isAlone()) {
+            waitsForOthers.complete(reason);
+        }
     }
 
     private void say(@Nullable String state) {

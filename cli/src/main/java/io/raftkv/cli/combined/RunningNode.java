@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -187,6 +188,11 @@ final class RunningNode implements KvServer.InNode, AutoCloseable {
     /** Completes with the reason if the node cannot continue. */
     CompletableFuture<Throwable> failure() {
         return failure;
+    }
+
+    /** See {@link NodeWatch#waitsForOthers}. */
+    CompletableFuture<String> waitsForOthers() {
+        return Objects.requireNonNull(watch).waitsForOthers();
     }
 
     /** Completes when a client has sent SHUTDOWN, and its RDB file is written. */

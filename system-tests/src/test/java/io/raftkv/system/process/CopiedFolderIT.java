@@ -90,5 +90,6 @@ class CopiedFolderIT {
                 .contains("is a copy", running.address())
                 .doesNotContain("listening");
         assertThat(second.process.exitValue()).isEqualTo(2);
+        assertThat(second.data.resolve("client.yaml")).doesNotExist();
     }
 }

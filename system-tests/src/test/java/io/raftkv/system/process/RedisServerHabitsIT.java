@@ -124,6 +124,31 @@ class RedisServerHabitsIT {
                 """).lines()).containsExactly("complete", "complete");
     }
 
+    @Test
+    @Tag("soak")
+    void aFailedSaveCancelsAShutdown() throws Exception {
+        assertThat(run("""
+                mkdir dumps
+                echo 'user default on >secret ~* +@all' |
+                    redis-server $own --port 0 --daemonize yes --aclfile /dev/stdin --dir dumps --data $PWD/raftkv-data --unixsocket $PWD/redis.sock
+                rmdir dumps
+                cli SHUTDOWN | grep -o NOAUTH
+                export REDISCLI_AUTH=secret
+                cli SHUTDOWN SAVE | grep .
+                cli SET k v
+                cli SHUTDOWN SAVE FORCE
+                [ ! -e redis.sock ]
+                """).lines()).containsExactly("NOAUTH", "ERR Errors trying to SHUTDOWN. Check logs.", "OK");
+    }
+
+    @Test
+    @Tag("soak")
+    void aDaemonReturnsWhileItWaitsForOthers() throws Exception {
+        assertThat(run("redis-server $own --port $PORT --daemonize yes --logfile log --insecure --join 127.0.0.1:"
+                        + FreePorts.nextNode() + " 2>&1"))
+                .startsWith("waiting to join");
+    }
+
     @ParameterizedTest
     @Tag("soak")
     @ValueSource(strings = {"", "@"})
