@@ -40,8 +40,8 @@ import io.raftkv.kvserver.save.SaveTarget;
 import io.raftkv.kvserver.service.KvHandler;
 import io.raftkv.kvserver.survey.ServerSurvey;
 import io.raftkv.kvserver.tools.PlainData;
-import io.raftkv.kvserver.tools.Shutdown;
 import io.raftkv.kvserver.tools.SettingChanges;
+import io.raftkv.kvserver.tools.Shutdown;
 import io.raftkv.ledger.Ledger;
 import io.raftkv.net.SocketIo;
 import io.raftkv.net.UnixSocket;
@@ -239,6 +239,7 @@ public final class KvServer implements AutoCloseable {
             admin = AdminServer.start(operators.host(), operators.port(), all, WrongPort.advice(config));
         }
         ClusterState known = link.load();
+        handler.settings().useSaved();
         if (known.level() > FeatureLevel.own()) {
             // This release could not read all data.
             LOG.error(

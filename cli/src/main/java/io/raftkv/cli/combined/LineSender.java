@@ -68,9 +68,11 @@ final class LineSender implements NodeConfiguration {
         }
     }
 
-    /** Returns whether clients must not come before {@link #send} has succeeded. Edited settings count at this node without it. */
+    /** Returns whether clients must not come before {@link #send} has succeeded. A late edit would undo their changes. */
     boolean isUrgent() throws IOException {
-        return founding.known() == null || !users.lines().equals(Lines.load(userRecord));
+        return founding.known() == null
+                || !editedSettings.isEmpty()
+                || !users.lines().equals(Lines.load(userRecord));
     }
 
     /**
@@ -201,7 +203,7 @@ final class LineSender implements NodeConfiguration {
         try {
             FileUsers read = Objects.requireNonNull(lines.reload()).get();
             Lines recorded = Lines.load(userRecord);
-            boolean isAlone = coordinator.info().nodes().size() == 1;
+            boolean isAlone = founding.isAlone() && coordinator.info().nodes().size() == 1;
             change(coordinator, read.changes(read.dueAtLoad(recorded, usersOf(coordinator)), recorded, isAlone));
             users = read;
             read.lines().store(userRecord);

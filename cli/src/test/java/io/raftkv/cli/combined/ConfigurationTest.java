@@ -93,6 +93,22 @@ class ConfigurationTest {
     }
 
     @Test
+    void aPasswordAndAnEditCountWhileTheCoordinatorIsDown() throws Exception {
+        Files.writeString(dir.resolve("key"), NodeKeys.newKeyFile());
+        first.start("key-file key", "maxmemory-policy allkeys-lru");
+        String file = "key-file key\nrequirepass one\njoin " + first.address;
+        second.start(file);
+        assertThat(second.ask("AUTH one", "CONFIG SET requirepass ''")).isEqualTo("OK");
+        second.stop();
+        first.stop();
+
+        second.launch(file, "maxmemory-policy noeviction");
+        assertThat(second.askAt(second.clusterPort, "PING")).startsWith("NOAUTH");
+        assertThat(second.askAt(second.clusterPort, "AUTH one", "CONFIG GET maxmemory-policy"))
+                .endsWith("noeviction");
+    }
+
+    @Test
     void aFolderWithoutARecordUndoesNoCommandAndKeepsItsPasswords() throws Exception {
         Files.writeString(dir.resolve("acl"), "user app on >a");
         first.start("aclfile acl", "timeout 100");
@@ -183,6 +199,14 @@ class ConfigurationTest {
 
         /** Starts or restarts the node with a file, and waits until it has sent the edits. */
         void start(String... lines) throws Exception {
+            launch(lines);
+            CompletableFuture<?> ready = CompletableFuture.allOf(
+                    running.listening(), running.configuration().sent());
+            assertThat(CompletableFuture.anyOf(ready, running.failure()).get(1, TimeUnit.MINUTES))
+                    .isNull();
+        }
+
+        void launch(String... lines) throws IOException {
             stop();
             said.clear();
             Path file = Files.write(dir.resolve(port + ".conf"), List.of(lines));
@@ -198,10 +222,6 @@ class ConfigurationTest {
             NodePlan plan = NodePlan.of(settings, folder, CONSOLE);
             folder.storeClientConfig(plan.founding().coordinators(), plan.peerKey());
             running = RunningNode.start(plan, folder, said::add, null);
-            CompletableFuture<?> ready = CompletableFuture.allOf(
-                    running.listening(), running.configuration().sent());
-            assertThat(CompletableFuture.anyOf(ready, running.failure()).get(1, TimeUnit.MINUTES))
-                    .isNull();
         }
 
         void stop() throws IOException {

@@ -3,6 +3,7 @@ package io.raftkv.kvserver.tools;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.metrics.CommandStatistics;
+import io.raftkv.kvserver.resources.SideThread;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandTable;
@@ -19,6 +20,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 
 /** Executes CONFIG on the {@link Settings} of this server, which both ports share. Threads: the loops of the connections. */
@@ -27,6 +29,7 @@ final class ConfigCommands {
     private final SettingChanges changer;
     private final PasswordSetting password;
     private final CommandStatistics statistics;
+    private final Executor reporter = SideThread.named("config");
 
     ConfigCommands(Settings settings, SettingChanges changer, PasswordSetting password, CommandStatistics statistics) {
         this.settings = settings;
@@ -126,7 +129,21 @@ final class ConfigCommands {
                 .toArray(byte[][]::new);
         return (connection, args, reply) -> {
             String refusal = rows.refusal(connection, get);
-            reply.send(refusal == null ? changer.report().toReply() : RespValue.error(refusal));
+            if (refusal != null) {
+                reply.error(refusal);
+                return;
+            }
+            connection.pauseInput(); // So each connection has one report at most that waits.
+            CompletableFuture.supplyAsync(changer::report, reporter)
+                    .whenCompleteAsync(
+                            (report, failure) -> {
+                                reply.send(
+                                        failure == null
+                                                ? report.toReply()
+                                                : RespValue.error("ERR internal error: " + failure));
+                                connection.resumeInput();
+                            },
+                            connection.eventLoop());
         };
     }
 

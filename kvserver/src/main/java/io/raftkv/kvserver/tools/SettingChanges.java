@@ -52,6 +52,11 @@ public final class SettingChanges {
         this.reports = new SettingReports(settings, shards, users, peers, node);
     }
 
+    /** Uses the values in the data folder. Must precede the first shard, which could evict keys by a line that is not in force. */
+    public void useSaved() {
+        apply(shards.table.state().settings().values());
+    }
+
     /** Uses the settings of the configuration file, and over them those of the cluster from now on. */
     void start() {
         settings.start();
@@ -67,6 +72,15 @@ public final class SettingChanges {
     }
 
     private synchronized void use(Map<String, String> stored) {
+        apply(stored);
+        if (node == null) { // A node names these lines itself.
+            List<String> lost = report().notInForce();
+            lost.stream().filter(line -> !logged.contains(line)).forEach(line -> LOG.warn("not in force: {}", line));
+            logged = lost;
+        }
+    }
+
+    private synchronized void apply(Map<String, String> stored) {
         Map<String, String> values = new TreeMap<>(stored);
         values.remove(AcrossSlots.SETTING); // A fact, which no command changes.
         // An edit counts at once. An earlier policy could evict keys until the cluster has the new one.
@@ -76,11 +90,6 @@ public final class SettingChanges {
                 + (node == null ? "" : node.disabledCommands())));
         useRows(values);
         received = Map.copyOf(stored);
-        if (node == null) { // A node names these lines itself.
-            List<String> lost = report().notInForce();
-            lost.stream().filter(line -> !logged.contains(line)).forEach(line -> LOG.warn("not in force: {}", line));
-            logged = lost;
-        }
     }
 
     private void useRows(Map<String, String> values) {
@@ -120,7 +129,7 @@ public final class SettingChanges {
         settings.parse(row, value);
     }
 
-    /** Returns the settings of this server with their sources. */
+    /** Returns the settings of this server with their sources. With many users, that is too long for an event loop. */
     public ConfigReport report() {
         return reports.own();
     }

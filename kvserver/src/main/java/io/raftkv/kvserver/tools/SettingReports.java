@@ -117,10 +117,11 @@ final class SettingReports {
                 || !servers.stream().allMatch(server -> server.self() || server.alive())) {
             return CompletableFuture.completedFuture(List.of());
         }
+        ConfigReport own = own();
         return peers.ask(ConfigReport.COMMAND.getBytes(StandardCharsets.US_ASCII))
                 .thenApply(replies -> replies.size() + 1 < servers.size()
                         ? List.of()
-                        : Stream.concat(Stream.of(own()), replies.stream().map(ConfigReport::of))
+                        : Stream.concat(Stream.of(own), replies.stream().map(ConfigReport::of))
                                 .toList());
     }
 

@@ -41,6 +41,7 @@ final class Settings {
     private final ServerConfig atStart;
     private final long heapBytes;
     private volatile ServerConfig present;
+    private boolean isStarted;
 
     private record User<T>(Function<ServerConfig, T> value, Consumer<T> receiver, boolean needsFirst) {
         void pass(ServerConfig config) {
@@ -65,7 +66,7 @@ final class Settings {
         users.add(new User<>(value, receiver, true));
     }
 
-    /** Like {@link #use}, for a user that was created with the first value. */
+    /** Like {@link #use}, for a user that was created with the first value. It also gets the changes before {@link #start}. */
     <T> void useChanges(Function<ServerConfig, T> value, Consumer<T> receiver) {
         users.add(new User<>(value, receiver, false));
     }
@@ -82,6 +83,7 @@ final class Settings {
     }
 
     synchronized void start() {
+        isStarted = true;
         users.stream().filter(User::needsFirst).forEach(user -> user.pass(present));
     }
 
@@ -163,7 +165,7 @@ final class Settings {
             throw failed(String.valueOf(e.key()), e.getMessage());
         }
         for (User<?> user : users) {
-            if (!user.value.apply(before).equals(user.value.apply(present))) {
+            if ((isStarted || !user.needsFirst) && !user.value.apply(before).equals(user.value.apply(present))) {
                 user.pass(present);
             }
         }
