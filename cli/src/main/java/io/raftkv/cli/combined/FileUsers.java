@@ -125,7 +125,11 @@ record FileUsers(Lines lines, Lines withQuotes) {
 
     /** Returns whether the configuration has rules for the default user, beyond a password. */
     boolean definesDefault() {
-        return ofDefault(lines).startsWith(RESET);
+        return definesDefault(lines);
+    }
+
+    private static boolean definesDefault(Lines some) {
+        return words(ofDefault(some)).contains(RESET);
     }
 
     /** Returns whether a client needs a password or a name. */
@@ -177,7 +181,7 @@ record FileUsers(Lines lines, Lines withQuotes) {
         for (String name : names) {
             String rules = lines.get(name);
             boolean isDefault = name.equals(User.DEFAULT_NAME);
-            boolean hadRules = recorded != null && ofDefault(recorded).startsWith(RESET);
+            boolean hadRules = recorded != null && definesDefault(recorded);
             if (isDefault && mayOpen && (rules == null || hadRules)) {
                 changes.add(set(name, RESET + User.DEFAULT.line().substring(name.length()) + " " + ofDefault(lines)));
             } else if (rules != null) {

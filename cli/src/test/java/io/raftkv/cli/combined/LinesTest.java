@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,6 +62,17 @@ class LinesTest {
         assertThat(changes(before, now, false)).containsExactly("USER.SET a", "USER.SET d", "USER.DELETE c");
         assertThat(changes(before, now, true)).contains("USER.SET default");
         assertThat(changes(now, now, true)).isEmpty();
+    }
+
+    @Test
+    void anEditedPasswordLeavesTheRightsUnlessTheirLineIsGone() {
+        FileUsers now = users("--requirepass new");
+        Set<String> names = Set.of("default");
+        assertThat(now.changes(names, users("--requirepass old").lines(), true).get(0))
+                .doesNotContain("+@all");
+        assertThat(now.changes(names, users("--user default on >old +get").lines(), true)
+                        .get(0))
+                .contains("+@all");
     }
 
     @Test

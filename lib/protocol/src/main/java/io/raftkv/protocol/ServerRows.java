@@ -103,7 +103,7 @@ final class ServerRows {
                 .categories("@dangerous")
                 .keyless("acl", -2, SHARED, "Returns and changes users and their rights.")
                 .differs(
-                        "Changes the users of the whole cluster. There is no ACL file. [protocol.md](protocol.md#users) has the details.")
+                        "Changes the users of the whole cluster. Only a node has an ACL file, and `SAVE` is refused. [protocol.md](protocol.md#users) has the details.")
                 .keyless("config", -2, SHARED, "Returns and changes settings.")
                 .differs(
                         "The [scope](../config/REFERENCE.md#scopes) of a setting says which servers a change reaches, and whether it outlasts restarts. `REWRITE` is not supported.")
