@@ -42,8 +42,9 @@ record ProcessSettings(
                     .map(Directive::name)
                     .toList();
             if (!names.isEmpty()) {
-                notices.add("without effect here: " + String.join(", ", names)
-                        + ". These count only under the name redis-server; see docs/redis-server.md");
+                notices.add(
+                        "without effect here: " + String.join(", ", names)
+                                + ". Unlike redis-server, raftkv node stays in the foreground, and logs here; see docs/redis-server.md");
             }
             return new ProcessSettings(false, null, null, socket, List.copyOf(notices));
         }

@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -78,7 +77,6 @@ class LaunchTest {
     @Test
     void aStartOnAFullDiskNamesTheFolder() throws IOException {
         Path full = Path.of("/dev/full");
-        Assumptions.assumeTrue(Files.exists(full));
         Files.createSymbolicLink(dir.resolve(LocalNode.LOCK), full);
         assertThat(Run.with("", "node", "--data", dir.toString()).err())
                 .contains("cannot write to " + dir, "free some space");

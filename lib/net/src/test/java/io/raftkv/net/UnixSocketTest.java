@@ -17,7 +17,6 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,7 +29,6 @@ class UnixSocketTest {
     @ParameterizedTest
     @EnumSource(IoType.class)
     void replacesOnlyAStaleSocketAndLeavesNoFile(IoType type) throws Exception {
-        Assumptions.assumeTrue(type.isAvailable());
         Path path = folder.resolve("redis.sock");
         UnixDomainSocketAddress address = UnixDomainSocketAddress.of(path);
         ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(address).close();
