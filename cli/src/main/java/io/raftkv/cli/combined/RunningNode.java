@@ -166,6 +166,8 @@ final class RunningNode implements KvServer.InNode, AutoCloseable {
             boolean isUrgent = lines.isUrgent();
             long begin = System.nanoTime();
             lines.send(server, client, () -> isUrgent || System.nanoTime() - begin < COORDINATOR_PATIENCE.toNanos());
+        } else {
+            await(() -> !server.table().groups().isEmpty()); // An import refuses a cluster without a group.
         }
         plan.ports().open(server);
         listening.complete(null);

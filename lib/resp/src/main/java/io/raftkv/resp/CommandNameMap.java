@@ -20,8 +20,13 @@ public final class CommandNameMap<V> {
 
     /** Adds a value, or replaces the one with the same name. */
     public void put(String name, V value) {
-        sorted.put(name.toLowerCase(Locale.ROOT), value);
+        String lower = name.toLowerCase(Locale.ROOT);
+        boolean isNew = sorted.put(lower, value) == null;
         int capacity = Integer.highestOneBit(sorted.size() * 4) * 2;
+        if (isNew && capacity == names.length) {
+            insert(lower, value);
+            return;
+        }
         names = new byte[capacity][];
         values = new Object[capacity];
         sorted.forEach(this::insert);

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** The steps that an operator and the applications take at Redis and at the nodes. Each ends with a {@link Comparison}. */
@@ -22,9 +23,11 @@ final class Life implements AutoCloseable {
     private static final long YEAR_2100_MS = 4_102_444_800_000L;
     private static final String SCRIPT = "return redis.call('incr',KEYS[1])";
     private static final String SCRIPT_HASH = "6f5ade10a69975e903c6d07b10ea44c6382381a5";
+    private static final Pattern FAILED_SAVE = Pattern.compile("\\.rdb was not saved");
     private static final List<Fact> NO_EXCUSE = List.of();
 
     private final Dice dice;
+    private final boolean hasUsers;
     private final Path folder;
     private final Ports ports;
     private final Transcript transcript;
@@ -47,15 +50,15 @@ final class Life implements AutoCloseable {
         this.folder = folder;
         this.ports = ports;
         this.transcript = transcript;
-        this.conf = new RedisConf(dice);
+        // Users need TLS among the nodes, which takes most of the CPU time.
+        this.hasUsers = !dice.oneIn(size == 1 ? 4 : 2);
+        this.conf = new RedisConf(dice, hasUsers);
         this.favourites = List.of(dice.pick(Fact.SETTINGS), dice.pick(Fact.USERS));
         this.redis = new Redis(folder.resolve("redis"), ports.redis());
-        List<String> options = dice.pick(List.of(
-                List.of(),
-                List.of(),
-                List.of("--shared-database=0"),
-                List.of("--shared-database=3"),
-                List.of("--databases=spread")));
+        List<String> options = List.of(
+                hasUsers ? "--key-file=" + KeyFile.createIn(folder) : "--insecure",
+                dice.pick(List.of(
+                        "--databases=together", "--databases=spread", "--shared-database=0", "--shared-database=3")));
         transcript.note(conf + " " + options);
         this.nodes = new Nodes(folder, size, ports, options, transcript);
         this.comparison = new Comparison(redis, nodes, transcript);
@@ -63,7 +66,7 @@ final class Life implements AutoCloseable {
 
     void run() throws IOException {
         redis.start(conf);
-        if (dice.oneIn(3)) {
+        if (dice.oneIn(2 + nodes.all().size())) {
             migrate();
         } else {
             transcript.step("start");
@@ -71,20 +74,34 @@ final class Life implements AutoCloseable {
         }
         comparison.run(NO_EXCUSE);
         for (int i = 0; i < STEPS; i++) {
-            switch (dice.below(20)) {
-                case 0, 1, 2, 3 -> write();
-                case 4, 5, 6, 7 -> changeSetting();
-                case 8, 9, 10, 11 -> changeUser();
-                case 12, 13, 14 -> save(anyNode());
-                case 15, 16, 17 -> editAndRestart();
-                case 18 -> replaceFile();
-                default -> changeMachines();
+            if (dice.oneIn(2 + 3 * nodes.all().size())) {
+                stepWithStart();
+            } else {
+                stepOfClient();
             }
         }
         if (nodes.canJoin() && dice.oneIn(6)) {
             replaceNode(new RedisConf());
         } else {
             editAndRestart();
+        }
+    }
+
+    private void stepOfClient() throws IOException {
+        switch (dice.below(hasUsers ? 8 : 5)) {
+            case 0, 1 -> write();
+            case 2, 3 -> changeSetting();
+            case 4 -> save(anyNode());
+            default -> changeUser();
+        }
+    }
+
+    private void stepWithStart() throws IOException {
+        switch (dice.below(nodes.canJoin() ? 8 : 7)) {
+            case 0, 1, 2, 3 -> editAndRestart();
+            case 4, 5 -> replaceFile();
+            case 6 -> rebuild();
+            default -> replaceNode(conf);
         }
     }
 
@@ -198,14 +215,18 @@ final class Life implements AutoCloseable {
         transcript.step((inBackground ? "BGSAVE" : "SAVE") + " at " + node.address());
         byte[] backup = backUp(node.ports.plain(), inBackground);
         backups.add(backup);
+        assertHasPresentKeys(backup);
+        assertForeignFileIsKept(node);
+        comparison.run(NO_EXCUSE);
+    }
+
+    private void assertHasPresentKeys(byte[] file) throws IOException {
         try (Redis loader = new Redis(folder.resolve("loader"), ports.loader())) {
             RedisConf bare = new RedisConf();
-            Files.write(loader.dir.resolve(bare.dbFileName), backup);
+            Files.write(loader.dir.resolve(bare.dbFileName), file);
             loader.start(bare);
             assertThat(keysAt(loader.port)).as("the keys of the saved file").isEqualTo(keysAt(redis.port));
         }
-        assertForeignFileIsKept(node);
-        comparison.run(NO_EXCUSE);
     }
 
     private static byte[] backUp(int port, boolean inBackground) throws IOException {
@@ -248,7 +269,7 @@ final class Life implements AutoCloseable {
     private void editAndRestart() throws IOException {
         List<Fact> excusable = new ArrayList<>(Fact.CONFIGURED);
         for (int edits = dice.below(3); edits > 0; edits--) {
-            Fact.Configured fact = anyOf(Fact.CONFIGURED);
+            Fact.Configured fact = anyOf(conf.facts);
             if (excusable.remove(fact)) {
                 conf.edit(fact, dice);
             }
@@ -267,6 +288,11 @@ final class Life implements AutoCloseable {
             nodes.start(conf);
         }
         comparison.run(excusable);
+        Node node = anyNode();
+        if (conf.hasSavePoint() && !transcript.stepHasMessage(FAILED_SAVE)) { // Redis has saved on SIGTERM.
+            assertHasPresentKeys(Files.readAllBytes(node.dir.resolve(conf.dbFileName)));
+        }
+        assertForeignFileIsKept(node);
     }
 
     /** Restores a backup as the manual of Redis says. A member imports nothing, so it must name the file and keep its keys. */
@@ -289,14 +315,6 @@ final class Life implements AutoCloseable {
         comparison.run(Stream.<Fact>concat(Fact.CONFIGURED.stream(), Stream.of(Fact.KEYS))
                 .toList());
         assertThat(keysAt(node.ports.plain())).isEqualTo(before);
-    }
-
-    private void changeMachines() throws IOException {
-        if (nodes.canJoin() && dice.oneIn(2)) {
-            replaceNode(conf);
-        } else {
-            rebuild();
-        }
     }
 
     /** Builds the cluster again from a saved file. An older append-only file may lie beside it. */

@@ -29,9 +29,10 @@ final class Node {
             "--shards=2",
             "--io-threads=1",
             "--admin=off",
-            "--heartbeatMs=80",
-            "--electionMinMs=300",
-            "--electionMaxMs=600");
+            "--heartbeatMs=150",
+            "--electionMinMs=450",
+            "--electionMaxMs=900",
+            "--sessionTimeoutMs=6000");
 
     static {
         AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {

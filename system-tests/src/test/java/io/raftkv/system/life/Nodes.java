@@ -24,14 +24,11 @@ final class Nodes implements AutoCloseable {
     Nodes(Path folder, int size, Ports ports, List<String> options, Transcript transcript) throws IOException {
         this.folder = folder;
         this.transcript = transcript;
-        this.options = new ArrayList<>(options);
+        this.options = options;
         this.unused = new ArrayList<>(ports.nodes());
         for (int i = 0; i < size; i++) {
             add();
         }
-        Path key = folder.resolve("cluster.key");
-        Run.with("", "node", "key", key.toString(), "--dir=" + folder).succeeded();
-        this.options.add("--key-file=" + key);
     }
 
     private Node add() throws IOException {

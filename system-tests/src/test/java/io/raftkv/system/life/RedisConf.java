@@ -13,10 +13,12 @@ import java.util.stream.Stream;
 final class RedisConf {
     static final List<String> PASSWORDS = List.of("one", "two", "it's");
 
+    private static final String SAVE_POINT = "save 3600 1";
+
     /** Lines of real files that change no {@link Fact}. */
     private static final List<String> OTHER_LINES = List.of(
             "appendonly yes",
-            "save 3600 1",
+            SAVE_POINT,
             "appendfsync everysec",
             "hash-max-listpack-entries 64",
             "lazyexpire-nested-arbitrary-keys yes",
@@ -24,6 +26,10 @@ final class RedisConf {
 
     final String dbFileName;
     final boolean hasAclFile;
+
+    /** The facts that may have a line. */
+    final List<Fact.Configured> facts;
+
     private final List<String> otherLines = new ArrayList<>();
     private final Map<Fact.Configured, String> values = new LinkedHashMap<>();
 
@@ -31,13 +37,17 @@ final class RedisConf {
     RedisConf() {
         dbFileName = "dump.rdb";
         hasAclFile = false;
+        facts = List.of();
     }
 
-    RedisConf(Dice dice) {
+    RedisConf(Dice dice, boolean hasUsers) {
+        facts = Fact.CONFIGURED.stream()
+                .filter(fact -> hasUsers || !(fact instanceof Fact.User))
+                .toList();
         dbFileName = dice.pick(List.of("dump.rdb", "cache.rdb"));
-        hasAclFile = dice.oneIn(3);
+        hasAclFile = hasUsers && dice.oneIn(3);
         OTHER_LINES.stream().filter(line -> dice.oneIn(4)).forEach(otherLines::add);
-        Fact.CONFIGURED.stream().filter(fact -> dice.oneIn(3)).forEach(fact -> edit(fact, dice));
+        facts.stream().filter(fact -> dice.oneIn(3)).forEach(fact -> edit(fact, dice));
     }
 
     /** Adds, changes or removes the line of a fact. */
@@ -48,6 +58,10 @@ final class RedisConf {
         } else {
             values.put(fact, dice.pick(others));
         }
+    }
+
+    boolean hasSavePoint() {
+        return otherLines.contains(SAVE_POINT);
     }
 
     boolean hasPassword() {

@@ -9,19 +9,25 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Semaphore;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the seeds of {@code -Dlife.seeds=0..199} or {@code =3,17}. {@code -Dlife.lanes} of them run side by side, because a life mostly waits. */
+/** Runs the seeds of {@code -Dlife.seeds=0..199} or {@code =3,17}. {@code -Dlife.lanes} of them run side by side, because a life mostly waits.
+ * {@code -Dlife.verbose=true} also prints the lives that pass.
+ */
 @Tag("full")
 class SameLifeIT {
     private static final int LANES = Integer.getInteger("life.lanes", 8);
 
     @TempDir
     Path folder;
+
+    /** Each life that ends admits two, because many lives at once overload a JVM that has not compiled their code. */
+    private final Semaphore admissions = new Semaphore(3);
 
     private final Map<Long, Throwable> failures = new ConcurrentSkipListMap<>();
 
@@ -52,12 +58,19 @@ class SameLifeIT {
     private void lane(int nodes, Queue<Long> seeds) {
         Ports ports = Ports.take(nodes + 1);
         for (Long seed = seeds.poll(); seed != null; seed = seeds.poll()) {
+            admissions.acquireUninterruptibly();
             Transcript transcript = new Transcript();
             try (Life life = new Life(seed, nodes, folder.resolve("seed-" + seed), ports, transcript)) {
                 life.run();
+                assertThat(transcript.toString()).doesNotContain("this is a bug");
+                if (Boolean.getBoolean("life.verbose")) {
+                    System.err.println(transcript);
+                }
             } catch (Exception | AssertionError e) {
                 failures.put(seed, e);
                 System.err.printf("%s%nseed %d with %d nodes has failed: %s%n%n", transcript, seed, nodes, e);
+            } finally {
+                admissions.release(2);
             }
         }
     }
