@@ -56,7 +56,7 @@ public enum Feature {
     PERIOD_MARKS(6, "A period of a job can be given back, or repeated until it is done."),
     SETTING_SOURCES(6, "The cluster stores the settings in the files of nodes, and the source of each value."),
     DISABLED_COMMANDS(6, "A disabled command is unknown in scripts, and no longer only forbidden."),
-    SCRIPT_SAVES(6, "Scripts know the names of the commands SAVE and RKV.CUT."),
+    SCRIPT_SAVES(6, "Scripts know the names of the commands SAVE, SHUTDOWN and RKV.CUT."),
     SCRIPT_MARKS(6, "Scripts know the name of the command RKV.MARK.");
 
     /** The level of the last row. */

@@ -35,6 +35,7 @@ final class KnownCommands {
             Map.entry("rkv.share", Feature.ONE_KEYSPACE),
             Map.entry("save", Feature.SCRIPT_SAVES),
             Map.entry("script|show", Feature.REDIS_8),
+            Map.entry("shutdown", Feature.SCRIPT_SAVES),
             Map.entry("sync", Feature.RESULTS_OF_REDIS_8_8),
             Map.entry("wait", Feature.STRINGS),
             Map.entry("waitaof", Feature.REDIS_8));
