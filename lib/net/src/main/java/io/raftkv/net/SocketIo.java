@@ -13,6 +13,7 @@ import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.codec.DecoderException;
+import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.NoRouteToHostException;
@@ -111,6 +112,11 @@ public final class SocketIo {
      */
     public static boolean isConnectionFailure(Throwable failure) {
         return failure instanceof IOException || failure instanceof NotYetConnectedException || isTlsFailure(failure);
+    }
+
+    /** Returns whether the cause of a failure is a TLS handshake that did not end in time. */
+    public static boolean isHandshakeTimeout(Throwable failure) {
+        return failure.getCause() instanceof SslHandshakeTimeoutException;
     }
 
     private static boolean isTlsFailure(Throwable failure) {

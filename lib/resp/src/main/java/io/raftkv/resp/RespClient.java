@@ -6,7 +6,6 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
-import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import io.raftkv.net.HostLookup;
 import io.raftkv.net.SocketIo;
 import io.raftkv.net.tls.ClientTls;
@@ -157,7 +156,7 @@ public final class RespClient implements AutoCloseable {
                         String text = "no TLS connection to " + server + ": " + failure.getMessage();
                         // A busy server has refused nothing.
                         result.completeExceptionally(
-                                failure.getCause() instanceof SslHandshakeTimeoutException
+                                SocketIo.isHandshakeTimeout(failure)
                                         ? new IOException(text, failure)
                                         : new NoAccess(text, failure));
                     }
