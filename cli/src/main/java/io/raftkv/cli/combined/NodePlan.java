@@ -185,7 +185,7 @@ record NodePlan(
         } else if (!keys.exist()) {
             throw new IllegalArgumentException(
                     "the nodes of a cluster need the same keys. Run 'raftkv node key FILE' once, on a node of the cluster"
-                            + " if there is one. Copy FILE here, and add: --key-file FILE. In a trusted network, --insecure does without keys, users and TLS");
+                            + " if there is one. Copy FILE here, and add: --key-file FILE. In a trusted network, --insecure does without keys, users, rename-command and TLS");
         }
         return keys;
     }

@@ -22,6 +22,7 @@ record Comparison(Redis redis, Nodes nodes, Transcript transcript) {
         List<Fact> named = new ArrayList<>();
         // A change needs a moment to reach the other nodes, and a message may follow the opening of the port.
         await().pollInterval(fibonacci(10, TimeUnit.MILLISECONDS))
+                .pollInSameThread()
                 .dontCatchUncaughtExceptions()
                 .untilAsserted(() -> named.addAll(namedDifferences(expected, excusable)));
         for (Fact fact : named) {

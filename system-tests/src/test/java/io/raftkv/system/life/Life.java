@@ -50,13 +50,13 @@ final class Life implements AutoCloseable {
         this.folder = folder;
         this.ports = ports;
         this.transcript = transcript;
-        // Users need TLS among the nodes, which takes most of the CPU time.
+        // Users and disabled commands need TLS among the nodes, which takes most of the CPU time.
         this.hasUsers = !dice.oneIn(size == 1 ? 4 : 2);
         this.conf = new RedisConf(dice, hasUsers);
         this.favourites = List.of(dice.pick(Fact.SETTINGS), dice.pick(Fact.USERS));
         this.redis = new Redis(folder.resolve("redis"), ports.redis());
         List<String> options = List.of(
-                hasUsers ? "--key-file=" + KeyFile.createIn(folder) : "--insecure",
+                hasUsers ? "--key-file=" + Nodes.createKeyFile(folder) : "--insecure",
                 dice.pick(List.of(
                         "--databases=together", "--databases=spread", "--shared-database=0", "--shared-database=3")));
         transcript.note(conf + " " + options);

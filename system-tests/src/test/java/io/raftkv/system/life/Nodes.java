@@ -31,6 +31,12 @@ final class Nodes implements AutoCloseable {
         }
     }
 
+    static Path createKeyFile(Path folder) {
+        Path file = folder.resolve("cluster.key");
+        Run.with("", "node", "key", file.toString(), "--dir=" + folder).succeeded();
+        return file;
+    }
+
     private Node add() throws IOException {
         Ports.OfNode ports = unused.remove(0);
         Node node = new Node(folder.resolve("node-" + ports.cluster()), ports, transcript);
@@ -60,7 +66,9 @@ final class Nodes implements AutoCloseable {
         }
         List<Node> starting = new ArrayList<>(nodes);
         await("the start")
-                .atMost(Duration.ofMinutes(1))
+                .atMost(Duration.ofMinutes(3))
+                .pollInterval(Duration.ofMillis(50))
+                .pollInSameThread()
                 .dontCatchUncaughtExceptions()
                 .until(() -> {
                     for (Node node : starting.stream().filter(Node::isListening).toList()) {

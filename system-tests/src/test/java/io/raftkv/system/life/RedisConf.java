@@ -21,8 +21,7 @@ final class RedisConf {
             SAVE_POINT,
             "appendfsync everysec",
             "hash-max-listpack-entries 64",
-            "lazyexpire-nested-arbitrary-keys yes",
-            "rename-command DEBUG \"\"");
+            "lazyexpire-nested-arbitrary-keys yes");
 
     final String dbFileName;
     final boolean hasAclFile;
@@ -42,7 +41,7 @@ final class RedisConf {
 
     RedisConf(Dice dice, boolean hasUsers) {
         facts = Fact.CONFIGURED.stream()
-                .filter(fact -> hasUsers || !(fact instanceof Fact.User))
+                .filter(fact -> hasUsers || fact instanceof Fact.Setting)
                 .toList();
         dbFileName = dice.pick(List.of("dump.rdb", "cache.rdb"));
         hasAclFile = hasUsers && dice.oneIn(3);
