@@ -67,14 +67,20 @@ class ReleasedConfigurationIT {
             assertThat(Processes.ask(first.plainPort, "PING").errorMessage()).startsWith("NOAUTH");
             second.terminate();
             start(second, Build.PRESENT, ofSecond);
+            awaitDifference(first);
             Processes.patiently().untilAsserted(() -> ctl(first, "upgrade finish"));
             Processes.patiently().untilAsserted(() -> assertThat(ctl(first, "config"))
                     .containsPattern("allkeys-lru +all +all nodes at the upgrade"));
 
             assertThat(List.of(stateOf(first), stateOf(second))).isEqualTo(before);
             assertThat(first.log).content().contains("not in force: timeout", "not in force: user other");
-            assertThat(ctl(first, "status")).contains("tcp-keepalive differs");
+            awaitDifference(first);
         }
+    }
+
+    /** The second node is a spare one, which counts only while it has a session. */
+    private static void awaitDifference(NodeProcess node) {
+        Processes.patiently().until(() -> ctl(node, "status").contains("tcp-keepalive differs"));
     }
 
     private static void start(NodeProcess node, Build build, Object... line) throws IOException {
