@@ -30,6 +30,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
     private final Tab longWrite;
     private final Tab growth;
     private final Tab command;
+    private final Tab arguments;
     private final Tab base;
     private final Tab dropped;
 
@@ -58,6 +59,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
         this.longWrite = memory.longWrites.tab();
         this.growth = memory.longWrites.tab();
         this.command = memory.longWrites.tab();
+        this.arguments = memory.longWrites.tab();
         this.base = memory.base.tab();
         this.dropped = memory.droppedStates.tab();
         base.set(REPLICA_BYTES);
@@ -118,6 +120,11 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
         count(command, bytes);
     }
 
+    /** The same, for its decoded arguments. */
+    public synchronized void countArguments(long bytes) {
+        count(arguments, bytes);
+    }
+
     private void count(Tab passing, long bytes) {
         boolean grows = bytes > passing.bytes();
         passing.set(isClosed ? 0 : bytes);
@@ -175,7 +182,8 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
                     + oldPages.bytes()
                     + rest.bytes()
                     + longWrite.bytes()
-                    + command.bytes();
+                    + command.bytes()
+                    + arguments.bytes();
             throw new NoRoomException(own, own + left);
         }
     }
@@ -199,6 +207,7 @@ public final class ReplicaRoom implements HeapRoom, AutoCloseable {
         rest.set(0);
         longWrite.set(0);
         command.set(0);
+        arguments.set(0);
         isClosed = true;
         notifyAll();
     }

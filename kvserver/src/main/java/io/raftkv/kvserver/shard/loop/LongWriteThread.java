@@ -93,6 +93,11 @@ public final class LongWriteThread implements LongWork {
     }
 
     @Override
+    public void countArguments(long bytes) {
+        room.get().countArguments(bytes);
+    }
+
+    @Override
     public void end(long steps, long peakBytes) {
         running = null;
         endedNanos = OptionalLong.of(loop.nowNanos());

@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardStateMachine implements StateMachine {
     private static final int REST_GRAIN_BYTES = 16 << 10;
-    /** Its entry, its own bytes, and its arguments. */
-    private static final int COPIES_OF_COMMAND = 3;
+    /** Its entry, and its own bytes. */
+    private static final int COPIES_OF_COMMAND = 2;
 
     private final CommandLog log;
 

@@ -39,7 +39,7 @@ final class AcrossSteps {
     RespValue apply(int step, byte[][] args, Allowance allowance, int length) {
         return switch (step) {
             case AcrossEntries.PART ->
-                part(AcrossEntries.partIn(args, encoded -> Execution.decode(encoded, level)), allowance, length);
+                part(AcrossEntries.partIn(args, encoded -> Execution.decode(encoded, level, log)), allowance, length);
             case AcrossEntries.FENCE -> AcrossEntries.FENCED;
             case AcrossEntries.COMMIT, AcrossEntries.ABORT ->
                 finish(open.lockOf(AcrossEntries.idIn(args[1])), step == AcrossEntries.COMMIT);

@@ -160,6 +160,7 @@ public final class CommandLog {
     final CallCounts counts = new CallCounts();
     final KeyPreview preview = new KeyPreview();
     final WriteAttempts writes;
+    final ArgumentRoom arguments;
     final ShardFeed feed = new ShardFeed(this::ownership);
 
     /** The steps of all commands until now. */
@@ -183,6 +184,7 @@ public final class CommandLog {
         this.ownership = first;
         this.longWork = longWork;
         this.writes = new WriteAttempts(longWork, this::save);
+        this.arguments = new ArgumentRoom(longWork);
         observers.add(feed);
     }
 
@@ -314,7 +316,12 @@ public final class CommandLog {
         } else if (place == 0) {
             longWork.nextEntry();
         }
-        RespValue reply = apply(entry, bytes, Allowance.DEFAULT, engine);
+        RespValue reply;
+        try {
+            reply = apply(entry, bytes, Allowance.DEFAULT, engine);
+        } finally {
+            arguments.release();
+        }
         isUnfinished = false;
         feed.commandEnded();
         reportCounts();
@@ -336,6 +343,9 @@ public final class CommandLog {
         } else if (number == LoggedCommand.ALLOWANCE && Feature.WHOLE_WRITES.isIn(level)) {
             lastAllowance = lastAllowance.next(database, in);
             return apply(entry, in, lastAllowance, engine);
+        }
+        if (number != LoggedCommand.PIPELINE) { // It decodes one command at a time.
+            arguments.take(in);
         }
         if (feed.isNeeded() || number == LoggedCommand.READERS || number == LoggedCommand.SLOTS) {
             feed.begin(entry, allowance, engine);

@@ -107,16 +107,19 @@ sealed class Execution permits EarlyExecution, PartExecution {
     }
 
     final Queued decode(byte[] encoded) {
-        return decode(encoded, level);
+        return decode(encoded, level, log);
     }
 
-    static Queued decode(byte[] encoded, int level) {
-        return decode(new LoggedCommand.Reader(Bytes.wrap(encoded)), level);
+    static Queued decode(byte[] encoded, int level, CommandLog log) {
+        return decode(new LoggedCommand.Reader(Bytes.wrap(encoded)), level, log);
     }
 
-    private static Queued decode(LoggedCommand.Reader in, int level) {
+    private static Queued decode(LoggedCommand.Reader in, int level, CommandLog log) {
         in.u8();
-        return call(level, in.varint(), in.varint(), in.args());
+        int number = in.varint();
+        int database = in.varint();
+        log.arguments.takeNested(in);
+        return call(level, number, database, in.args());
     }
 
     /** Returns the cluster time of the commands. */
@@ -413,7 +416,7 @@ sealed class Execution permits EarlyExecution, PartExecution {
             boolean isFirst = replies.isEmpty();
             LoggedCommand.Reader part = in.nested();
             int length = part.left();
-            Queued call = decode(part, level);
+            Queued call = decode(part, level, log);
             RespValue refusal = gate(call);
             if (refusal != null) {
                 return isFirst ? refusal : RespValue.array(replies);

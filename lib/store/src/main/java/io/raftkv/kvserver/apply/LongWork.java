@@ -38,6 +38,13 @@ public interface LongWork {
      */
     default void reserveMemory(long bytes) {}
 
+    /**
+     * The present command is about to decode large arguments, and then has so many bytes in them; 0 after its end.
+     *
+     * @throws io.raftkv.kvserver.engine.NoRoomException if this server has less
+     */
+    default void countArguments(long bytes) {}
+
     /** The long write has ended, after so many steps, and with at most so much memory. */
     default void end(long steps, long peakBytes) {}
 }

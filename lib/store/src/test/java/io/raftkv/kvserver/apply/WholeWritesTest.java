@@ -52,6 +52,7 @@ class WholeWritesTest {
         final boolean moves;
         boolean isAway;
         int longWrites;
+        final List<Long> argumentBytes = new ArrayList<>();
 
         Replica(boolean moves) {
             this.moves = moves;
@@ -62,6 +63,11 @@ class WholeWritesTest {
         public void begin(String name) {
             leaveHome();
             longWrites++;
+        }
+
+        @Override
+        public void countArguments(long bytes) {
+            argumentBytes.add(bytes);
         }
 
         @Override
@@ -142,6 +148,23 @@ class WholeWritesTest {
         assertThat(write.call().errorMessage()).contains(error).endsWith("nothing was changed");
         assertThat(inPlace.state()).isEqualTo(before);
         assertThat(inPlace.messages).isEmpty();
+    }
+
+    @Test
+    void shortArgumentsCountWithTheirObjectsUntilTheEndOfTheirCommand() throws CommandException {
+        String[] words = ("del" + " abcdefg".repeat(40_000)).split(" ");
+        run("del", "a");
+        assertThat(moving.argumentBytes).isEmpty();
+
+        run(words);
+        assertThat(moving.argumentBytes)
+                .anyMatch(counted -> counted > 40_000 * 30)
+                .endsWith(0L);
+        moving.argumentBytes.clear();
+        exec(command(words));
+        assertThat(moving.argumentBytes)
+                .anyMatch(counted -> counted > 40_000 * 30)
+                .endsWith(0L);
     }
 
     @Test
