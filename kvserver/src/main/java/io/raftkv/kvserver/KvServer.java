@@ -22,7 +22,6 @@ import io.raftkv.kvserver.cluster.ClusterSettings;
 import io.raftkv.kvserver.cluster.ClusterState;
 import io.raftkv.kvserver.cluster.ClusterUsers;
 import io.raftkv.kvserver.cluster.CoordinatorLink;
-import io.raftkv.kvserver.cluster.NodeConfiguration;
 import io.raftkv.kvserver.cluster.PeerCalls;
 import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.cluster.ServerReporter;
@@ -35,8 +34,6 @@ import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.resources.SideThread;
 import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.save.FileSaves;
-import io.raftkv.kvserver.save.SavePoints;
-import io.raftkv.kvserver.save.SaveTarget;
 import io.raftkv.kvserver.service.KvHandler;
 import io.raftkv.kvserver.survey.ServerSurvey;
 import io.raftkv.kvserver.tools.PlainData;
@@ -45,6 +42,10 @@ import io.raftkv.kvserver.tools.Shutdown;
 import io.raftkv.ledger.Ledger;
 import io.raftkv.net.SocketIo;
 import io.raftkv.net.UnixSocket;
+import io.raftkv.node.NodeConfiguration;
+import io.raftkv.node.SavePoints;
+import io.raftkv.node.SaveTarget;
+import io.raftkv.protocol.ConfigReport;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.WrongPort;
 import io.raftkv.raft.log.FileDisk;
@@ -57,6 +58,7 @@ import java.net.BindException;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -355,10 +357,29 @@ public final class KvServer implements AutoCloseable {
         return table.state().clusterId();
     }
 
-    /** Returns the settings of this server within its cluster. */
+    /** Reads the settings of the cluster again. After a change, the other servers do so first. */
     @Internal
-    public SettingChanges settings() {
-        return Objects.requireNonNull(settingChanges);
+    public CompletableFuture<?> refreshSettings(boolean haveChanged) {
+        SettingChanges settings = Objects.requireNonNull(settingChanges);
+        return haveChanged ? settings.announce().thenCompose(replies -> settings.refresh()) : settings.refresh();
+    }
+
+    /** See {@link SettingChanges#report}. */
+    @Internal
+    public ConfigReport configReport() {
+        return Objects.requireNonNull(settingChanges).report();
+    }
+
+    /** See {@link SettingChanges#differences}. */
+    @Internal
+    public CompletableFuture<List<String>> configDifferences() {
+        return Objects.requireNonNull(settingChanges).differences();
+    }
+
+    /** Returns whether this server has a replica of a shard. */
+    @Internal
+    public boolean hasReplicas() {
+        return !table.groups().isEmpty();
     }
 
     /** Returns the users whom this server accepts. */

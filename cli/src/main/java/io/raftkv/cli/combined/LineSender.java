@@ -5,7 +5,7 @@ import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.callback.CoordinatorException;
 import io.raftkv.config.ConfigException;
 import io.raftkv.kvserver.KvServer;
-import io.raftkv.kvserver.cluster.NodeConfiguration;
+import io.raftkv.node.NodeConfiguration;
 import io.raftkv.protocol.ConfigReport;
 import io.raftkv.protocol.DisabledCommands;
 import io.raftkv.protocol.Feature;
@@ -106,18 +106,15 @@ final class LineSender implements NodeConfiguration {
         openFrom.complete(version);
         boolean hasChanged = sendSettings(coordinator);
         lines.settings().lines().store(settingRecord);
-        if (hasChanged) {
-            server.settings().announce().get();
-        }
-        server.settings().refresh().get();
+        server.refreshSettings(hasChanged).get();
         while (server.users().version() < version) {
             Poll.pause(POLL_PAUSE);
         }
 
-        ConfigReport report = server.settings().report();
+        ConfigReport report = server.configReport();
         report.notInForce().forEach(line -> messages.accept("not in force: " + line));
         sayWithoutLine(lines.settings().withoutLine(report), server.users());
-        server.settings().differences().get().forEach(messages);
+        server.configDifferences().get().forEach(messages);
         sent.complete(null);
     }
 

@@ -2,8 +2,8 @@ package io.raftkv.cli.combined;
 
 import io.raftkv.cli.conf.Directive;
 import io.raftkv.cli.options.LocalNode;
-import io.raftkv.kvserver.save.SavePoints;
-import io.raftkv.kvserver.save.SaveTarget;
+import io.raftkv.node.SavePoints;
+import io.raftkv.node.SaveTarget;
 import io.raftkv.transfer.file.WholeFile;
 import io.raftkv.transfer.redis.SavedFiles;
 import java.io.IOException;

@@ -9,9 +9,9 @@ import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.config.NodeAddress;
 import io.raftkv.coordinator.DashboardGuard;
 import io.raftkv.kvserver.KvServer;
-import io.raftkv.kvserver.cluster.NodeConfiguration;
 import io.raftkv.ledger.HeapWatch;
 import io.raftkv.ledger.Ledger;
+import io.raftkv.node.NodeConfiguration;
 import io.raftkv.overview.dashboard.Dashboard;
 import io.raftkv.resp.RespClient;
 import io.raftkv.transfer.Poll;
@@ -167,7 +167,7 @@ final class RunningNode implements KvServer.InNode, AutoCloseable {
             long begin = System.nanoTime();
             lines.send(server, client, () -> isUrgent || System.nanoTime() - begin < COORDINATOR_PATIENCE.toNanos());
         } else {
-            await(() -> !server.table().groups().isEmpty()); // An import refuses a cluster without a group.
+            await(server::hasReplicas); // An import refuses a cluster without a group.
         }
         plan.ports().open(server);
         listening.complete(null);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftkv.cli.conf.ConfArguments;
-import io.raftkv.kvserver.save.SavePoints;
+import io.raftkv.node.SavePoints;
 import io.raftkv.rdb.RdbWriter;
 import java.io.IOException;
 import java.io.OutputStream;

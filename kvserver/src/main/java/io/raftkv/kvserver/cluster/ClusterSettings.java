@@ -2,6 +2,7 @@ package io.raftkv.kvserver.cluster;
 
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.kvserver.resources.SideThread;
+import io.raftkv.node.NodeConfiguration;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.SettingEdit;
 import io.raftkv.protocol.SettingValues;

@@ -6,6 +6,7 @@ import io.raftkv.access.Users;
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.callback.CoordinatorException;
 import io.raftkv.kvserver.resources.SideThread;
+import io.raftkv.node.NodeConfiguration;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.UserLines;
 import io.raftkv.resp.RespClient;

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.cluster;
 
+import io.raftkv.node.NodeConfiguration;
 import io.raftkv.protocol.SettingEdit;
 import io.raftkv.protocol.SettingValues;
 import java.util.List;

@@ -1,6 +1,8 @@
 package io.raftkv.kvserver.save;
 
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.raftkv.node.SavePoints;
+import io.raftkv.node.SaveTarget;
 import io.raftkv.rdb.RdbRecord;
 import io.raftkv.rdb.RdbWriter;
 import io.raftkv.resp.RedisVersion;

@@ -2,6 +2,7 @@ package io.raftkv.kvserver.save;
 
 import io.raftkv.kvserver.resources.ServerDisk;
 import io.raftkv.net.OwnerOnly;
+import io.raftkv.node.SaveTarget;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -2,7 +2,7 @@ package io.raftkv.kvserver.tools;
 
 import io.raftkv.kvserver.route.BackgroundSave;
 import io.raftkv.kvserver.save.FileSaves;
-import io.raftkv.kvserver.save.SavePoints;
+import io.raftkv.node.SavePoints;
 import java.util.function.Function;
 
 /**

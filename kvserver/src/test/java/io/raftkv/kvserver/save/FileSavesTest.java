@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftkv.node.SavePoints;
+import io.raftkv.node.SaveTarget;
 import io.raftkv.rdb.RdbWriter;
 import io.raftkv.testkit.Patience;
 import java.io.IOException;

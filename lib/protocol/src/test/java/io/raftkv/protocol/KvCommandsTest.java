@@ -59,7 +59,7 @@ class KvCommandsTest {
         assertThat(refused).containsExactlyInAnyOrder("""
                 multi exec discard watch unwatch subscribe unsubscribe psubscribe punsubscribe ssubscribe sunsubscribe
                 auth hello quit reset monitor readonly client|reply client|tracking client|caching rkv.forward rkv.across
-                sync replconf""".split("\\s"));
+                sync replconf shutdown""".split("\\s"));
         assertThat(KvCommands.whyNotShared(args("HELLO"))).isNull();
         assertThat(KvCommands.whyNotShared(args("CLIENT"))).isNull();
         assertThat(KvCommands.whyNotShared(args("something.new"))).isNull();

@@ -2,8 +2,8 @@ package io.raftkv.system.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftkv.kvserver.save.SavePoints;
-import io.raftkv.kvserver.save.SaveTarget;
+import io.raftkv.node.SavePoints;
+import io.raftkv.node.SaveTarget;
 import io.raftkv.rdb.RdbReader;
 import io.raftkv.system.harness.TestCluster;
 import io.raftkv.transfer.Visitor;

@@ -1,7 +1,8 @@
-package io.raftkv.kvserver.cluster;
+package io.raftkv.node;
 
 import io.raftkv.access.Users;
 import io.raftkv.callback.CoordinatorClient;
+import io.raftkv.config.Internal;
 import io.raftkv.protocol.DisabledCommands;
 import java.io.IOException;
 import java.util.List;
@@ -13,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>Threads: any.
  */
+@Internal
 public interface NodeConfiguration {
     /** Returns the file and line, or the option, of each setting that has one. */
     Map<String, String> places();

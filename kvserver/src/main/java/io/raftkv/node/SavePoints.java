@@ -1,5 +1,6 @@
-package io.raftkv.kvserver.save;
+package io.raftkv.node;
 
+import io.raftkv.config.Internal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -9,6 +10,7 @@ import java.util.stream.Collectors;
  *
  * <p>Threads: immutable.
  */
+@Internal
 public record SavePoints(List<Point> points) {
     public static final SavePoints NONE = new SavePoints(List.of());
     /** The default of Redis and Valkey. */
@@ -41,7 +43,7 @@ public record SavePoints(List<Point> points) {
     }
 
     /** @param isExact false if there may be more changes. The point with the most seconds then needs none */
-    boolean areDue(long seconds, long changes, boolean isExact) {
+    public boolean areDue(long seconds, long changes, boolean isExact) {
         return points.stream().anyMatch(point -> seconds >= point.seconds && changes >= point.changes)
                 || !isExact && !isEmpty() && points.stream().allMatch(point -> seconds >= point.seconds);
     }

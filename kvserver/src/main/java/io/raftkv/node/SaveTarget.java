@@ -1,5 +1,6 @@
-package io.raftkv.kvserver.save;
+package io.raftkv.node;
 
+import io.raftkv.config.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -9,6 +10,7 @@ import java.util.Map;
  *
  * <p>Threads: one, which may block; any for {@link #file}.
  */
+@Internal
 public interface SaveTarget {
     /** Returns the absolute path of {@code dbfilename}. */
     Path file();
