@@ -4,6 +4,7 @@ import io.raftkv.config.DatabasePolicies;
 import io.raftkv.config.EvictionPolicy;
 import io.raftkv.config.EvictionSettings;
 import io.raftkv.protocol.KeySlot;
+import io.raftkv.protocol.SharedPolicy;
 import java.io.IOException;
 import java.util.List;
 
@@ -98,10 +99,20 @@ public record PlainDatabase(ClusterServers cluster, int number, Checkpoint check
         }
     }
 
-    /** The eviction policies of the keys, and of their copies until the database is shared. */
-    public record Policies(EvictionPolicy before, EvictionPolicy after) {}
+    /** Throws if a copy could be evicted after its comparison, although the database protects the key before and after it is shared. */
+    public void requireProtectedCopies() throws IOException {
+        SharedPolicy shared = new SharedPolicy(WriteOrder.policiesOf(cluster), number, false);
+        if (shared.protectsByNumber()) {
+            throw new IOException(name() + " has the policy " + shared.policy()
+                    + ", but its copies could be evicted as keys of cluster clients. These get the same policy by sharing. Set it first: "
+                    + shared.commandForBothNames());
+        }
+    }
 
-    public Policies policies() throws IOException {
+    /** The eviction policies of the keys, and of their copies until the database is shared. */
+    record Policies(EvictionPolicy before, EvictionPolicy after) {}
+
+    Policies policies() throws IOException {
         EvictionSettings settings = WriteOrder.policiesOf(cluster);
         return new Policies(settings.policyOf(number), settings.policyOf(DatabasePolicies.CLUSTER));
     }

@@ -1,5 +1,7 @@
 package io.raftkv.transfer;
 
+import static io.raftkv.protocol.SharedPolicy.OVERRIDES;
+
 import io.raftkv.config.DatabasePolicies;
 import io.raftkv.config.EvictionPolicy;
 import io.raftkv.config.EvictionSettings;
@@ -21,7 +23,6 @@ public record WriteOrder(EvictionSettings ofSource, EvictionSettings ofTarget) {
     public static final WriteOrder NO_CACHES = new WriteOrder(EvictionSettings.NONE, EvictionSettings.NONE);
 
     private static final String POLICY = "maxmemory-policy";
-    private static final String OVERRIDES = "maxmemory-policy-overrides";
 
     /** In the order of writing. */
     public enum Stage {
@@ -39,7 +40,7 @@ public record WriteOrder(EvictionSettings ofSource, EvictionSettings ofTarget) {
      * @param saved the settings of the source by name. The target's policies stand in for absent ones
      */
     public static WriteOrder of(ClusterServers target, Map<String, String> saved) throws IOException {
-        EvictionSettings ofSource = with(settingsOf(target), saved.get(POLICY), saved.get(OVERRIDES));
+        EvictionSettings ofSource = settingsOf(target, saved);
         return new WriteOrder(new SharedPolicy(ofSource, target.sharedDatabase(), true).inForce(), policiesOf(target));
     }
 
@@ -52,6 +53,11 @@ public record WriteOrder(EvictionSettings ofSource, EvictionSettings ofTarget) {
         }
         String policy = cluster.ask(link -> link.info("memory").getOrDefault("maxmemory_policy", "noeviction"));
         return new SharedPolicy(settings, shared, true).with(EvictionPolicy.parse(policy));
+    }
+
+    /** Returns saved settings. Those of the target stand in for absent ones. */
+    public static EvictionSettings settingsOf(ClusterServers target, Map<String, String> saved) throws IOException {
+        return with(settingsOf(target), saved.get(POLICY), saved.get(OVERRIDES));
     }
 
     /** A user who may not read the settings gets no policy. */

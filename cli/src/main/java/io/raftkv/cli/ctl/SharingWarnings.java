@@ -6,6 +6,7 @@ import io.raftkv.callback.CoordinatorException;
 import io.raftkv.config.DatabasePolicies;
 import io.raftkv.config.EvictionPolicy;
 import io.raftkv.config.EvictionSettings;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.SharedPolicy;
 import io.raftkv.resp.Fields;
 import io.raftkv.resp.RespValue;
@@ -40,6 +41,12 @@ record SharingWarnings(CtlSession session, int number, Collection<String> server
         try {
             policy().ifPresent(shared -> {
                 shared.warning().ifPresent(warnings::add);
+                if (shared.protectsByNumber()
+                        && !Feature.SHARED_NUMBER.isIn(session.coordinator().level())) {
+                    warnings.add(
+                            "servers of release 0.4 ignore the override of a shared database, and may evict its keys; send: "
+                                    + shared.commandForBothNames());
+                }
                 if (namesChanges) {
                     change("database " + number, number, shared).ifPresent(warnings::add);
                     change("the keys of cluster clients", DatabasePolicies.CLUSTER, shared)

@@ -73,7 +73,9 @@ public record SettingValues(long version, SortedMap<String, String> values, Sort
     public SettingValues ofClients() {
         SortedMap<String, String> set = new TreeMap<>(values);
         set.keySet().removeIf(name -> sourceOf(name).kind() != SettingSource.Kind.COMMAND);
-        return new SettingValues(version, set);
+        SortedMap<String, SettingSource> ofSet = new TreeMap<>(sources);
+        ofSet.keySet().retainAll(set.keySet());
+        return new SettingValues(version, set, ofSet);
     }
 
     /** Reads the reply to {@code SETTINGS}. */

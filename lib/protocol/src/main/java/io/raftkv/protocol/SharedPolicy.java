@@ -21,7 +21,7 @@ import java.util.TreeMap;
  */
 @Internal
 public record SharedPolicy(EvictionSettings settings, int database, boolean isChosen) {
-    private static final String OVERRIDES = "maxmemory-policy-overrides";
+    public static final String OVERRIDES = "maxmemory-policy-overrides";
 
     /** @param stored the settings of the cluster, which may be newer than {@code settings} */
     public static SharedPolicy of(EvictionSettings settings, int database, SettingValues stored) {
@@ -49,6 +49,21 @@ public record SharedPolicy(EvictionSettings settings, int database, boolean isCh
         return !overrides(DatabasePolicies.CLUSTER) && (isChosen || reachOf(own) <= reachOf(ofCluster))
                 ? own
                 : ofCluster;
+    }
+
+    /** Returns whether only the number protects some keys. A server that takes them for those of cluster clients could evict them. */
+    public boolean protectsByNumber() {
+        return reachOf(policy()) < reachOf(settings.policyOf(DatabasePolicies.CLUSTER));
+    }
+
+    /** Returns whether an override for the number would evict further keys if it were set again. */
+    public boolean isHeldBack() {
+        return policy() != new SharedPolicy(settings, database, true).policy();
+    }
+
+    /** Returns the command that gives the {@link #policy} to both names of the shared keys. */
+    public String commandForBothNames() {
+        return "CONFIG SET " + OVERRIDES + " " + inForce().maxmemoryPolicyOverrides();
     }
 
     private boolean overrides(int number) {

@@ -133,6 +133,22 @@ class ShareTest {
     }
 
     @Test
+    void copiesThatCouldBeEvictedReplaceNoProtectedKeys() throws IOException {
+        Runnable expose =
+                () -> plain.call("CONFIG SET maxmemory-policy allkeys-lru maxmemory-policy-overrides 1=noeviction");
+        try {
+            assertThat(refused(servers.ctl("database share 1", Map.of(FROZEN, expose))))
+                    .contains("could be evicted", "removed 4 copies");
+            assertThat(refused(servers.ctl("database share 1")))
+                    .contains(
+                            "CONFIG SET maxmemory-policy-overrides cluster=noeviction,1=noeviction\nNothing was changed");
+            assertThat(clusterKeys()).containsOnly("own");
+        } finally {
+            plain.call("CONFIG SET maxmemory-policy noeviction maxmemory-policy-overrides none");
+        }
+    }
+
+    @Test
     void anInterruptGoesBack() {
         Thread caller = Thread.currentThread();
         CompletableFuture<Void> noticed = new CompletableFuture<>();

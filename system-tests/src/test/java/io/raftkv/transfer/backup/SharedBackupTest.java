@@ -1,8 +1,10 @@
 package io.raftkv.transfer.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.raftkv.resp.RespValue;
+import io.raftkv.system.harness.Run;
 import io.raftkv.system.tools.OneServerCluster;
 import io.raftkv.transfer.ClusterServers;
 import io.raftkv.transfer.ServerLink;
@@ -147,6 +149,32 @@ class SharedBackupTest {
             assertThat(keys(target, 2)).isEqualTo(KEYS);
             assertThat(keys(target, 1)).isOne();
         }
+    }
+
+    @Test
+    void aRestoreLetsAnOverrideEvictOnlyIfItHasCountedForTheSharedKeys() throws Exception {
+        String overrides = "maxmemory-policy-overrides";
+        try (OneServerCluster own = new OneServerCluster(folder, 1, ClusterServers.NONE_SHARED)) {
+            send(own, "CONFIG", "SET", overrides, "1=allkeys-lru,2=allkeys-lru");
+            own.ok("backup " + folder.resolve("before")); // The settings look like those in each backup of 0.4.
+            send(own, "RKV.SHARE", "2", "SHARE");
+            await().until(() -> sharedPolicy(own).equals("allkeys-lru"));
+            own.ok("backup " + folder.resolve("after"));
+            send(own, "CONFIG", "SET", overrides, "none");
+
+            Run restore = own.run("restore --replace " + folder.resolve("before"));
+            restore.succeeded();
+            assertThat(sharedPolicy(own)).isEqualTo("noeviction");
+            assertThat(own.servers().setting(overrides)).isEqualTo("1=allkeys-lru");
+            assertThat(restore.err()).contains("2=allkeys-lru is left out");
+
+            own.ok("restore --replace " + folder.resolve("after"));
+            await().until(() -> sharedPolicy(own).equals("allkeys-lru"));
+        }
+    }
+
+    private static String sharedPolicy(OneServerCluster target) throws IOException {
+        return target.servers().ask(server -> server.info("memory").getOrDefault("maxmemory_policy", ""));
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.raftkv.overview.Json;
 import io.raftkv.protocol.AcrossSlots;
 import io.raftkv.protocol.Fence;
 import io.raftkv.protocol.SettingValues;
+import io.raftkv.protocol.SharedPolicy;
 import io.raftkv.resp.Fields;
 import io.raftkv.resp.RespValue;
 import io.raftkv.transfer.Uploader;
@@ -30,14 +31,19 @@ import org.jspecify.annotations.Nullable;
  * @param event the highest number of an event, and so of the version of a slot
  * @param users the line of each user that a client has changed, as in {@code ACL LIST}
  * @param settings those of the cluster that a client has set
+ * @param isSharedPolicyChosen whether a database is shared, and its override counts in full, see {@link SharedPolicy#isChosen}
  */
 public record CoordinatorBackup(
         long token,
         long event,
         Map<String, String> users,
         Map<String, String> settings,
+        boolean isSharedPolicyChosen,
         Map<String, Service> services) {
     static final String NAME = "coordinator.json";
+
+    /** Absent unless it is true, as in the files of earlier releases. */
+    private static final String SHARED_POLICY_CHOSEN = "shared-policy-chosen";
 
     /** Drops the number of the shared database. Servers trust it, so only the sharing itself may store it. */
     public CoordinatorBackup {
@@ -81,11 +87,14 @@ public record CoordinatorBackup(
             services.put(
                     service.get(0).asText(), new Service((int) service.get(1).asLong(), slots));
         }
+        SettingValues settings = SettingValues.of(state.get("settings"));
         return new CoordinatorBackup(
                 state.number("token"),
                 state.number("event"),
                 users,
-                SettingValues.of(state.get("settings")).values(),
+                settings.values(),
+                settings.values().containsKey(AcrossSlots.SETTING)
+                        && settings.isChosenSinceSources(SharedPolicy.OVERRIDES),
                 services);
     }
 
@@ -103,9 +112,12 @@ public record CoordinatorBackup(
             });
             named.put(name, new TreeMap<>(Map.of("epoch", service.epoch, "slots", slots)));
         });
-        return Json.of(new TreeMap<>(Map.of(
-                        "token", token, "event", event, "users", users, "settings", settings, "services", named)))
-                + "\n";
+        Map<String, Object> all = new TreeMap<>(
+                Map.of("token", token, "event", event, "users", users, "settings", settings, "services", named));
+        if (isSharedPolicyChosen) {
+            all.put(SHARED_POLICY_CHOSEN, true);
+        }
+        return Json.of(all) + "\n";
     }
 
     /** Reads the text of the file. */
@@ -128,6 +140,7 @@ public record CoordinatorBackup(
                 number(all, "event"),
                 texts(map(all.get("users"))),
                 texts(map(all.get("settings"))),
+                Boolean.TRUE.equals(all.get(SHARED_POLICY_CHOSEN)),
                 services);
     }
 

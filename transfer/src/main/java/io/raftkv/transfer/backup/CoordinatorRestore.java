@@ -61,9 +61,9 @@ final class CoordinatorRestore implements AutoCloseable {
     }
 
     /** Restores the eviction policies. They come before the keys, because they decide which keys a full cluster keeps. */
-    void restorePolicies() throws IOException {
+    void restorePolicies(Map<String, String> saved) throws IOException {
         Map<String, String> present = CoordinatorBackup.of(coordinator).settings();
-        policies = missing("setting ", savedSettings(true), present);
+        policies = missing("setting ", select(saved, true), present);
         if (!replaces && !policies.isEmpty() && present.keySet().stream().anyMatch(CoordinatorRestore::isPolicy)) {
             kept.add("the eviction policies");
             policies = Map.of();
@@ -71,9 +71,9 @@ final class CoordinatorRestore implements AutoCloseable {
         restoreSettings(policies);
     }
 
-    /** Returns the policies of the backup, or its other settings. */
-    private Map<String, String> savedSettings(boolean arePolicies) {
-        Map<String, String> settings = new TreeMap<>(backup.settings());
+    /** Returns the policies, or the other settings. */
+    private static Map<String, String> select(Map<String, String> all, boolean arePolicies) {
+        Map<String, String> settings = new TreeMap<>(all);
         settings.keySet().removeIf(name -> isPolicy(name) != arePolicies);
         return settings;
     }
@@ -86,7 +86,7 @@ final class CoordinatorRestore implements AutoCloseable {
         for (String service : backup.services().keySet()) {
             slots.put(service, restoreSlots(service, slotsOf(before, service)));
         }
-        Map<String, String> settings = missing("setting ", savedSettings(false), before.settings());
+        Map<String, String> settings = missing("setting ", select(backup.settings(), false), before.settings());
         restoreSettings(settings);
         settings.putAll(policies);
         CoordinatorBackup after = CoordinatorBackup.of(coordinator);

@@ -10,6 +10,7 @@ import io.raftkv.transfer.TransferListener;
 import io.raftkv.transfer.WriteOrder;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -27,14 +28,14 @@ public record RestoreRun(
                 Transfer keys = transfer(false)) {
             Set<Integer> used = databases == null ? Set.of() : databases.check();
             keys.check();
-            new SharingRestore(backup, cluster, listener).prepare(used);
+            SharingRestore sharing = new SharingRestore(backup, cluster, listener);
+            sharing.prepare(used);
+            Map<String, String> settings = sharing.settings();
             keys.writeScripts(); // The files of the databases have the same.
             if (coordinator != null) {
-                coordinator.restorePolicies();
+                coordinator.restorePolicies(settings);
             }
-            write(
-                    databases == null ? List.of(keys) : List.of(databases, keys),
-                    WriteOrder.of(cluster, backup.settings()));
+            write(databases == null ? List.of(keys) : List.of(databases, keys), WriteOrder.of(cluster, settings));
             boolean isSound = databases == null || prove("databases", databases);
             DatabaseSet leftOut = backup.manifest().leftOut();
             if (!leftOut.contains(DatabasePolicies.CLUSTER)) {

@@ -1,14 +1,24 @@
 package io.raftkv.transfer.backup;
 
+import static io.raftkv.protocol.SharedPolicy.OVERRIDES;
+
+import io.raftkv.config.DatabasePolicies;
+import io.raftkv.config.EvictionPolicy;
+import io.raftkv.config.EvictionSettings;
 import io.raftkv.protocol.Feature;
+import io.raftkv.protocol.SharedPolicy;
 import io.raftkv.transfer.ClusterServers;
 import io.raftkv.transfer.Comparison;
 import io.raftkv.transfer.ServerLink;
 import io.raftkv.transfer.TransferListener;
 import io.raftkv.transfer.TransferProgress;
+import io.raftkv.transfer.WriteOrder;
 import io.raftkv.transfer.share.SharingState;
 import java.io.IOException;
+import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +39,27 @@ record SharingRestore(StoredBackup backup, ClusterServers cluster, TransferListe
         } else if (databases.contains(present)) {
             requireNoConflict(present);
         }
+    }
+
+    /** Returns the saved settings, without an override that would begin to evict the shared keys. Call it after {@link #prepare}. */
+    Map<String, String> settings() throws IOException {
+        Map<String, String> settings = new TreeMap<>(backup.settings());
+        CoordinatorBackup state = backup.coordinator();
+        if (state == null || !settings.containsKey(OVERRIDES)) {
+            return settings;
+        }
+        int database = backup.manifest().hasSharedDatabase() ? backup.manifest().shared() : cluster.sharedDatabase();
+        EvictionSettings saved = WriteOrder.settingsOf(cluster, settings);
+        if (new SharedPolicy(saved, database, state.isSharedPolicyChosen()).isHeldBack()) {
+            SortedMap<Integer, EvictionPolicy> others =
+                    new TreeMap<>(saved.maxmemoryPolicyOverrides().byDatabase());
+            others.remove(database);
+            settings.put(OVERRIDES, new DatabasePolicies(others).toString());
+            listener.message("warning: the saved override " + database + "=" + saved.policyOf(database)
+                    + " is left out, because it would evict shared keys that were protected. To let it evict: CONFIG SET "
+                    + OVERRIDES + " " + saved.maxmemoryPolicyOverrides());
+        }
+        return settings;
     }
 
     private void shareAgain(int database, int present) throws IOException {

@@ -1,6 +1,5 @@
 package io.raftkv.transfer.share;
 
-import io.raftkv.config.EvictionPolicy;
 import io.raftkv.overview.ReplicaReader;
 import io.raftkv.resp.RespValue;
 import io.raftkv.transfer.ClusterServers;
@@ -118,7 +117,7 @@ public final class SharingRun {
             return null;
         }
         requireClock();
-        warnOfPolicy();
+        database.requireProtectedCopies();
         if (begun != Phase.COPYING) {
             requireNoCommonKeys();
             CopyRoom.require(
@@ -143,18 +142,9 @@ public final class SharingRun {
                     + listed(some, result.different()) + "\nStop the cluster clients that use these keys, and rename or"
                     + " delete the keys on one side");
         }
+        database.requireProtectedCopies(); // The settings may have changed.
         requireGoingOn();
         return result;
-    }
-
-    private void warnOfPolicy() throws IOException {
-        PlainDatabase.Policies policies = database.policies();
-        if (policies.before() != policies.after() && policies.after() != EvictionPolicy.NOEVICTION) {
-            listener.message("warning: database " + number + " has the eviction policy " + policies.before()
-                    + ". Until the end of this run, its copies have that of the cluster's keys, which is "
-                    + policies.after()
-                    + "; see maxmemory-policy-overrides");
-        }
     }
 
     private void requireClock() throws IOException {
