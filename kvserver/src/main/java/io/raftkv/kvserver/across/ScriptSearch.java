@@ -44,6 +44,9 @@ public final class ScriptSearch {
     /** By digest. Bounded by the request, and by what the shards may store. */
     private final Map<String, byte[]> texts = new HashMap<>();
 
+    /** By digest. No shard stores an invalid text, so each of its uses would cost a further refusal. */
+    private final Map<String, Boolean> isValid = new HashMap<>();
+
     /** The error of a shard that has not replied. */
     private @Nullable RespValue silence;
 
@@ -90,6 +93,7 @@ public final class ScriptSearch {
         shards.client(asked.get(index)).repeat(new AcrossWork.FindScript(digest), patienceMs, reply, value -> {
             if (value instanceof RespValue.Bulk text) {
                 texts.put(digest, text.bytes());
+                isValid.put(digest, true);
                 end.run();
             } else if (value.isError()) {
                 silence = value;
@@ -142,7 +146,7 @@ public final class ScriptSearch {
             return call;
         }
         byte[] text = texts.get(digest);
-        if (text == null) {
+        if (text == null || !isValid.computeIfAbsent(digest, ofRequest -> Script.compiles(text))) {
             return ScriptDigests.asUnknown(call);
         }
         int shard = routes.shardOf(call);

@@ -302,6 +302,13 @@ class SharedDatabaseTest {
     }
 
     @Test
+    void aScriptThatDoesNotCompileStaysUnknown() throws Exception {
+        assertThat(transaction(shared, "EVAL return( 1 a", byDigest("return(") + " 1 b", "INCR b"))
+                .startsWith("[ERR Error compiling")
+                .endsWith(", NOSCRIPT No matching script. Please use EVAL., 1]");
+    }
+
+    @Test
     void aScriptIsKnownAtEachServerAndDatabaseUntilItIsFlushed() throws Exception {
         String again = byDigest(COUNT);
         String exists = again.replace("EVALSHA", "SCRIPT EXISTS");

@@ -56,6 +56,16 @@ public final class Script {
         }
     }
 
+    /** Returns whether EVAL stores a text. Threads: any. */
+    public static boolean compiles(byte[] text) {
+        try {
+            of(text).compile();
+            return true;
+        } catch (ScriptException invalid) {
+            return false;
+        }
+    }
+
     String digest() {
         return digest;
     }
