@@ -18,6 +18,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +37,7 @@ public final class FileSaves implements AutoCloseable {
     private static final long RETRY_SECONDS = 60;
 
     private static final long CLOSE_SECONDS = 10;
+    private static final long CLOCK_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /** The content of the file. Only {@link #writeTo} blocks. */
     public interface Data {
@@ -80,6 +82,9 @@ public final class FileSaves implements AutoCloseable {
     private boolean hasFailed;
     private long saves;
     private long savedAt;
+    /** {@link #savedAt} at the last {@link #begin}. */
+    private volatile long begunAfter;
+
     private long savedWrites;
     private long lastSeconds = -1;
     private long begunNanos;
@@ -149,7 +154,11 @@ public final class FileSaves implements AutoCloseable {
 
     /** Begins a save, whose outcome the log and {@link #status} show. Returns false if another one has not ended. */
     public synchronized boolean begin() {
-        return !isRunning && next == null && !save().isCompletedExceptionally();
+        if (isRunning || next != null) {
+            return false;
+        }
+        begunAfter = savedAt;
+        return !save().isCompletedExceptionally();
     }
 
     /** Saves all writes that were acknowledged before the call. The result may fail with an {@link IOException}. */
@@ -175,6 +184,7 @@ public final class FileSaves implements AutoCloseable {
         IOException failure = null;
         try {
             write();
+            awaitNewSecond();
         } catch (InterruptedException e) {
             failure = stopped();
         } catch (IOException | RuntimeException e) {
@@ -215,6 +225,13 @@ public final class FileSaves implements AutoCloseable {
                     leftOut);
         } else {
             LOG.info("saved {}", file());
+        }
+    }
+
+    /** A job waits until LASTSAVE changes, so its BGSAVE must not end in the second of the last save. */
+    private void awaitNewSecond() {
+        while (now() == begunAfter && !Thread.currentThread().isInterrupted()) {
+            LockSupport.parkNanos(CLOCK_CHECK_NANOS);
         }
     }
 

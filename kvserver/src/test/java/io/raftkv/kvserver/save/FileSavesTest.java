@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -115,6 +116,19 @@ class FileSavesTest {
         }
         assertThat(file).hasContent("old");
         assertThat(dir.resolve("next")).doesNotExist();
+    }
+
+    @Test
+    void eachBackgroundSaveChangesTheTimeOfTheLastSave() throws Exception {
+        turns.release(2);
+        try (FileSaves saves = open(0)) {
+            Patience.get(saves.save());
+            long before = saves.status().savedAt();
+            assertThat(saves.begin()).isTrue();
+            await().until(() -> saves.status().saves() == 2);
+            assertThat(saves.status().savedAt())
+                    .isBetween(before + 1, Clock.systemUTC().instant().getEpochSecond());
+        }
     }
 
     @Test
