@@ -2,27 +2,20 @@ package io.raftkv.cli.combined;
 
 import io.raftkv.cli.conf.Directive;
 import io.raftkv.cli.options.LocalNode;
+import io.raftkv.config.ConfigException;
 import io.raftkv.node.SavePoints;
-import io.raftkv.node.SaveTarget;
-import io.raftkv.transfer.file.WholeFile;
 import io.raftkv.transfer.redis.SavedFiles;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
-import java.time.Clock;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -32,18 +25,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files of Redis in {@code dir}: which one a new node imports, which ones its data lack, and how a save replaces the RDB file
- * (docs/adr/0046).
+ * The files of Redis in {@code dir}: which one a new node imports, and which ones its data lack (docs/adr/0046).
  *
  * <p>Threads: one at a time. All state is in the {@link FileRecord}.
  */
-record RedisFiles(NodeSettings settings) implements SaveTarget {
+record RedisFiles(NodeSettings settings) {
     private static final Logger LOG = LoggerFactory.getLogger(RedisFiles.class);
     /** The field of a node's RDB file with {@link FileRecord#aof}. */
-    private static final String REPLACES = "raftkv-replaces-aof";
+    static final String REPLACES = "raftkv-replaces-aof";
 
-    private static final DateTimeFormatter TIME =
-            DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
     private static final int SHOWN_FILES = 5;
 
     private Path dir() {
@@ -62,8 +52,7 @@ record RedisFiles(NodeSettings settings) implements SaveTarget {
         return Path.of(settings.text(NodeOption.APPENDDIRNAME, "appendonlydir"), aofName() + ".manifest");
     }
 
-    @Override
-    public Path file() {
+    Path file() {
         return dir().resolve(rdbName());
     }
 
@@ -81,8 +70,12 @@ record RedisFiles(NodeSettings settings) implements SaveTarget {
     SavePoints savePoints() {
         SavePoints all = null;
         for (Directive line : settings.saves()) {
-            SavePoints more = line.check(() -> SavePoints.parse(String.join(" ", line.values())));
-            all = all == null || more.isEmpty() ? more : SavePoints.parse(all + " " + more);
+            try {
+                SavePoints more = line.check(() -> SavePoints.parse(String.join(" ", line.values())));
+                all = all == null || more.isEmpty() ? more : SavePoints.parse(all + " " + more);
+            } catch (ConfigException e) { // Release 0.4 starts with any such line.
+                LOG.warn("{}, so the line has no effect; use pairs of seconds and changes, or \"\"", e.getMessage());
+            }
         }
         return all;
     }
@@ -165,62 +158,13 @@ record RedisFiles(NodeSettings settings) implements SaveTarget {
                 + settings.data().resolve(LocalNode.CLIENT_CONFIG) + "' '" + others.get(0) + "'");
     }
 
-    @Override
-    public Path temporary() {
-        return dir().resolve(rdbName() + "."
-                + Integer.toHexString(settings.data().toString().hashCode()) + ".tmp");
-    }
-
-    @Override
-    public boolean isKnown() throws IOException {
-        return FileRecord.read(settings.data()).hasContent(fingerprint(file()));
-    }
-
-    @Override
-    public Map<String, String> facts() throws IOException {
-        return Map.of(REPLACES, FileRecord.read(settings.data()).aof());
-    }
-
-    @Override
-    public void replace() throws IOException {
-        FileRecord known = FileRecord.read(settings.data());
-        String present = stamp(file());
-        String next = stamp(temporary());
-        known.whileReplacing(present, next).store(settings.data());
-        if (!known.hasWritten(present) && Files.exists(file())) {
-            setAside();
-        }
-        WholeFile.finish(temporary(), file());
-        known.afterSave(next).store(settings.data());
-    }
-
-    private void setAside() throws IOException {
-        if (!Files.isRegularFile(file())) {
-            throw new IOException("it is no file; remove it, or change dbfilename");
-        }
-        Path aside = Path.of(file() + ".until-" + TIME.format(Clock.systemUTC().instant()));
-        while (Files.exists(aside)) {
-            aside = Path.of(aside + "+");
-        }
-        try {
-            Files.createLink(aside, file()); // So the name never lacks a file.
-        } catch (FileSystemException | UnsupportedOperationException noLinks) {
-            Files.move(file(), aside);
-        }
-        WholeFile.syncFolderOf(aside);
-        LOG.warn(
-                "{} is not the last save of this node, so it is kept as {}; delete that when you do not need it",
-                file(),
-                aside);
-    }
-
-    private static String stamp(Path file) throws IOException {
+    static String stamp(Path file) throws IOException {
         String content = fingerprint(file);
         return content.isEmpty() ? "" : FileRecord.stamp(content, Files.getLastModifiedTime(file));
     }
 
     /** Returns an empty text for a file that is missing or unreadable, which no record has. */
-    private static String fingerprint(Path file) {
+    static String fingerprint(Path file) {
         try {
             return Files.isRegularFile(file) ? SavedFiles.of(file).fingerprint() : "";
         } catch (IOException | IllegalArgumentException e) {

@@ -13,6 +13,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,15 +35,22 @@ class RedisFilesTest {
     }
 
     private static void save(RedisFiles files) throws IOException {
-        try (OutputStream out = Files.newOutputStream(files.temporary())) {
-            new RdbWriter(out, files.facts()).finish();
+        save(new NodeSaveTarget(files, 1), 0);
+    }
+
+    private static byte[] save(NodeSaveTarget target, int second) throws IOException {
+        Map<String, String> facts = new TreeMap<>(target.facts());
+        facts.put("ctime", Integer.toString(second));
+        try (OutputStream out = Files.newOutputStream(target.temporary())) {
+            new RdbWriter(out, facts).finish();
         }
-        files.replace();
+        target.replace();
+        return Files.readAllBytes(target.file());
     }
 
     private List<Path> setAside() throws IOException {
         try (Stream<Path> all = Files.list(dir)) {
-            return all.filter(file -> file.toString().contains(".until-")).toList();
+            return all.filter(file -> file.toString().contains("dump.rdb.")).toList();
         }
     }
 
@@ -66,9 +75,24 @@ class RedisFilesTest {
         Files.setLastModifiedTime(files.file(), FileTime.fromMillis(0));
 
         assertThat(files.describeOthers().orElseThrow()).contains(files.file().toString(), "raftkv import");
-        assertThat(files.isKnown()).isTrue();
+        assertThat(new NodeSaveTarget(files, 1).isKnown()).isTrue();
         save(files);
         assertThat(setAside()).hasSize(1);
+    }
+
+    @Test
+    void nodesThatShareTheFileKeepTheNewestSaveOfEach() throws IOException {
+        NodeSaveTarget one = new NodeSaveTarget(files("--data", "one"), 1);
+        NodeSaveTarget two = new NodeSaveTarget(files("--data", "two"), 2);
+        byte[] older = save(one, 1);
+        save(two, 2);
+        byte[] newer = save(one, 3);
+        save(two, 4);
+        assertThat(setAside()).hasSize(2);
+
+        Files.write(two.file(), older);
+        save(two, 5);
+        assertThat(setAside()).map(Files::readAllBytes).contains(older, newer);
     }
 
     @ParameterizedTest
@@ -78,7 +102,7 @@ class RedisFilesTest {
         Path file = Files.writeString(dir.resolve(name), "new");
 
         assertThat(files().describeOthers().orElseThrow()).contains(file.toString());
-        assertThat(files().isKnown()).isFalse();
+        assertThat(new NodeSaveTarget(files(), 1).isKnown()).isFalse();
     }
 
     @Test
@@ -118,6 +142,6 @@ class RedisFilesTest {
         assertThat(files("--save", "900", "1", "--save", "60 5").savePoints()).hasToString("900 1 60 5");
         assertThat(files("--save", "900", "1", "--save", "").savePoints()).isEqualTo(SavePoints.NONE);
         assertThat(files("--save").savePoints()).isEqualTo(SavePoints.NONE);
-        assertThatThrownBy(files("--save", "60")::savePoints).hasMessageContaining("--save");
+        assertThat(files("--save", "900 1", "--save", "no").savePoints()).hasToString("900 1");
     }
 }
