@@ -1,7 +1,6 @@
 package io.raftkv.cli.combined;
 
 import io.raftkv.cli.console.Console;
-import io.raftkv.config.ServerConfig;
 import io.raftkv.config.StorageEngine;
 import io.raftkv.kvclient.KvClient;
 import io.raftkv.protocol.ShardRouting;
@@ -37,11 +36,12 @@ record FirstImport(NodeSettings settings, NodeFolder folder, Console console) {
     private static final Logger LOG = LoggerFactory.getLogger(FirstImport.class);
 
     private static final int REQUEST_MS = 60_000;
+    private static final int HEAP_PERCENT = 90;
     private static final String SHARED = "shared-database";
     /** Redis applies no limits while it loads. */
     private static final Map<String, Object> NO_LIMITS = Map.of(
             "maxmemory",
-            "90%",
+            HEAP_PERCENT + "%",
             "maxmemory-policy",
             "noeviction",
             "maxmemory-policy-overrides",
@@ -53,16 +53,18 @@ record FirstImport(NodeSettings settings, NodeFolder folder, Console console) {
             "maxWriteSteps",
             Integer.MAX_VALUE,
             "maxWriteBytes",
-            "90%",
+            HEAP_PERCENT + "%",
             "maxConnections",
             1_000,
             "timeout",
             0);
     /** A cache evicts from this part of {@code maxmemory} on. */
     private static final double USABLE = 0.9;
+    /** The data take this part of a {@code maxmemory} that is raised for them. */
+    private static final double FILLED = 0.8;
 
-    /** Returns when the node has all data of Redis, or there are none to import. Names the files that it has not imported. */
-    void runIfDue(NodePlan plan) throws IOException, InterruptedException, ExecutionException {
+    /** Imports the data of Redis, if any, and names the files that it has not imported. Returns the plan for this start. */
+    NodePlan runIfDue(NodePlan plan) throws IOException, InterruptedException, ExecutionException {
         folder.delete(scratch()); // Not right after the import: its node still watches the keys.
         RedisFiles files = plan.files();
         boolean isMember = folder.state().stage() == NodeFolder.Stage.MEMBER;
@@ -73,18 +75,18 @@ record FirstImport(NodeSettings settings, NodeFolder folder, Console console) {
                     .println("the file of Redis in " + settings.dir().toAbsolutePath()
                             + " is not imported: this node joins the cluster of the others. If there is none yet, stop the node with"
                             + " the newest data, run its line once as 'raftkv node init ...', and start it again");
-            return;
-        } else if (isDue) {
-            run(plan, files.source());
+            return plan;
         }
+        NodePlan next = isDue ? run(plan, files.source()) : plan;
         files.describeOthers().ifPresent(console.err()::println);
+        return next;
     }
 
     private Path scratch() {
         return folder.path().resolve("import-keys");
     }
 
-    private void run(NodePlan plan, Path source) throws IOException, InterruptedException, ExecutionException {
+    private NodePlan run(NodePlan plan, Path source) throws IOException, InterruptedException, ExecutionException {
         console.err().println("importing " + source + "; the port opens when that is complete");
         FileRecord imported = plan.files().afterImport();
         folder.store(NodeFolder.State.of(NodeFolder.Stage.IMPORTING));
@@ -101,21 +103,21 @@ record FirstImport(NodeSettings settings, NodeFolder folder, Console console) {
             load(plan.hidden(settings, folder, keys, whole), source, loaded -> export(loaded, replayed));
             folder.beginAgain(NodeFolder.Stage.IMPORTING);
         }
-        load(
-                plan.hidden(settings, folder, keys, NO_LIMITS),
-                needsReplay ? replayed : source,
-                loaded -> warnOfSize(loaded, plan.server()));
+        long usedBytes =
+                load(plan.hidden(settings, folder, keys, NO_LIMITS), needsReplay ? replayed : source, loaded -> {});
         Files.deleteIfExists(replayed);
         imported.store(folder.path());
         folder.store(
                 new NodeFolder.State(NodeFolder.Stage.MEMBER, plan.founding().address(), List.of()));
+        return withRoomFor(usedBytes, plan);
     }
 
     private interface LastStep {
         void run(Keyspace loaded) throws IOException;
     }
 
-    private void load(NodePlan hidden, Path source, LastStep last)
+    /** Returns {@code used_memory}. */
+    private long load(NodePlan hidden, Path source, LastStep last)
             throws IOException, InterruptedException, ExecutionException {
         try (RunningNode node = RunningNode.start(hidden, folder, LOG::info, null)) {
             CompletableFuture.anyOf(node.listening(), node.failure()).get();
@@ -130,6 +132,8 @@ record FirstImport(NodeSettings settings, NodeFolder folder, Console console) {
                 Keyspace target = new Keyspace(cluster, true, null);
                 copy(source, target);
                 last.run(target);
+                return Long.parseLong(
+                        cluster.ask(server -> server.info("memory").getOrDefault("used_memory", "0")));
             }
         }
     }
@@ -168,16 +172,20 @@ record FirstImport(NodeSettings settings, NodeFolder folder, Console console) {
         }
     }
 
-    private void warnOfSize(Keyspace loaded, ServerConfig config) throws IOException {
-        long used = Long.parseLong(
-                loaded.cluster().ask(server -> server.info("memory").getOrDefault("used_memory", "0")));
-        long limit = config.maxMemory().of(Runtime.getRuntime().maxMemory());
-        long needed = (long) (used / USABLE);
-        if (needed > limit && config.engine() != StorageEngine.ROCKSDB) {
-            console.err()
-                    .println(
-                            "these data need maxmemory " + ((needed >> 20) + 1) + "mb here, and it is " + (limit >> 20)
-                                    + "mb. Until you raise it, the node evicts keys or refuses writes, by its maxmemory-policy");
+    /** Data may count more here than in Redis. A cache would evict them before anybody can raise its limit. */
+    private NodePlan withRoomFor(long usedBytes, NodePlan plan) {
+        long heapBytes = Runtime.getRuntime().maxMemory();
+        long limit = plan.server().maxMemory().of(heapBytes);
+        if (usedBytes <= limit * USABLE || plan.server().engine() == StorageEngine.ROCKSDB) {
+            return plan;
         }
+        long neededMb = ((long) (usedBytes / FILLED) >> 20) + 1;
+        long granted = Math.max(limit, Math.min(neededMb << 20, heapBytes / 100 * HEAP_PERCENT));
+        console.err()
+                .println("these data need maxmemory " + neededMb + "mb here, and the configuration has " + (limit >> 20)
+                        + "mb. This start uses " + (granted >> 20)
+                        + "mb, as far as the heap has room. Raise maxmemory before the next"
+                        + " start, or the node evicts keys or refuses writes, by its maxmemory-policy");
+        return plan.withMaxmemory(granted);
     }
 }

@@ -31,7 +31,6 @@ class RedisFilesIT {
             set -eu
             cli="$1 -p $2"
             before=$($cli LASTSAVE)
-            while [ "$(date +%s)" -le "$before" ]; do sleep 0.1; done
             $cli BGSAVE
             while [ "$($cli LASTSAVE)" = "$before" ]; do
               $cli INFO persistence | grep -q rdb_last_bgsave_status:ok
@@ -174,11 +173,12 @@ class RedisFilesIT {
             redis.keys.call("EVAL", "for s = 1, 3000 do for n = 0, 399 do redis.call('sadd', s, n) end end", 0);
             redis.keys.call("SAVE");
         }
-        NodeProcess node = start(folder, "--maxmemory", "10mb");
+        NodeProcess node = start(folder, "--maxmemory", "10mb", "--maxmemory-policy", "allkeys-lru");
         assertThat(node.log).content().contains("these data need maxmemory");
         try (Keys keys = new Keys(node.plainPort)) {
-            assertThat(keys.call("DBSIZE")).isEqualTo(3_000L);
+            assertThat(keys.call("SET", "more", "v")).isEqualTo("OK");
             assertThat(keys.call("SAVE")).isEqualTo("OK");
+            assertThat(keys.call("DBSIZE")).isEqualTo(3_001L);
         }
     }
 }
