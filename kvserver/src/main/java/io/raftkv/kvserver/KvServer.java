@@ -343,6 +343,12 @@ public final class KvServer implements AutoCloseable {
         return Objects.requireNonNull(shutdown).prepare().join();
     }
 
+    /** Returns the id of this server. */
+    @Internal
+    public long id() {
+        return folder.serverId();
+    }
+
     /** Returns the id in the data folder of a server that does not run. */
     @Internal
     public static long idIn(Path data) throws IOException {

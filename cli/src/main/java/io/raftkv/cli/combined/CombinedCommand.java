@@ -108,11 +108,11 @@ public final class CombinedCommand implements Callable<Integer> {
             settings.warnings().forEach(log::message);
             MachineLimits.warn(plan.server());
             prepareFounding(plan, folder);
-            new FirstImport(settings, folder, log).runIfDue(plan);
+            NodePlan withData = new FirstImport(settings, folder, log).runIfDue(plan);
             folder.storeClientConfig(plan.founding().coordinators(), plan.peerKey());
 
             String alone = plan.founding().isAlone() ? NodeStatus.ALONE : null;
-            RunningNode node = RunningNode.start(plan, folder, log::message, alone);
+            RunningNode node = RunningNode.start(withData, folder, log::message, alone);
             node.listening().thenRun(() -> greet(plan, folder, alone, log));
             return node;
         });

@@ -83,6 +83,11 @@ record NodePlan(
         return of(settings, folder, founding, server, ports, built -> NodeLines.of(settings, built, users, password));
     }
 
+    NodePlan withMaxmemory(long bytes) {
+        ServerConfig changed = server.toBuilder().set("maxmemory", bytes).build();
+        return new NodePlan(founding, changed, coordinator, ports, lines, files, dashboardKeys);
+    }
+
     /** Returns the plan of a node that no client and no other node can use. It has the data of this one. */
     NodePlan hidden(NodeSettings settings, NodeFolder folder, NodeKeys keys, Map<String, Object> changes) {
         NodeAddress address = new NodeAddress(founding.onLoopback());

@@ -101,7 +101,8 @@ final class RunningNode implements KvServer.InNode, AutoCloseable {
         parts.push(server);
         server.failure().thenAccept(failure::complete);
         if (folder.state().stage() != NodeFolder.Stage.IMPORTING) {
-            server.saveTo(plan.files(), plan.files().savePoints());
+            server.saveTo(
+                    new NodeSaveTarget(plan.files(), server.id()), plan.files().savePoints());
         }
         lastSave = server::prepareShutdown;
         server.onShutdown(() -> shutdownRequest.complete(null));

@@ -12,6 +12,7 @@ import io.raftkv.resp.RespConnection;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,8 @@ import org.slf4j.LoggerFactory;
 public final class Shutdown {
     private static final Logger LOG = LoggerFactory.getLogger(Shutdown.class);
     private static final Set<String> OPTIONS = Set.of("save", "nosave", "now", "force", "abort");
+    /** The packages kill a node 60 s after the signal, and it must still pass on its leaderships. */
+    private static final long SIGNAL_SECONDS = 30;
 
     private final ShardTable table;
     private final BackgroundSave saves;
@@ -84,9 +87,9 @@ public final class Shutdown {
         });
     }
 
-    /** Saves as a SHUTDOWN without options does. The result is false after a failure, which is logged. */
+    /** Saves as a SHUTDOWN without options does. The result is false after a failure, which is logged, or after the time limit. */
     public CompletableFuture<Boolean> prepare() {
-        return save(saves.hasSavePoints());
+        return save(saves.hasSavePoints()).completeOnTimeout(false, SIGNAL_SECONDS, TimeUnit.SECONDS);
     }
 
     private CompletableFuture<Boolean> save(boolean isWanted) {

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Saves a shared database on each of three servers, while writes span its shards. */
+/** Saves a shared database on each server, while writes span its shards. */
 @Tag("full")
 class SaveCutTest {
     private static final int SAVES = Integer.getInteger("save.cuts", 9);
@@ -82,6 +82,26 @@ class SaveCutTest {
 
             cluster.stop(0);
             saveAndCheck(cluster, 1, "without a server");
+        }
+    }
+
+    @Test
+    void eachServerSavesTheShardsOfAllGroups() throws Exception {
+        try (TestCluster cluster = new TestCluster(folder, 2)) {
+            cluster.set("shared-database", 0).startCoordinator(2).startAll().joinInGroupsOf(1);
+            List<CompletableFuture<?>> work = new ArrayList<>();
+            try {
+                for (int writer = 0; writer < WRITERS; writer++) {
+                    work.add(renameOnAndOn(new Keys(cluster.plain(writer % 2).port()), "token" + writer));
+                }
+                for (int server = 0; server < 2; server++) {
+                    cluster.server(server).saveTo(new Target(file(server)), SavePoints.NONE);
+                    saveAndCheck(cluster, server, "save" + server);
+                }
+            } finally {
+                isOver = true;
+            }
+            work.forEach(CompletableFuture::join);
         }
     }
 
