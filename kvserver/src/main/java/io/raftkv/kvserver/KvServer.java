@@ -61,6 +61,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -378,7 +379,7 @@ public final class KvServer implements AutoCloseable {
 
     /** See {@link SettingChanges#differences}. */
     @Internal
-    public CompletableFuture<List<String>> configDifferences() {
+    public CompletableFuture<Optional<List<String>>> configDifferences() {
         return Objects.requireNonNull(settingChanges).differences();
     }
 

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -38,6 +39,8 @@ import org.jspecify.annotations.Nullable;
 final class LineSender implements NodeConfiguration {
     private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
     private static final Duration POLL_PAUSE = Duration.ofMillis(20);
+    private static final Duration COMPARE_PAUSE = Duration.ofSeconds(1);
+    private static final int COMPARE_ATTEMPTS = 30;
     private static final int SHOWN_NAMES = 30;
 
     private final NodeLines lines;
@@ -52,6 +55,7 @@ final class LineSender implements NodeConfiguration {
     private final CompletableFuture<@Nullable Void> sent = new CompletableFuture<>();
     private final CompletableFuture<Long> openFrom = new CompletableFuture<>();
     private volatile FileUsers users;
+    private volatile boolean hasCompared;
 
     LineSender(NodeLines lines, Founding founding, NodeFolder folder, Consumer<String> messages) throws IOException {
         this.lines = lines;
@@ -114,8 +118,25 @@ final class LineSender implements NodeConfiguration {
         ConfigReport report = server.configReport();
         report.notInForce().forEach(line -> messages.accept("not in force: " + line));
         sayWithoutLine(lines.settings().withoutLine(report), server.users());
-        server.configDifferences().get().forEach(messages);
+        compare(server);
         sent.complete(null);
+    }
+
+    private void compare(KvServer server) {
+        Optional<List<String>> differences = server.configDifferences().join();
+        differences.ifPresent(all -> all.forEach(messages));
+        hasCompared = differences.isPresent();
+    }
+
+    /** Names the settings that differ among the nodes, unless {@link #send} has. A new node often reaches the others only later. Blocks. */
+    void finishComparison(KvServer server) throws InterruptedException {
+        for (int attempt = 0; attempt < COMPARE_ATTEMPTS && !hasCompared; attempt++) {
+            Poll.pause(COMPARE_PAUSE);
+            compare(server);
+        }
+        if (!hasCompared) {
+            messages.accept("could not compare the settings with those of all other nodes; see: raftkv ctl config");
+        }
     }
 
     /** Returns a version of the cluster's users that has the changes. */

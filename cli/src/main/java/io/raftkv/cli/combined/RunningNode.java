@@ -174,6 +174,7 @@ final class RunningNode implements KvServer.InNode, AutoCloseable {
         listening.complete(null);
         if (isMember) {
             lines.send(server, client, () -> true);
+            lines.finishComparison(server);
         }
     }
 

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -134,11 +135,13 @@ public final class SettingChanges {
         return reports.own();
     }
 
-    /** Returns the {@link ConfigReport#differences} among all servers; none if one of them does not reply. */
-    public CompletableFuture<List<String>> differences() {
+    /** Returns the {@link ConfigReport#differences} among all servers; absent if one of them does not reply. */
+    public CompletableFuture<Optional<List<String>>> differences() {
         return reports.ofAll()
-                .thenApply(all ->
-                        ConfigReport.differences(all, shards.table.state().map()));
+                .thenApply(all -> all.isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(ConfigReport.differences(
+                                all, shards.table.state().map())));
     }
 
     /** Lets the other servers read the settings again. Completes when those that reply in time use them, and never fails. */
