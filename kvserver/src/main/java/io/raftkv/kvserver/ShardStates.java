@@ -10,6 +10,7 @@ import io.raftkv.kvserver.shard.loop.DataLoops;
 import io.raftkv.kvserver.shard.loop.ShardLoop;
 import io.raftkv.kvserver.shard.state.ShardIds;
 import io.raftkv.kvserver.shard.state.ShardStateMachine;
+import io.raftkv.net.OpenFiles;
 import io.raftkv.raft.driver.RaftNode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -52,9 +53,24 @@ final class ShardStates {
         if (config.engine() == StorageEngine.ROCKSDB || Files.exists(onDisk)) {
             ShardStores opened = new ShardStores(onDisk, local.memory.newPageCache());
             stores = opened;
+            requireFiles(opened);
             local.disk.followShards(opened::status);
             dataLoops = dataLoops == null ? new DataLoops() : dataLoops;
         }
+    }
+
+    /** A server that has data starts in any case, so that they can be read. */
+    private static void requireFiles(ShardStores opened) throws IOException {
+        int missing = OpenFiles.missing();
+        if (missing == 0) {
+            return;
+        }
+        String text = "the process can open too few files for the engine rocksdb; raise the limit (ulimit -n) by "
+                + missing + " or more";
+        if (opened.groups().isEmpty()) {
+            throw new IOException(text);
+        }
+        LOG.warn("{}, or this server may stop", text);
     }
 
     /** Deletes the data of dropped replicas. The process may have ended before it had deleted them. */

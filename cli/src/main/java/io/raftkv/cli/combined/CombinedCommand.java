@@ -106,13 +106,14 @@ public final class CombinedCommand implements Callable<Integer> {
             plan.requireFreePorts();
             new CopyCheck(plan, folder).run(log::message);
             settings.warnings().forEach(log::message);
-            MachineLimits.warn(plan.server());
+            MachineLimits.warnOfMemory(plan.server());
             prepareFounding(plan, folder);
             NodePlan withData = new FirstImport(settings, folder, log).runIfDue(plan);
             folder.storeClientConfig(plan.founding().coordinators(), plan.peerKey());
 
             String alone = plan.founding().isAlone() ? NodeStatus.ALONE : null;
             RunningNode node = RunningNode.start(withData, folder, log::message, alone);
+            MachineLimits.warnOfFiles(plan.server());
             node.listening().thenRun(() -> greet(plan, folder, alone, log));
             return node;
         });

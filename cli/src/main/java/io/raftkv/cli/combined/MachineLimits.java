@@ -29,8 +29,8 @@ final class MachineLimits {
         return bytes == 0 ? 0 : bytes + NodeCoordinator.bytesOf(bytes) + Ledger.LEAST_HEAP_BYTES / 2;
     }
 
-    /** Logs each setting that cannot have its full effect. */
-    static void warn(ServerConfig server) {
+    /** Logs it if {@code maxmemory} cannot have its full effect. */
+    static void warnOfMemory(ServerConfig server) {
         MemoryLimit limit = server.maxMemory();
         long dataBytes = limit.of(Runtime.getRuntime().maxMemory());
         long missingMib = Long.getLong(MISSING, 0);
@@ -44,6 +44,10 @@ final class MachineLimits {
                     "the heap allows only {} of maxmemory; raise -Xmx in RAFTKV_JAVA_OPTS, or leave it out",
                     Ledger.text(dataBytes));
         }
+    }
+
+    /** The same for {@code maxclients}. The server must have started, because its engine reserves files. */
+    static void warnOfFiles(ServerConfig server) {
         int clients = 2 * OpenFiles.maxConnections(); // The plain port and the cluster port.
         if (clients < server.maxConnections()) {
             LOG.warn(

@@ -74,7 +74,10 @@ final class LeaderConnection {
         LinkPolicy policy = cache == null
                 ? new LinkPolicy(CHECK_MS, this::check)
                 : new LinkPolicy(CHECK_MS, this::check, client -> track(client, first.shard(), cache));
-        this.link = peers.link(loop, server, OPTIONS.withOnPush(this::received).withOnClose(this::lost), policy);
+        RespClient.Options options = OPTIONS.withOnPush(this::received).withOnClose(this::lost);
+        this.link = cache == null
+                ? peers.link(loop, server, options, policy)
+                : peers.linkOfClient(loop, server, options, policy);
     }
 
     /** Lets the server send the invalidations. */

@@ -4,7 +4,6 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Stops a listener from accepting while the process has {@link OpenFiles#maxAccepted} connections; further ones wait in the kernel. The limit
@@ -14,12 +13,11 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 final class AcceptLimit extends ChannelInboundHandlerAdapter {
     private static final int RETRY_MS = 10;
-    private static final AtomicInteger OPEN = new AtomicInteger();
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object accepted) {
-        ((Channel) accepted).closeFuture().addListener(closed -> OPEN.decrementAndGet());
-        OPEN.incrementAndGet();
+        Runnable release = ConnectionCount.OF_PROCESS.accept();
+        ((Channel) accepted).closeFuture().addListener(closed -> release.run());
         if (context.channel().config().isAutoRead()) {
             adjust(context.channel());
         }
@@ -27,7 +25,7 @@ final class AcceptLimit extends ChannelInboundHandlerAdapter {
     }
 
     private static void adjust(Channel listener) {
-        boolean isFull = OPEN.get() >= OpenFiles.maxAccepted();
+        boolean isFull = ConnectionCount.OF_PROCESS.isFull();
         if (listener.isOpen()) {
             listener.config().setAutoRead(!isFull);
             if (isFull) {

@@ -2,6 +2,7 @@ package io.raftkv.net;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Divides the files and connections that this process can have open. Without a free one, a process can write neither log nor data, and stops.
@@ -18,7 +19,52 @@ public final class OpenFiles {
     /** With less, a server would refuse the members of its own cluster. */
     private static final int LEAST_ACCEPTED = 64;
 
+    private static final int MAX_SHORT = 64;
+
+    /** Enough for 16 shards, or what the ports leave of a large limit. It stays free as a whole, because a shard may come after the clients. */
+    private static final int FOR_STORES = Math.max(288, LIMIT / 4 - OWN - 4 * MAX_SHORT);
+
+    /** The number of stores is unknown. So each gets this part of what the earlier ones have left. */
+    private static final int STORE_DIVISOR = 32;
+
+    private static final AtomicInteger RESERVED = new AtomicInteger();
+
+    /** Files of a store on disk, which no connection can take. */
+    public static final class Reservation implements AutoCloseable {
+        private final AtomicInteger files;
+
+        private Reservation(int files) {
+            this.files = new AtomicInteger(files);
+            RESERVED.addAndGet(files);
+        }
+
+        /** Returns how many files the store may have open. */
+        public int files() {
+            return files.get();
+        }
+
+        @Override
+        public void close() {
+            RESERVED.addAndGet(-files.getAndSet(0));
+        }
+    }
+
     private OpenFiles() {}
+
+    /** Reserves files for a store on disk. It gets {@code least} even if they are {@linkplain #missing missing}. */
+    public static Reservation reserve(int least, int most) {
+        return new Reservation(Math.max(least, Math.min(most, (FOR_STORES - RESERVED.get()) / STORE_DIVISOR)));
+    }
+
+    /** Returns by how much the limit is too low for the own files and the least number of connections, or 0. */
+    public static int missing() {
+        return Math.max(0, LEAST_ACCEPTED - unreserved());
+    }
+
+    private static int unreserved() {
+        int reserved = RESERVED.get();
+        return LIMIT - OWN - (reserved == 0 ? 0 : Math.max(reserved, FOR_STORES));
+    }
 
     private static int readLimit() {
         long limit = ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system
@@ -29,7 +75,7 @@ public final class OpenFiles {
 
     /** Returns the largest number of accepted connections, at all ports together. */
     static int maxAccepted() {
-        return Math.max(LEAST_ACCEPTED, LIMIT - OWN);
+        return Math.max(LEAST_ACCEPTED, unreserved());
     }
 
     /** Returns the largest number of connections that one port may accept. */
@@ -39,6 +85,6 @@ public final class OpenFiles {
 
     /** Returns the largest number of short connections of one kind, such as those that have not sent their first byte. */
     public static int maxShortConnections() {
-        return Math.min(64, maxAccepted() / 16);
+        return Math.min(MAX_SHORT, maxAccepted() / 16);
     }
 }

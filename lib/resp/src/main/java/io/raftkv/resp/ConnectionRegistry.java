@@ -30,10 +30,6 @@ import org.jspecify.annotations.Nullable;
  * {@code closing} before it reads the registered connections. So no connection stays open.
  */
 final class ConnectionRegistry implements OpenConnections {
-    // Undecided connections that are accepted beyond the limit. Beyond that, one undecided connection is closed.
-    // The other protocol connects the servers of a cluster and sends its first byte at once, so it can connect even
-    // when clients use all places.
-    private static final int UNDECIDED_RESERVE = OpenFiles.maxShortConnections();
     /** The heap of an idle connection, with the state that a handler keeps for it. */
     private static final int CONNECTION_BYTES = 4 << 10;
     /** The same with TLS. */
@@ -94,11 +90,11 @@ final class ConnectionRegistry implements OpenConnections {
         this.connections = ledger.open("connections", Account.Kind.LASTING, GUARANTEED_CONNECTIONS * CONNECTION_BYTES);
         this.backPressure = backPressure;
         this.ports = ports;
-        this.maxConnections = Math.min(maxConnections, ports * OpenFiles.maxConnections());
-        if (this.maxConnections < maxConnections) {
+        this.maxConnections = maxConnections;
+        if (max() < maxConnections) {
             ServerConnection.LOG.info(
                     "this server accepts {} clients instead of {}, because the process can open only a few files; raise the limit (ulimit -n)",
-                    this.maxConnections,
+                    max(),
                     maxConnections);
         }
         this.other = other;
@@ -114,7 +110,9 @@ final class ConnectionRegistry implements OpenConnections {
     void accept(Channel channel, boolean isAtSecondPort, boolean needsTls) {
         SocketAddress from = channel.remoteAddress();
         undecided.add(from, channel);
-        if (undecided.size() > Math.max(0, maxConnections - open.size()) + UNDECIDED_RESERVE) {
+        // Some undecided connections are accepted beyond the limit. The other protocol connects the servers of a
+        // cluster and sends its first byte at once, so it can connect even when clients use all places.
+        if (undecided.size() > Math.max(0, max() - open.size()) + OpenFiles.maxShortConnections()) {
             Channel removed = undecided.removeOne();
             if (removed != null) {
                 turnAway(removed);
@@ -136,7 +134,7 @@ final class ConnectionRegistry implements OpenConnections {
     }
 
     private void install(Channel channel, boolean isAtSecondPort) {
-        if (open.size() >= maxConnections && !replaceStranger() && !ServerTls.isMember(channel)) {
+        if (open.size() >= max() && !replaceStranger() && !ServerTls.isMember(channel)) {
             turnAway(channel);
             return;
         }
@@ -213,12 +211,12 @@ final class ConnectionRegistry implements OpenConnections {
 
     @Override
     public int max() {
-        return maxConnections;
+        return Math.min(maxConnections, ports * OpenFiles.maxConnections());
     }
 
     @Override
     public void setMax(int count) {
-        maxConnections = Math.min(count, ports * OpenFiles.maxConnections());
+        maxConnections = count;
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.raftkv.kvserver.rocksdb;
 import io.raftkv.kvserver.engine.DamagedPageException;
 import io.raftkv.kvserver.engine.DiskFullException;
 import io.raftkv.kvserver.engine.PageStore;
+import io.raftkv.net.OpenFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -67,6 +68,7 @@ public final class RocksPageStore implements PageStore {
     /** Readers hold the read lock, because RocksDB would end the process if a closed database was used. */
     private final ReadWriteLock lock = new ReentrantReadWriteLock();
 
+    private final OpenFiles.Reservation files;
     private final Options options;
     private @Nullable RocksDB database;
 
@@ -89,7 +91,8 @@ public final class RocksPageStore implements PageStore {
         if (Files.exists(folder.resolve(DAMAGE_MARK))) {
             setAside();
         }
-        options = settings.options();
+        files = RocksSettings.reserveFiles();
+        options = settings.options(files);
         try {
             database = openOrReplace();
         } catch (RocksDBException e) {
@@ -415,6 +418,7 @@ public final class RocksPageStore implements PageStore {
             batch.close();
             withoutLog.close();
             options.close();
+            files.close();
         } finally {
             lock.writeLock().unlock();
         }

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.rocksdb;
 
+import io.raftkv.net.OpenFiles;
 import io.raftkv.net.OwnerOnly;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -41,12 +42,20 @@ public final class RocksSettings implements AutoCloseable {
 
     static final double OLDEST = 0.25;
 
+    /** The lock, the two logs, the list of files, and the folder twice. */
+    private static final int FIXED_FILES = 6;
+    /** RocksDB caches this many files fewer than its option says, and at least this many. */
+    private static final int FILE_MARGIN = 10;
+
     private static final int MAX_OPEN_FILES = 500;
+    /** For flushes and compactions, whose threads all databases share. */
+    private static final int BACKGROUND_FILES = 32;
     /** The list of files grows in these steps on the disk. By default, a shard without data takes 4 MiB. */
     private static final long MANIFEST_STEP_BYTES = 64 << 10;
 
     private final Cache indexes;
     private final WriteBufferManager buffers;
+    private final OpenFiles.Reservation background;
 
     /** @param folder receives the native library. The temporary folder of the system may forbid to execute files */
     public RocksSettings(Path folder) throws IOException {
@@ -56,6 +65,7 @@ public final class RocksSettings implements AutoCloseable {
         // The write buffers count as content of the cache.
         indexes = new LRUCache(INDEX_BYTES + WRITE_BUFFERS_BYTES);
         buffers = new WriteBufferManager(WRITE_BUFFERS_BYTES, indexes);
+        background = OpenFiles.reserve(BACKGROUND_FILES, BACKGROUND_FILES);
     }
 
     private static void loadLibrary(Path folder) throws IOException {
@@ -69,13 +79,19 @@ public final class RocksSettings implements AutoCloseable {
         }
     }
 
+    /** Reserves the files of a database. */
+    static OpenFiles.Reservation reserveFiles() {
+        return OpenFiles.reserve(FIXED_FILES + FILE_MARGIN, MAX_OPEN_FILES);
+    }
+
     /** Returns the options of a database. The caller closes them. */
-    Options options() {
+    Options options(OpenFiles.Reservation reserved) {
         return new Options()
                 .setCreateIfMissing(true)
                 .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
                 .setKeepLogFileNum(2)
-                .setMaxOpenFiles(MAX_OPEN_FILES)
+                .setMaxOpenFiles(reserved.files() - FIXED_FILES + FILE_MARGIN)
+                .setTableCacheNumshardbits(0) // Each part of that cache would round its share up.
                 .setManifestPreallocationSize(MANIFEST_STEP_BYTES)
                 .setAvoidFlushDuringShutdown(true)
                 .setWriteBufferManager(buffers)
@@ -102,5 +118,6 @@ public final class RocksSettings implements AutoCloseable {
     public void close() {
         buffers.close();
         indexes.close();
+        background.close();
     }
 }
