@@ -29,6 +29,7 @@ start_daemon() {
     if setsid -f true 2>/dev/null; then
         setsid -f "$@" 2>&1 >>"$raftkv_daemon_output"
     else
+        ! command -v setsid >/dev/null || set -- setsid "$@" # That of BusyBox has no -f, and macOS has none.
         { "$@" 2>&1 >>"$raftkv_daemon_output" <&9 9<&- & } 9<&0 # The input may have a password, and & alone would drop it.
     fi | {
         while IFS= read -r raftkv_line; do

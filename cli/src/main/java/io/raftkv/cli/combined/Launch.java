@@ -37,6 +37,9 @@ record Launch(Console console) {
     /** Linux allows 128 KiB for one variable. */
     private static final int PART_CHARS = 100_000;
 
+    /** It usually allows 2 MiB for all variables and arguments. */
+    private static final int MAX_CHARS = 18 * PART_CHARS;
+
     /** Returns whether the program was called as {@code redis-server} or {@code valkey-server}. */
     boolean isRedisServer() {
         return console.environment().apply("raftkv_as_redis") != null;
@@ -52,6 +55,9 @@ record Launch(Console console) {
             console.out().println("raftkv_daemon_output=" + Objects.toString(process.logFile(), "/dev/null"));
         }
         String text = encode(directives);
+        if (text.length() > MAX_CHARS) {
+            throw new IllegalArgumentException("the configuration is too large; move its users to an aclfile");
+        }
         for (int at = 0; at < text.length(); at += PART_CHARS) {
             console.out()
                     .println(DIRECTIVES + at / PART_CHARS + "="

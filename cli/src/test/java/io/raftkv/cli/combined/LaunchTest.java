@@ -1,6 +1,7 @@
 package io.raftkv.cli.combined;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftkv.cli.Run;
 import io.raftkv.cli.conf.ConfArguments;
@@ -14,6 +15,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -62,6 +64,15 @@ class LaunchTest {
 
         assertThat(variables).containsKey("raftkv_directives_1");
         assertThat(launch.directives(List.of(line))).isEqualTo(expected);
+    }
+
+    @Test
+    void aConfigurationThatNoEnvironmentHoldsIsRefused() throws IOException {
+        byte[] noise = new byte[1_600_000];
+        new Random(1).nextBytes(noise);
+        Path file = Files.writeString(
+                dir.resolve("conf"), "user a >" + Base64.getEncoder().encodeToString(noise));
+        assertThatThrownBy(() -> printed(file.toString())).hasMessageContaining("aclfile");
     }
 
     @Test
