@@ -280,7 +280,10 @@ final class CoordinatorNode implements NodeChannel.Listener, AutoCloseable {
     }
 
     private void fail(Throwable cause) {
-        LOG.error("coordinator {} stops: {}", config.listen(), cause.getMessage(), cause);
+        // A fault of the disk is no bug, and a stack trace would hide its remedy.
+        LOG.atError()
+                .setCause(cause instanceof IOException ? null : cause)
+                .log("coordinator {} stops: {}", config.listen(), cause.getMessage());
         failure.complete(cause);
     }
 

@@ -77,6 +77,7 @@ public final class Shutdown {
                                     LOG.info("{} has sent SHUTDOWN", connection);
                                     end.run();
                                 } else {
+                                    LOG.warn("this node continues; SHUTDOWN NOSAVE ends it without a new RDB file");
                                     callers.remove(connection);
                                     reply.error("ERR Errors trying to SHUTDOWN. Check logs.");
                                     done.run();
@@ -106,8 +107,7 @@ public final class Shutdown {
                 if (isAlone) {
                     pause.releaseWrites();
                 }
-                LOG.warn(
-                        "the save before the shutdown has failed; a signal or SHUTDOWN NOSAVE ends this node without it");
+                LOG.warn("the save before the shutdown has failed; the data folder keeps all writes");
             }
             return failure == null;
         });

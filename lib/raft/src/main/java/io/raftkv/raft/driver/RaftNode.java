@@ -417,7 +417,8 @@ public final class RaftNode implements AutoCloseable {
     private void fail(Throwable failure) {
         if (stopped.compareAndSet(false, true)) {
             try {
-                LOG.error("this server stops: {}", failure.toString(), failure);
+                boolean saysAll = failure instanceof IOException && failure.getCause() == null;
+                LOG.error("this server stops: {}", failure.toString(), saysAll ? null : failure);
                 firstLoop().runInLoop(this::stopSending);
                 replicas.forEachInLoop(replica -> replica.close("the server stopped: " + failure));
                 opener.failPending();
