@@ -120,6 +120,9 @@ public final class KvServer implements AutoCloseable {
 
         /** Returns the lines of the node. */
         NodeConfiguration configuration();
+
+        /** Returns further names and values for CONFIG GET. */
+        Map<String, String> shownSettings();
     }
 
     private KvServer(
@@ -231,6 +234,9 @@ public final class KvServer implements AutoCloseable {
                 new ServerPages(shards, replicas.counters(), replicas::startedNode, handler, security.tls());
         handler.setMetrics(pages::metrics);
         settingChanges = handler.settings();
+        if (inNode != null) {
+            inNode.shownSettings().forEach(handler.settings()::show);
+        }
         Path disk = config.engine() == StorageEngine.ROCKSDB ? config.data() : null;
         reporter.use(new ServerSurvey(shards, handler.statistics(), loops, Migrator.Sizes.DEFAULT, disk));
         selectEvents(handler);

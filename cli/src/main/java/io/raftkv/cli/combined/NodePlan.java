@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,8 @@ import org.slf4j.LoggerFactory;
  * All that a node needs to start, checked.
  *
  * <p>Threads: immutable.
+ *
+ * @param shownSettings what CONFIG GET shows of the ports and the process
  */
 record NodePlan(
         Founding founding,
@@ -38,6 +41,7 @@ record NodePlan(
         PlainPorts ports,
         NodeLines lines,
         RedisFiles files,
+        Map<String, String> shownSettings,
         boolean dashboardKeys) {
     private static final Logger LOG = LoggerFactory.getLogger(NodePlan.class);
     private static final int PASSWORD_BYTES = 16;
@@ -80,12 +84,21 @@ record NodePlan(
                     address.server().host(),
                     address);
         }
-        return of(settings, folder, founding, server, ports, built -> NodeLines.of(settings, built, users, password));
+        Map<String, String> shown = new HashMap<>(ports.shown(settings));
+        shown.putAll(ProcessSettings.of(settings, console).shown());
+        return of(
+                settings,
+                folder,
+                founding,
+                server,
+                ports,
+                Map.copyOf(shown),
+                built -> NodeLines.of(settings, built, users, password));
     }
 
     NodePlan withMaxmemory(long bytes) {
         ServerConfig changed = server.toBuilder().set("maxmemory", bytes).build();
-        return new NodePlan(founding, changed, coordinator, ports, lines, files, dashboardKeys);
+        return new NodePlan(founding, changed, coordinator, ports, lines, files, shownSettings, dashboardKeys);
     }
 
     /** Returns the plan of a node that no client and no other node can use. It has the data of this one. */
@@ -105,6 +118,7 @@ record NodePlan(
                 new Founding(address, List.of(address), List.of(), null),
                 closed,
                 own,
+                Map.of(),
                 built -> NodeLines.NONE);
     }
 
@@ -114,6 +128,7 @@ record NodePlan(
             Founding founding,
             ConfigBuilder<ServerConfig> builder,
             PlainPorts ports,
+            Map<String, String> shownSettings,
             Function<ServerConfig, NodeLines> lines) {
         NodeAddress address = founding.address();
         ServerConfig server = settings.build(builder.set("ip", address.server())
@@ -138,6 +153,7 @@ record NodePlan(
                 ports,
                 lines.apply(server),
                 new RedisFiles(settings),
+                shownSettings,
                 settings.isYes(NodeOption.DASHBOARD_KEYS, false));
     }
 

@@ -1,5 +1,6 @@
 package io.raftkv.cli.combined;
 
+import io.netty.util.NetUtil;
 import io.raftkv.cli.conf.Directive;
 import io.raftkv.cli.console.Console;
 import io.raftkv.config.HostPort;
@@ -13,6 +14,7 @@ import java.nio.file.FileSystems;
 import java.nio.file.Path;
 import java.nio.file.attribute.GroupPrincipal;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -96,6 +98,16 @@ record PlainPorts(
         } catch (IOException e) {
             throw new IllegalArgumentException("this machine has no group '" + name + "'", e);
         }
+    }
+
+    /** Returns the values for CONFIG GET. */
+    Map<String, String> shown(NodeSettings settings) {
+        return Map.of(
+                "bind", hosts.stream().map(NetUtil::toAddressString).collect(Collectors.joining(" ")),
+                "port", Integer.toString(port),
+                "tls-port", Integer.toString(settings.tlsPort()), // Not the port that only tools can use.
+                "unixsocket", socket == null ? "" : socket.path().toString(),
+                "unixsocketperm", Integer.toOctalString(socket == null ? 0 : socket.mode()));
     }
 
     /** Returns the port that the server names to clients and tools. */

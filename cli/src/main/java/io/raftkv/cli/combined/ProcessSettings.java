@@ -6,6 +6,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +56,19 @@ record ProcessSettings(
                 settings.path(NodeOption.LOGFILE),
                 socket,
                 List.copyOf(notices));
+    }
+
+    /** Returns the values in force, for CONFIG GET. */
+    Map<String, String> shown() {
+        return Map.of(
+                "daemonize",
+                isDaemon ? "yes" : "no",
+                "pidfile",
+                Objects.toString(pidFile, ""),
+                "logfile",
+                Objects.toString(logFile, ""),
+                "supervised",
+                notifySocket == null ? "no" : "systemd");
     }
 
     private static String supervisor(String text) {

@@ -139,6 +139,11 @@ final class RunningNode implements KvServer.InNode, AutoCloseable {
     }
 
     @Override
+    public Map<String, String> shownSettings() {
+        return plan.shownSettings();
+    }
+
+    @Override
     public Map<String, Page> pages(ProcessSecurity security, EventLoopGroup loops) {
         DashboardGuard guard = new DashboardGuard(PageGate.of(security));
         Dashboard dashboard =

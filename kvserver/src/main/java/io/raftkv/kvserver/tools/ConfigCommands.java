@@ -40,11 +40,15 @@ final class ConfigCommands {
 
     /** @param isCluster whether the clients see a cluster instead of a single server */
     SubcommandTable table(boolean isCluster) {
-        Map<String, String> ofPort = Map.of(
-                "cluster-enabled",
-                isCluster ? "yes" : "no",
-                "databases",
-                isCluster ? "1" : Integer.toString(PlainDatabases.COUNT));
+        Map<String, String> ofPort = isCluster
+                ? Map.of(
+                        "cluster-enabled",
+                        "yes",
+                        "databases",
+                        "1",
+                        "port",
+                        Integer.toString(settings.atStart().announce().port()))
+                : Map.of("cluster-enabled", "no", "databases", Integer.toString(PlainDatabases.COUNT));
         return new SubcommandTable(KvCommands.get("config"))
                 .on("get", (connection, args, reply) -> get(ofPort, args, reply))
                 .on("set", this::set)
@@ -59,7 +63,7 @@ final class ConfigCommands {
     private void get(Map<String, String> ofPort, byte[][] args, Reply reply) {
         Map<String, String> values = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         settings.forEach(values::put);
-        values.putAll(ofPort);
+        ofPort.forEach(values::replace);
         Fields fields = new Fields();
         Glob before = new Glob(new byte[0]);
         for (int i = 2; i < args.length; i++) {

@@ -53,6 +53,11 @@ public final class SettingChanges {
         this.reports = new SettingReports(settings, shards, users, peers, node);
     }
 
+    /** Adds a setting that clients can read and not change. Must precede the first client. */
+    public void show(String name, String value) {
+        settings.show(name, () -> value);
+    }
+
     /** Uses the values in the data folder. Must precede the first shard, which could evict keys by a line that is not in force. */
     public void useSaved() {
         apply(shards.table.state().settings().values());

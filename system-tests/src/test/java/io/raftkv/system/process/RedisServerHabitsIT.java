@@ -56,6 +56,7 @@ class RedisServerHabitsIT {
                 pid=$(cat pid)
                 kill -HUP $pid
                 cli SET k v
+                cli CONFIG GET port unixsocket unixsocketperm daemonize pidfile logfile | xargs
                 cli CLIENT INFO | grep -o ' addr=[^ ]*\\|flags=U'
                 for port in $NODE $((NODE + 1000)) $((NODE + 2000)); do
                     { "$CLI" -p $port PING || true; "$CLI" -p $port --tls --insecure PING || true; } 2>&1 | grep PONG || echo closed
@@ -71,6 +72,7 @@ class RedisServerHabitsIT {
                 .containsExactly(
                         "770",
                         "OK",
+                        "port 0 unixsocket redis.sock unixsocketperm 770 daemonize yes pidfile pid logfile log",
                         " addr=redis.sock:0",
                         "flags=U",
                         "closed",
@@ -130,7 +132,7 @@ class RedisServerHabitsIT {
         assertThat(run("""
                 mkdir dumps
                 echo 'user default on >secret ~* +@all' |
-                    redis-server $own --port 0 --daemonize yes --aclfile /dev/stdin --dir dumps --data $PWD/raftkv-data --unixsocket $PWD/redis.sock
+                    redis-server $own --port 0 --daemonize yes --logfile $PWD/log --aclfile /dev/stdin --dir dumps --data $PWD/raftkv-data --unixsocket $PWD/redis.sock
                 rmdir dumps
                 cli SHUTDOWN | grep -o NOAUTH
                 export REDISCLI_AUTH=secret
@@ -138,7 +140,9 @@ class RedisServerHabitsIT {
                 cli SET k v
                 cli SHUTDOWN SAVE FORCE
                 [ ! -e redis.sock ]
-                """).lines()).containsExactly("NOAUTH", "ERR Errors trying to SHUTDOWN. Check logs.", "OK");
+                grep -o 'this node continues' log
+                """).lines())
+                .containsExactly("NOAUTH", "ERR Errors trying to SHUTDOWN. Check logs.", "OK", "this node continues");
     }
 
     @Test
@@ -177,9 +181,19 @@ class RedisServerHabitsIT {
 
     @Test
     @Tag("soak")
-    void clientsLeaveANodeItsOwnFiles() throws Exception {
-        assertThat(run("""
-                (ulimit -n 256; exec raftkv node --address 127.0.0.1:$NODE --port $PORT 2>log) &
+    void aNewNodeOnDiskDemandsItsFiles() throws Exception {
+        assertThat(
+                        run(
+                                "(ulimit -n 256; timeout 120 raftkv node $own --port $PORT --engine rocksdb 2>&1) || echo code $?"))
+                .contains("too few files for the engine rocksdb", "code 1");
+    }
+
+    @ParameterizedTest
+    @Tag("soak")
+    @ValueSource(strings = {"engine=memory files=256", "engine=rocksdb files=$((560 + 4 * $(nproc)))"})
+    void clientsLeaveANodeItsOwnFiles(String variables) throws Exception {
+        assertThat(run(variables + "\n" + """
+                (ulimit -n $files; exec raftkv node --engine $engine --address 127.0.0.1:$NODE --port $PORT 2>log) &
                 await 'grep -qs dashboard log'
                 grep -o 'ulimit -n' log
                 trap '' PIPE
