@@ -42,9 +42,14 @@ final class ShardStates {
     /** The shards on disk; null if there are none. */
     private @Nullable ShardStores stores;
 
+    /** Keeps the files for stores free from the beginning. A new server accepts clients before {@link #start}. */
+    private final OpenFiles.Reservation firstFile;
+
     ShardStates(ServerConfig config, LocalShards local) {
         this.config = config;
         this.local = local;
+        int files = config.engine() == StorageEngine.ROCKSDB ? 1 : 0;
+        this.firstFile = OpenFiles.reserve(files, files);
     }
 
     /** Opens the shards on disk, if the server has or will have any. */
@@ -53,6 +58,7 @@ final class ShardStates {
         if (config.engine() == StorageEngine.ROCKSDB || Files.exists(onDisk)) {
             ShardStores opened = new ShardStores(onDisk, local.memory.newPageCache());
             stores = opened;
+            firstFile.close();
             requireFiles(opened);
             local.disk.followShards(opened::status);
             dataLoops = dataLoops == null ? new DataLoops() : dataLoops;
@@ -113,6 +119,7 @@ final class ShardStates {
 
     /** Ends the threads and closes the shards on disk. All replicas must be closed. */
     void close() throws IOException {
+        firstFile.close();
         longWrites.shutdown();
         if (dataLoops != null) {
             dataLoops.close();

@@ -195,7 +195,7 @@ class RedisServerHabitsIT {
         assertThat(run(variables + "\n" + """
                 (ulimit -n $files; exec raftkv node --engine $engine --address 127.0.0.1:$NODE --port $PORT 2>log) &
                 await 'grep -qs dashboard log'
-                grep -o 'ulimit -n' log
+                grep "maxclients is $("$CLI" -p $PORT CONFIG GET maxclients | tail -1) " log | grep -o 'ulimit -n'
                 trap '' PIPE
                 exec 3<>/dev/tcp/127.0.0.1/$PORT
                 ask() { echo "$1" >&3; read -r -t 120 reply <&3; echo "$reply"; }
