@@ -29,6 +29,7 @@ import io.raftkv.raft.log.FileDisk;
 import io.raftkv.raft.repair.UnsafeRecovery;
 import io.raftkv.raft.server.ServerFolder;
 import io.raftkv.raft.session.SessionCommand;
+import io.raftkv.resp.CommandGate;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespServer;
 import java.io.IOException;
@@ -80,9 +81,10 @@ public final class Coordinator implements AutoCloseable {
      * @param mayFound whether it may found a cluster with the configured members. Otherwise it only joins
      * @param seeds the addresses of further coordinator nodes
      * @param openFrom see {@link io.raftkv.access.Users#keepPasswordUntil}
+     * @param aclGate refuses ACL while that command is disabled
      */
     @Internal
-    public record InNode(boolean mayFound, List<HostPort> seeds, CompletionStage<Long> openFrom) {
+    public record InNode(boolean mayFound, List<HostPort> seeds, CompletionStage<Long> openFrom, CommandGate aclGate) {
         public InNode {
             seeds = List.copyOf(seeds);
         }
@@ -170,7 +172,8 @@ public final class Coordinator implements AutoCloseable {
                     "the port for operators",
                     AdminServer.start(operators.host(), operators.port(), pages, WrongPort.advice(List.of(address))));
         }
-        startup.open(new ClientCommands(node.service(), reports, config.sessionTimeoutMs(), security));
+        CommandGate aclGate = inNode == null ? CommandGate.OPEN : inNode.aclGate();
+        startup.open(new ClientCommands(node.service(), reports, config.sessionTimeoutMs(), security, aclGate));
         channel.connect(node);
         LOG.info("coordinator listening on {}, {}", address, expectation(config, bootstrap));
         node.start();

@@ -4,6 +4,7 @@ import io.raftkv.access.Users;
 import io.raftkv.callback.CoordinatorClient;
 import io.raftkv.config.Internal;
 import io.raftkv.protocol.DisabledCommands;
+import io.raftkv.resp.CommandGate;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +22,9 @@ public interface NodeConfiguration {
 
     /** Returns the commands that the lines of this node disable. */
     DisabledCommands disabledCommands();
+
+    /** Receives the gate that refuses all disabled commands, as soon as it knows those in the data folder. */
+    void useGate(CommandGate ofDisabled);
 
     /** Returns whether the line of a setting was edited, and the cluster may still have the earlier value. */
     boolean isPending(String setting);

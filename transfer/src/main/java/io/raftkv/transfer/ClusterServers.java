@@ -222,7 +222,12 @@ public final class ClusterServers implements AutoCloseable {
                 last = e;
             }
         }
-        if (endpoints.isEmpty()) {
+        if (endpoints.isEmpty() && last instanceof ServerLink.ErrorReply) {
+            throw new IOException(
+                    "cannot find the plain ports: " + FailureText.of(last)
+                            + ". That needs CONFIG GET; if it is disabled or forbidden, add --peer-key FILE",
+                    last);
+        } else if (endpoints.isEmpty()) {
             throw new IOException(
                     "no server has databases for applications without cluster support; start the servers with --plain PORT, or add the address of each node to its bind"
                             + (last == null ? "" : ". A server did not reply: " + FailureText.of(last)),

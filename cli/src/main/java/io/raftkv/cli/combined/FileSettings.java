@@ -13,7 +13,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -51,35 +50,48 @@ record FileSettings(Lines lines, Map<String, String> places) {
         return Objects.requireNonNullElse(lines.get(name), DEFAULTS.getOrDefault(name, ""));
     }
 
-    /** Returns the changes of the cluster for some edited lines. */
-    List<SettingEdit> edits(Set<String> edited, NodeAddress node) {
+    /** Returns the changes of the cluster for the lines that were edited since a record. */
+    List<SettingEdit> edits(Lines recorded, SettingValues stored, NodeAddress node) {
         SettingSource removed = new SettingSource(SettingSource.Kind.REMOVED, node.toString());
-        return edited.stream()
+        return lines.editedSince(recorded).stream()
                 .filter(DEFAULTS::containsKey)
-                .map(name -> edit(name, node, removed))
+                .map(name -> new SettingEdit(name, nextValue(name, recorded, stored), sourceOf(name, node, removed)))
                 .toList();
     }
 
     /**
      * Returns what a founder stores. The first one gives each setting a value, so that the line of a node that joins never counts for that
-     * node alone. The others only replace defaults.
+     * node alone. The others only replace defaults, and disable further commands.
      */
     List<SettingEdit> ofFounder(SettingValues stored, NodeAddress node) {
         boolean isFirst = stored.sources().values().stream().allMatch(SettingSource.COMMAND::equals);
         return DEFAULTS.keySet().stream()
-                .filter(name -> isFirst
-                        ? !stored.values().containsKey(name)
-                        : lines.get(name) != null && stored.sourceOf(name).equals(SettingSource.DEFAULT))
-                .map(name -> edit(name, node, SettingSource.DEFAULT))
+                .filter(name -> isFirst ? !stored.values().containsKey(name) : addsTo(stored, name))
+                .map(name -> new SettingEdit(
+                        name, nextValue(name, Lines.NONE, stored), sourceOf(name, node, SettingSource.DEFAULT)))
                 .toList();
     }
 
-    private SettingEdit edit(String name, NodeAddress node, SettingSource withoutLine) {
+    private boolean addsTo(SettingValues stored, String name) {
+        return lines.get(name) != null
+                && (name.equals(DisabledCommands.SETTING)
+                        || stored.sourceOf(name).equals(SettingSource.DEFAULT));
+    }
+
+    /** Each disabled command has a line of its own. So an edit enables only the commands whose lines it has removed. */
+    private String nextValue(String name, Lines recorded, SettingValues stored) {
+        if (!name.equals(DisabledCommands.SETTING)) {
+            return valueOf(name);
+        }
+        return DisabledCommands.in(stored.values())
+                .without(DisabledCommands.in(recorded.byName()))
+                .with(DisabledCommands.in(lines.byName()))
+                .toString();
+    }
+
+    private SettingSource sourceOf(String name, NodeAddress node, SettingSource withoutLine) {
         String place = places.get(name);
-        return new SettingEdit(
-                name,
-                valueOf(name),
-                place == null ? withoutLine : new SettingSource(SettingSource.Kind.LINE, place + " at " + node));
+        return place == null ? withoutLine : new SettingSource(SettingSource.Kind.LINE, place + " at " + node);
     }
 
     /** Names the settings in force that the lines of this node do not explain. */

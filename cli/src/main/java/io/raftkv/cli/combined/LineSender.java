@@ -12,6 +12,7 @@ import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.SettingEdit;
 import io.raftkv.protocol.SettingValues;
 import io.raftkv.protocol.UserLines;
+import io.raftkv.resp.CommandGate;
 import io.raftkv.transfer.Poll;
 import io.raftkv.transfer.text.FailureText;
 import java.io.IOException;
@@ -56,6 +57,8 @@ final class LineSender implements NodeConfiguration {
     private final CompletableFuture<Long> openFrom = new CompletableFuture<>();
     private volatile FileUsers users;
     private volatile boolean hasCompared;
+    private volatile CommandGate disabledGate = (connection, args) ->
+            connection.isMember() ? null : "LOADING this node has not read its settings yet; retry in 100 ms";
 
     LineSender(NodeLines lines, Founding founding, NodeFolder folder, Consumer<String> messages) throws IOException {
         this.lines = lines;
@@ -184,7 +187,7 @@ final class LineSender implements NodeConfiguration {
         SettingValues stored = coordinator.settings();
         List<SettingEdit> edits = recorded == null && !founding.founders().isEmpty()
                 ? own.ofFounder(stored, founding.address())
-                : own.edits(own.lines().editedSince(recorded), founding.address());
+                : own.edits(Objects.requireNonNullElse(recorded, own.lines()), stored, founding.address());
         if (edits.isEmpty()) {
             return false;
         } else if (Feature.SETTING_SOURCES.isIn(coordinator.level())) {
@@ -259,7 +262,17 @@ final class LineSender implements NodeConfiguration {
 
     @Override
     public DisabledCommands disabledCommands() {
-        return DisabledCommands.parse(lines.settings().valueOf(DisabledCommands.SETTING));
+        return DisabledCommands.in(lines.settings().lines().byName());
+    }
+
+    @Override
+    public void useGate(CommandGate ofDisabled) {
+        disabledGate = ofDisabled;
+    }
+
+    /** Returns a gate that refuses the disabled commands, and all commands until the server has read its settings. */
+    CommandGate disabledGate() {
+        return (connection, args) -> disabledGate.refusal(connection, args);
     }
 
     @Override

@@ -10,7 +10,6 @@ import io.raftkv.ledger.Ledger;
 import io.raftkv.protocol.CoordinatorNodes;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -28,19 +27,15 @@ final class NodeCoordinator implements AutoCloseable {
     private final NodePlan plan;
     private final NodeFolder folder;
     private final Account share;
-    private final CompletionStage<Long> openFrom;
+    private final LineSender lines;
     private final Consumer<Throwable> onFailure;
 
     private volatile @Nullable Coordinator node;
     private @Nullable Ledger ledger;
 
     NodeCoordinator(
-            NodePlan plan,
-            NodeFolder folder,
-            Ledger ofProcess,
-            CompletionStage<Long> openFrom,
-            Consumer<Throwable> onFailure) {
-        this.openFrom = openFrom;
+            NodePlan plan, NodeFolder folder, Ledger ofProcess, LineSender lines, Consumer<Throwable> onFailure) {
+        this.lines = lines;
         this.plan = plan;
         this.folder = folder;
         this.share = ofProcess.open("coordinator", Account.Kind.LASTING, bytesOf(ofProcess.heapBytes()));
@@ -64,8 +59,10 @@ final class NodeCoordinator implements AutoCloseable {
 
     private void start(boolean mayFound, List<HostPort> seeds) throws IOException {
         Ledger own = new Ledger(share.guaranteedBytes());
-        Coordinator started =
-                Coordinator.start(plan.coordinator(), own, new Coordinator.InNode(mayFound, seeds, openFrom));
+        Coordinator started = Coordinator.start(
+                plan.coordinator(),
+                own,
+                new Coordinator.InNode(mayFound, seeds, lines.openFrom(), lines.disabledGate()));
         started.failure().thenAccept(onFailure);
         ledger = own;
         node = started;

@@ -66,7 +66,7 @@ final class RunningNode implements KvServer.InNode, AutoCloseable {
         this.lines = lines;
         this.plan = plan;
         this.folder = folder;
-        this.coordinator = new NodeCoordinator(plan, folder, ledger, lines.openFrom(), failure::complete);
+        this.coordinator = new NodeCoordinator(plan, folder, ledger, lines, failure::complete);
         parts.push(coordinator);
     }
 

@@ -9,7 +9,11 @@ import io.raftkv.cli.Run;
 import io.raftkv.cli.conf.ConfArguments;
 import io.raftkv.cli.console.Console;
 import io.raftkv.config.HostPort;
+import io.raftkv.config.NodeAddress;
+import io.raftkv.coordinator.Coordinator;
+import io.raftkv.ledger.Ledger;
 import io.raftkv.net.SocketIo;
+import io.raftkv.resp.CommandGate;
 import io.raftkv.resp.RespValue;
 import io.raftkv.testkit.FreePorts;
 import io.raftkv.transfer.ServerLink;
@@ -87,9 +91,12 @@ class ConfigurationTest {
         assertThat(second.said).anyMatch(line -> line.startsWith("not in force: timeout"));
         assertThat(first.ctl("status")).contains("maxmemory differs");
 
-        second.start(join, "timeout 100", "tcp-keepalive 7");
+        second.start(join, "timeout 100", "tcp-keepalive 7", "rename-command ACL ''");
         await().untilAsserted(() ->
                 assertThat(first.ask("CONFIG GET timeout tcp-keepalive")).isEqualTo("timeout 0 tcp-keepalive 7"));
+        assertThat(second.ask("KEYS *")).startsWith(UNKNOWN);
+        assertThat(first.askAt(first.coordinatorPort, "ACL SETUSER app on")).startsWith(UNKNOWN);
+        assertThat(first.ctl("users")).contains("default");
     }
 
     @Test
@@ -106,6 +113,21 @@ class ConfigurationTest {
         assertThat(second.askAt(second.clusterPort, "PING")).startsWith("NOAUTH");
         assertThat(second.askAt(second.clusterPort, "AUTH one", "CONFIG GET maxmemory-policy"))
                 .endsWith("noeviction");
+        second.stop();
+
+        // Without the rest of the node, nothing sends the password.
+        NodePlan plan = first.plan("key-file key", "requirepass one");
+        CompletableFuture<Long> openFrom = new CompletableFuture<>();
+        Coordinator.InNode inNode = new Coordinator.InNode(false, List.of(), openFrom, CommandGate.OPEN);
+        try (NodeFolder folder = first.folder;
+                Coordinator coordinator = Coordinator.start(plan.coordinator(), new Ledger(32 << 20), inNode)) {
+            assertThat(folder.coordinator()).isNotEmptyDirectory();
+            int port = coordinator.address().port();
+            assertThat(first.askAt(port, "ACL WHOAMI")).startsWith("NOAUTH");
+            assertThat(first.askAt(port, "AUTH one", "ACL WHOAMI")).isEqualTo("default");
+            openFrom.complete(0L);
+            assertThat(first.askAt(port, "ACL WHOAMI")).isEqualTo("default");
+        }
     }
 
     @Test
@@ -148,14 +170,20 @@ class ConfigurationTest {
                 "rename-command config ''",
                 "rename-command DEBUG ''",
                 "shared-database 1",
-                "user app on >x ~k +@all");
+                "user app on >x ~k ~{k}m +@all");
         await().until(() -> first.ask("SET k 1").equals("OK")
                 && first.askAt(first.clusterPort, "SET k 1").equals("OK"));
         String script = "EVAL \"return redis.call('DeL', KEYS[1])\" 1 k";
+        String replay = "RKV.REPLAY {k}m source 0 3 SET k 1 1 ";
         for (int port : List.of(first.port, first.clusterPort)) {
-            for (String command : List.of("del k", "DEL", "CONFIG", "CONFIG GET x")) {
+            for (String command : List.of("del k", "DEL", "CONFIG", "CONFIG GET x", replay + "2 DEL k")) {
                 assertThat(first.askAt(port, command)).startsWith(UNKNOWN);
             }
+            assertThat(first.askAt(port, "AUTH app x", replay + "3 SET {k}other 1"))
+                    .startsWith("NOPERM");
+            assertThat(first.askAt(port, "AUTH app x", replay + "3 SET k 1")).isEqualTo("1");
+            assertThat(first.askAt(port, replay + "9 DEL k")).startsWith("ERR");
+            assertThat(first.askAt(port, "MULTI", replay + "2 DEL k", "EXEC")).startsWith("EXECABORT");
             assertThat(first.askAt(port, "MULTI", "DEL k", "EXEC")).startsWith("EXECABORT");
             assertThat(first.askAt(port, script)).contains(UNKNOWN_IN_SCRIPT);
             assertThat(first.askAt(port, "AUTH app x", script)).contains(UNKNOWN_IN_SCRIPT);
@@ -168,7 +196,8 @@ class ConfigurationTest {
                         "FCALL f 1 k"))
                 .contains(UNKNOWN_IN_SCRIPT);
         String once = "RKV.ONCE k " + first.askAt(first.clusterPort, "RKV.SESSION OPEN k") + " 1 1 ";
-        for (String command : List.of(once + "DEL k", "RKV.PLAIN 0 DEL k", "RKV.CONFIG")) {
+        for (String command :
+                List.of(once + "DEL k", "RKV.PLAIN 0 DEL k", "RKV.PLAIN 0 " + replay + "2 DEL k", "RKV.CONFIG")) {
             assertThat(first.askAt(first.clusterPort, command)).startsWith(UNKNOWN);
         }
         assertThat(first.askAt(first.clusterPort, once + script)).contains(UNKNOWN_IN_SCRIPT);
@@ -193,6 +222,7 @@ class ConfigurationTest {
         final int port = FreePorts.next();
         final int clusterPort = FreePorts.nextNode();
         final String address = "127.0.0.1:" + clusterPort;
+        final int coordinatorPort = NodeAddress.parse(address).coordinator().port();
         final List<String> said = new CopyOnWriteArrayList<>();
         NodeFolder folder;
         RunningNode running;
@@ -207,6 +237,13 @@ class ConfigurationTest {
         }
 
         void launch(String... lines) throws IOException {
+            NodePlan plan = plan(lines);
+            folder.storeClientConfig(plan.founding().coordinators(), plan.peerKey());
+            running = RunningNode.start(plan, folder, said::add, null);
+        }
+
+        /** Stops the node, and opens its folder. */
+        NodePlan plan(String... lines) throws IOException {
             stop();
             said.clear();
             Path file = Files.write(dir.resolve(port + ".conf"), List.of(lines));
@@ -219,9 +256,7 @@ class ConfigurationTest {
                     "--shards=1",
                     "--admin=off")));
             folder = NodeFolder.open(settings.data());
-            NodePlan plan = NodePlan.of(settings, folder, CONSOLE);
-            folder.storeClientConfig(plan.founding().coordinators(), plan.peerKey());
-            running = RunningNode.start(plan, folder, said::add, null);
+            return NodePlan.of(settings, folder, CONSOLE);
         }
 
         void stop() throws IOException {

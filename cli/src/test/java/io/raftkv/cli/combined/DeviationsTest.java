@@ -30,6 +30,8 @@ class DeviationsTest {
             --notify-keyspace-events KEAoc             | notify-keyspace-events is 'KEA'
             --appendonly yes                           | without effect here: appendonly (
             --min-replicas-to-write 1                  | without effect here: min-replicas-to-write (
+            --replica-priority 0                       | without effect here: replica-priority (
+            --replica-announce-ip 192.0.2.1            | without effect here: replica-announce-ip (
             --lfu-decay-time 5 --lfu-log-factor 5      | without effect here: lfu-decay-time, lfu-log-factor (
             --client-output-buffer-limit normal 1mb 0 0 --client-output-buffer-limit pubsub 32mb 8mb 60 | without effect here: client-output
             """)

@@ -6,7 +6,9 @@ import io.raftkv.access.User;
 import io.raftkv.cli.conf.ConfArguments;
 import io.raftkv.config.NodeAddress;
 import io.raftkv.config.Secret;
+import io.raftkv.protocol.DisabledCommands;
 import io.raftkv.protocol.SettingEdit;
+import io.raftkv.protocol.SettingSource;
 import io.raftkv.protocol.SettingValues;
 import io.raftkv.protocol.UserLines;
 import java.io.IOException;
@@ -16,6 +18,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -119,10 +122,29 @@ class LinesTest {
         Lines before = settings("--timeout 60 --tcp-keepalive 5 --slowlog-max-len 1 --maxclients 5")
                 .lines();
         FileSettings now = settings("--timeout 1m --tcp-keepalive 6 --acllog-max-len 128 --maxclients 6");
-        assertThat(now.edits(now.lines().editedSince(before), NODE))
+        assertThat(now.edits(before, SettingValues.NONE, NODE))
                 .map(edit ->
                         edit.name() + " " + edit.value() + " " + edit.source().kind())
                 .containsExactly("acllog-max-len 128 LINE", "slowlog-max-len 128 REMOVED", "tcp-keepalive 6 LINE");
+    }
+
+    @Test
+    void eachDisabledCommandIsALineOfItsOwn() {
+        SettingValues stored = SettingValues.NONE.with(
+                Map.of(DisabledCommands.SETTING, "flushall keys"),
+                Map.of(DisabledCommands.SETTING, SettingSource.ADOPTED));
+        FileSettings now = disabling("debug save");
+
+        assertThat(now.edits(disabling("keys save").lines(), stored, NODE))
+                .map(SettingEdit::value)
+                .containsExactly("debug flushall save");
+        assertThat(now.ofFounder(stored, NODE)).map(SettingEdit::value).containsExactly("debug flushall keys save");
+    }
+
+    private static FileSettings disabling(String names) {
+        return new FileSettings(
+                new Lines(new TreeMap<>(Map.of(DisabledCommands.SETTING, names))),
+                Map.of(DisabledCommands.SETTING, "redis.conf:1"));
     }
 
     @Test

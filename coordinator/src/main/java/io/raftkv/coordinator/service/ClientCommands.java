@@ -15,6 +15,7 @@ import io.raftkv.protocol.KvCommands;
 import io.raftkv.protocol.Plan;
 import io.raftkv.protocol.ServerReport;
 import io.raftkv.protocol.ShardRouting;
+import io.raftkv.resp.CommandGate;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.CommandTable;
 import io.raftkv.resp.ConnectionCommands;
@@ -78,8 +79,14 @@ public final class ClientCommands implements RespHandler {
     /**
      * @param defaultTimeoutMs the time-out of sessions whose clients request none
      * @param security the users whom this node accepts, and its peer key
+     * @param aclGate asked before the rights to ACL. Of the commands of Redis at this port, only that one changes the cluster
      */
-    public ClientCommands(ClientService service, NodeReports reports, int defaultTimeoutMs, ProcessSecurity security) {
+    public ClientCommands(
+            ClientService service,
+            NodeReports reports,
+            int defaultTimeoutMs,
+            ProcessSecurity security,
+            CommandGate aclGate) {
         this.service = service;
         this.defaultTimeoutMs = defaultTimeoutMs;
         userChanges = new UserChanges(service.loop(), service.requests, security.users(), security.hasPeerKey());
@@ -112,7 +119,7 @@ public final class ClientCommands implements RespHandler {
                                 : RespValue.error("ERR cannot collect the metrics: " + failure.getCause()))
                         .thenAccept(reply -> service.loop().execute(() -> done.accept(reply))));
         table.register(row("req"), this::request);
-        table.guard(gate::of);
+        table.guard(spec -> spec.name().startsWith("acl") ? aclGate.before(gate.of(spec)) : gate.of(spec));
     }
 
     /** Sends no more events to a client whose user has lost the right to them. */

@@ -14,6 +14,7 @@ import io.raftkv.net.tls.CertificateBuilder;
 import io.raftkv.net.tls.PeerKey;
 import io.raftkv.protocol.CoordinatorCommands;
 import io.raftkv.protocol.UserLines;
+import io.raftkv.resp.CommandGate;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespServer;
@@ -59,7 +60,7 @@ class CoordinatorRightsTest {
         return RespServer.builder()
                 .host("127.0.0.1")
                 .port(0)
-                .handler(new ClientCommands(service, () -> null, 2_000, security))
+                .handler(new ClientCommands(service, () -> null, 2_000, security, CommandGate.OPEN))
                 .start();
     }
 

@@ -28,6 +28,7 @@ import io.raftkv.raft.sim.world.SimThread;
 import io.raftkv.raft.sim.world.SimWorld;
 import io.raftkv.raft.transport.Lane;
 import io.raftkv.raft.transport.Transport;
+import io.raftkv.resp.CommandGate;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -89,7 +90,8 @@ final class SimCoordinator {
                 throw world.failure("a command failed: " + why);
             }
         });
-        commands = new ClientCommands(service, () -> null, 2_000, new ProcessSecurity(null, null, new Users(), true));
+        commands = new ClientCommands(
+                service, () -> null, 2_000, new ProcessSecurity(null, null, new Users(), true), CommandGate.OPEN);
         SessionMachine sessions = new SessionMachine(state, state.resultCodec());
         RaftGroup group = open(id, frames.attach(machine.process, id), sessions);
         machine.loop.execute(() -> service.open(group, state, sessions, Runnable::run, () -> {}));

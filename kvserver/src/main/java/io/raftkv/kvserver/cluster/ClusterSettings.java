@@ -36,6 +36,7 @@ public final class ClusterSettings implements SharedSettings {
     private final Consumer<Exception> onFatal;
     private final @Nullable NodeConfiguration node;
     private final Executor writer = SideThread.named("settings");
+    private final CompletableFuture<@Nullable Void> learned = new CompletableFuture<>();
     /** Values that are in use here, and that the coordinator has not confirmed. */
     private final Map<String, String> unstored = new ConcurrentHashMap<>();
 
@@ -94,7 +95,11 @@ public final class ClusterSettings implements SharedSettings {
 
     @Override
     public CompletableFuture<?> refresh() {
-        return hasLevel() ? read() : CompletableFuture.completedFuture(null);
+        if (hasLevel()) {
+            return read();
+        }
+        // A new node may not know the level yet, and must not open its port with its own values.
+        return node == null ? CompletableFuture.completedFuture(null) : learned.copy();
     }
 
     private boolean hasLevel() {
@@ -123,6 +128,7 @@ public final class ClusterSettings implements SharedSettings {
             received(session.settings());
             storeAgain();
         }
+        learned.complete(null);
         if (Feature.SETTING_SOURCES.isIn(table.state().level())) {
             complete(table.state().settings()); // If it fails, the next round repeats it.
         }

@@ -337,8 +337,8 @@ public final class CoordinatorLink implements AutoCloseable {
         table.setAlive(alive);
         registrar.slotsRead();
         file.save(table);
+        settings.learn(coordinator); // The first users admit clients, who must not find a disabled command.
         users.learn(coordinator, level);
-        settings.learn(coordinator);
         opener.start(state.clusterKey());
     }
 

@@ -22,14 +22,6 @@ public final class DisabledGate implements CommandGate {
         commands = disabled;
     }
 
-    /** Returns a gate that asks this one first. It also sees the commands within others, such as RKV.ONCE. */
-    public CommandGate before(CommandGate next) {
-        return (connection, args) -> {
-            String refusal = refusal(connection, args);
-            return refusal != null ? refusal : next.refusal(connection, args);
-        };
-    }
-
     @Override
     public @Nullable String refusal(RespConnection connection, byte[][] args) {
         return commands.has(args[0]) && !connection.isMember() ? CommandTable.unknown(args) : null;

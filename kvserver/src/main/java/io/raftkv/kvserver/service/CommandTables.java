@@ -23,6 +23,7 @@ import io.raftkv.kvserver.tools.ToolCommands;
 import io.raftkv.protocol.CoordinatorCommands;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.protocol.RedisNames;
+import io.raftkv.resp.CommandGate;
 import io.raftkv.resp.CommandHandler;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.CommandTable;
@@ -87,7 +88,10 @@ final class CommandTables {
         for (OfPort port : List.of(cluster, plain, sentinel)) {
             port.commands.describe(KvCommands::withHints);
             statistics.observe(port.commands);
-            port.commands.guard(spec -> shards.disabled.before(gate.of(spec)));
+            port.commands.guard(spec -> {
+                CommandGate own = shards.disabled.before(gate.of(spec));
+                return spec.name().equals(ReplayGate.COMMAND) ? own.before(new ReplayGate(port.commands)) : own;
+            });
         }
     }
 

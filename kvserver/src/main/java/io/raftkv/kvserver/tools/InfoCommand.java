@@ -237,14 +237,17 @@ final class InfoCommand implements CommandHandler {
                     .line("master_port", master.address().port())
                     .line("master_link_status", master.alive() ? "up" : "down");
         }
+        long offset = sum(group -> group.group().status().lastApplied());
         text.line("connected_slaves", role.replicas().size());
         for (int i = 0; i < role.replicas().size(); i++) {
             HostPort address = role.replicas().get(i).address();
-            text.line("slave" + i, "ip=" + address.host() + ",port=" + address.port() + ",state=online,offset=0,lag=0");
+            text.line(
+                    "slave" + i,
+                    "ip=" + address.host() + ",port=" + address.port() + ",state=online,offset=" + offset + ",lag=0");
         }
         text.line("master_failover_state", "no-failover")
                 .line("master_replid", Topology.nodeIdOf(table.serverId()))
-                .line("master_repl_offset", sum(group -> group.group().status().lastApplied()));
+                .line("master_repl_offset", offset);
     }
 
     private void commands(Text text) {

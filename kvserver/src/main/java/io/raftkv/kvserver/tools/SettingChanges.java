@@ -17,7 +17,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -61,6 +60,9 @@ public final class SettingChanges {
     /** Uses the values in the data folder. Must precede the first shard, which could evict keys by a line that is not in force. */
     public void useSaved() {
         apply(shards.table.state().settings().values());
+        if (node != null) {
+            node.useGate(shards.disabled);
+        }
     }
 
     /** Uses the settings of the configuration file, and over them those of the cluster from now on. */
@@ -92,8 +94,9 @@ public final class SettingChanges {
         // An edit counts at once. An earlier policy could evict keys until the cluster has the new one.
         values.keySet().removeIf(name -> node != null && node.isPending(name));
         // Like a password, a line that disables a command is always in force at its own node.
-        shards.disabled.set(DisabledCommands.parse(Objects.toString(values.remove(DisabledCommands.SETTING), "") + " "
-                + (node == null ? "" : node.disabledCommands())));
+        shards.disabled.set(
+                DisabledCommands.in(stored).with(node == null ? DisabledCommands.NONE : node.disabledCommands()));
+        values.remove(DisabledCommands.SETTING);
         useRows(values);
         received = Map.copyOf(stored);
     }

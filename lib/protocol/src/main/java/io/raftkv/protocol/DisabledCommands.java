@@ -3,6 +3,7 @@ package io.raftkv.protocol;
 import io.raftkv.config.Internal;
 import io.raftkv.resp.CommandSpec;
 import java.util.Collections;
+import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -31,6 +32,21 @@ public record DisabledCommands(SortedSet<String> names) {
         return new DisabledCommands(Stream.of(text.split(" "))
                 .filter(name -> !name.isEmpty())
                 .collect(Collectors.toCollection(TreeSet::new)));
+    }
+
+    /** Reads the value of {@link #SETTING}, which may be absent. */
+    public static DisabledCommands in(Map<String, String> settings) {
+        return parse(settings.getOrDefault(SETTING, ""));
+    }
+
+    public DisabledCommands with(DisabledCommands others) {
+        return parse(this + " " + others);
+    }
+
+    public DisabledCommands without(DisabledCommands others) {
+        SortedSet<String> rest = new TreeSet<>(names);
+        rest.removeAll(others.names);
+        return new DisabledCommands(rest);
     }
 
     public boolean isEmpty() {

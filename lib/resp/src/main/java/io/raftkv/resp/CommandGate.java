@@ -16,4 +16,12 @@ public interface CommandGate {
     /** Returns the error text for a client without the right to this request, or null. */
     @Nullable
     String refusal(RespConnection connection, byte[][] args);
+
+    /** Returns a gate that asks this one, and then the next. */
+    default CommandGate before(CommandGate next) {
+        return (connection, args) -> {
+            String refusal = refusal(connection, args);
+            return refusal != null ? refusal : next.refusal(connection, args);
+        };
+    }
 }

@@ -123,7 +123,9 @@ class FollowerReadsTest {
                 Jedis plain = connect(cluster.plain(0))) {
             plain.configSet("leaders", "together");
             await().untilAsserted(() -> assertThat(master.clusterNodes()).containsPattern("myself,master .* 0-16383"));
-            assertThat(master.info("replication")).contains("connected_slaves:2");
+            assertThat(master.info("replication"))
+                    .contains("connected_slaves:2")
+                    .containsPattern("(?s),offset=(\\d+),.*master_repl_offset:\\1\\s");
             await().untilAsserted(() -> assertThat(replica.clusterNodes()).contains("myself,slave", " 0-16383"));
             assertThat(replica.role()).first().isEqualTo("slave");
             assertThat(replica.info("replication"))
