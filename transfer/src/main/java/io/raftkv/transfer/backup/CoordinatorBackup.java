@@ -42,7 +42,9 @@ public record CoordinatorBackup(
         Map<String, Service> services) {
     static final String NAME = "coordinator.json";
 
-    /** Absent unless it is true, as in the files of earlier releases. */
+    /** Only a file with {@link #SHARED_POLICY_CHOSEN} has this format. The others have format 1, and do not name it. */
+    private static final long FORMAT = 2;
+
     private static final String SHARED_POLICY_CHOSEN = "shared-policy-chosen";
 
     /** Drops the number of the shared database. Servers trust it, so only the sharing itself may store it. */
@@ -115,6 +117,7 @@ public record CoordinatorBackup(
         Map<String, Object> all = new TreeMap<>(
                 Map.of("token", token, "event", event, "users", users, "settings", settings, "services", named));
         if (isSharedPolicyChosen) {
+            all.put("format", FORMAT);
             all.put(SHARED_POLICY_CHOSEN, true);
         }
         return Json.of(all) + "\n";
@@ -123,6 +126,10 @@ public record CoordinatorBackup(
     /** Reads the text of the file. */
     static CoordinatorBackup parse(String json) throws IOException {
         Map<?, ?> all = map(Json.parse(json));
+        if (all.containsKey("format") && number(all, "format") > FORMAT) {
+            throw new IOException(
+                    NAME + " has the format " + all.get("format") + "; this release reads 1 to " + FORMAT);
+        }
         Map<String, Service> services = new TreeMap<>();
         map(all.get("services")).forEach((name, service) -> {
             Map<Integer, Slot> slots = new TreeMap<>();
