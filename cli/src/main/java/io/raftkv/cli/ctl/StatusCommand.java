@@ -38,12 +38,9 @@ final class StatusCommand implements Callable<Integer> {
         ClusterView view = session.shownView();
         List<ProcessStatus> processes = session.processes(view);
         VersionReport versions = new VersionReport(processes);
-        List<String> running = processes.stream()
-                .filter(process -> !process.isCoordinator() && process.hasMetrics())
-                .map(ProcessStatus::address)
-                .toList();
-        List<String> warnings =
-                ConfigView.read(session.servers(), running, view.map()).warnings();
+        List<String> warnings = ConfigView.read(
+                        session.servers(), view.replicas().keySet(), view.map())
+                .warnings();
         if (output.json()) {
             session.print(json(view, versions, warnings));
         } else {
