@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Passes files between Redis and nodes. */
+@Tag("full")
 class RedisFilesIT {
     private static final int VALUE_BYTES = 1_000;
     private static final int KEYS = Integer.getInteger("save.megabytes", 5) * 1_000;
@@ -126,7 +127,6 @@ class RedisFilesIT {
     }
 
     @Test
-    @Tag("full")
     void theAppendOnlyFileOfACacheBecomesASharedDatabaseAndReturns() throws Exception {
         Map<String, String> contents;
         try (RedisServer redis =

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Upgrades two nodes of release 0.4 with their command lines. */
+@Tag("full")
 @Tag("soak")
 class ReleasedConfigurationIT {
     @TempDir

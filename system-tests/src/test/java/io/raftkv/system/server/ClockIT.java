@@ -19,6 +19,7 @@ import redis.clients.jedis.Jedis;
 import redis.clients.jedis.params.SetParams;
 
 /** Starts a node with a clock that is two hours ahead, and then follows "A clock was ahead" of docs/recovery.md. */
+@Tag("full")
 @Tag("soak")
 class ClockIT {
     @TempDir
