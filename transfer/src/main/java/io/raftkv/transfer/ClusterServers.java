@@ -28,8 +28,13 @@ public final class ClusterServers implements AutoCloseable {
     private final EventLoopGroup loops = SocketIo.newLoops(1, new DefaultThreadFactory("raftkv-backup-loop", true));
 
     public ClusterServers(ClientConfig config) {
+        this(config, ServerLink.OPTIONS.connectTimeoutMs());
+    }
+
+    /** @param connectMs how long to wait for a connection, and then for its TLS handshake */
+    public ClusterServers(ClientConfig config, int connectMs) {
         this.config = config;
-        this.options = config.access().applyTo(ServerLink.OPTIONS);
+        this.options = config.access().applyTo(ServerLink.OPTIONS.withConnectTimeoutMs(connectMs));
     }
 
     public EventLoopGroup loops() {

@@ -128,7 +128,8 @@ record FirstImport(NodeSettings settings, NodeFolder folder, Console console) {
                     hidden.client().withService(ShardRouting.SERVICE).withRequestTimeoutMs(REQUEST_MS))) {
                 client.scan("*").forEachRemaining(key -> {}); // Asks each shard until it replies.
             }
-            try (ClusterServers cluster = new ClusterServers(hidden.client().withRequestTimeoutMs(REQUEST_MS))) {
+            try (ClusterServers cluster =
+                    new ClusterServers(hidden.client().withRequestTimeoutMs(REQUEST_MS), REQUEST_MS)) {
                 Keyspace target = new Keyspace(cluster, true, null);
                 copy(source, target);
                 last.run(target);

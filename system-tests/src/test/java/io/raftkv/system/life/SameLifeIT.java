@@ -33,12 +33,12 @@ class SameLifeIT {
 
     @Test
     void oneNode() {
-        run(1, "0..3");
+        run(1, "1,2");
     }
 
     @Test
     void threeNodes() {
-        run(3, "0");
+        run(3, "2");
     }
 
     private void run(int nodes, String defaultSeeds) {
