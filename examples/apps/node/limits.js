@@ -10,7 +10,10 @@ import { RateLimiterRedis } from "rate-limiter-flexible"
 const [port, end] = process.argv.slice(2)
 const users = Array.from({ length: 50 }, (_, i) => `user-${i}`)
 
-// Each round begins without scripts, as a new cluster does.
+/**
+ * Each round begins without scripts, as a new cluster does.
+ * @param {number} number
+ */
 async function round(number) {
   const redis = new Redis(Number(port))
   await redis.script("FLUSH")
@@ -21,8 +24,8 @@ async function round(number) {
   assert.deepEqual(results.map((result) => result.consumedPoints), expected)
 
   redis.defineCommand("count", { numberOfKeys: 1, lua: "return redis.call('incr', KEYS[1])" })
-  const replies = await users.reduce((transaction, user) => transaction.count(user), redis.multi()).exec()
-  assert.deepEqual(replies.map(([error, count]) => error?.message ?? count), expected)
+  const replies = await redis.multi(users.map((user) => ["count", user])).exec()
+  assert.deepEqual(replies?.map(([error, count]) => error?.message ?? count), expected)
   await redis.quit()
 }
 

@@ -11,7 +11,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directives about the process of a node. Debian's redis.conf has {@code daemonize}, {@code pidfile} and {@code logfile}, and {@code raftkv
+ * The directives about the process of a node. Debian's redis.conf has daemonize, pidfile and logfile, and {@code raftkv
  * node} stays in the foreground with it. So these three count only under the names of Redis.
  *
  * <p>Threads: immutable.
