@@ -133,6 +133,8 @@ final class ChannelStack {
         TCPPING listed = new TCPPING();
         listed.setInitialHosts2(physical(peers));
         listed.setPortRange(0);
+        // A new node may know only one peer. Without the addresses of the others, a merge would split their view.
+        listed.returnEntireCache(true);
         return listed.asyncDiscovery(true);
     }
 

@@ -127,6 +127,24 @@ class NodeChannelTest {
     }
 
     @Test
+    void aLateNodeThatKnowsOnePeerFindsAll() throws IOException {
+        List<InetSocketAddress> first = new ArrayList<>();
+        for (int id = 1; id <= 3; id++) {
+            int port = FreePorts.next();
+            first.add(new InetSocketAddress("127.0.0.1", port));
+            new Node(id, CLUSTER, port, first);
+        }
+        acquaint();
+        int port = FreePorts.next();
+        Node late = new Node(4, CLUSTER, port, List.of(new InetSocketAddress("127.0.0.1", port)));
+
+        late.channel.know(List.of(first.get(2)));
+
+        acquaint();
+        assertThat(late.channel.reachable()).containsExactly(1L, 2L, 3L);
+    }
+
+    @Test
     void configuredPeersFindEachOther() throws IOException {
         List<InetSocketAddress> peers = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
