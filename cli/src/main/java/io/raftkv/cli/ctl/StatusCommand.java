@@ -16,7 +16,9 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -38,9 +40,13 @@ final class StatusCommand implements Callable<Integer> {
         ClusterView view = session.shownView();
         List<ProcessStatus> processes = session.processes(view);
         VersionReport versions = new VersionReport(processes);
-        List<String> warnings = ConfigView.read(
-                        session.servers(), view.replicas().keySet(), view.map())
-                .warnings();
+        Set<String> running = new TreeSet<>(view.replicas().keySet()); // Has no spare servers.
+        processes.stream()
+                .filter(process -> !process.isCoordinator() && process.hasMetrics())
+                .map(ProcessStatus::address)
+                .forEach(running::add);
+        List<String> warnings =
+                ConfigView.read(session.servers(), running, view.map()).warnings();
         if (output.json()) {
             session.print(json(view, versions, warnings));
         } else {
