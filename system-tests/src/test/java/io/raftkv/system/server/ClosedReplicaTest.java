@@ -101,6 +101,13 @@ class ClosedReplicaTest {
             cluster.startWithHeap(1, LARGE);
             cluster.joinInGroupsOf(2);
             fill(cluster.address(0), 0, 60);
+            // Without a snapshot, a replica grows only when a leader has committed its log.
+            for (HostPort server : cluster.addresses()) {
+                await().until(() -> row(server, 0).get("keys").asLong() == 60);
+                long applied = row(server, 0).get("applied").asLong();
+                assertThat(client.ask(server, "BGSAVE").isError()).isFalse();
+                await().until(() -> row(server, 0).get("snapshot").asLong() >= applied);
+            }
             restart(cluster, 0, SMALL);
             restart(cluster, 1, SMALL);
 
