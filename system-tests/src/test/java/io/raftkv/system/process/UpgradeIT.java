@@ -92,6 +92,7 @@ class UpgradeIT {
 
     /** The old processes are a real build of the newest release. */
     @Test
+    @Tag("soak")
     void theReleaseAndThisBuildServeOneClusterUnderLoadWithScripts() throws Exception {
         Build release = Build.of(Releases.newest());
         cluster.setBuild(release);
