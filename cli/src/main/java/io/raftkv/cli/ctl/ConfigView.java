@@ -38,6 +38,16 @@ record ConfigView(List<ConfigReport> reports, SortedMap<String, String> missing,
         return new ConfigView(reports, missing, map);
     }
 
+    /** Names the servers that {@link #warnings} does not cover, in one line for each reason. */
+    List<String> gaps() {
+        Map<String, List<String>> byReason = new TreeMap<>();
+        missing.forEach((server, reason) ->
+                byReason.computeIfAbsent(reason, first -> new ArrayList<>()).add(server));
+        return byReason.entrySet().stream()
+                .map(gap -> "not checked: the settings of " + String.join(", ", gap.getValue()) + ": " + gap.getKey())
+                .toList();
+    }
+
     /** Names the lines that are not in force, and the settings that differ though they should not. */
     List<String> warnings() {
         Stream<String> lost = reports.stream().flatMap(report -> report.notInForce().stream()

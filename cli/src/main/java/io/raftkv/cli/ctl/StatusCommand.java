@@ -45,8 +45,9 @@ final class StatusCommand implements Callable<Integer> {
                 .filter(process -> !process.isCoordinator() && process.hasMetrics())
                 .map(ProcessStatus::address)
                 .forEach(running::add);
-        List<String> warnings =
-                ConfigView.read(session.servers(), running, view.map()).warnings();
+        ConfigView settings = ConfigView.read(session.servers(), running, view.map());
+        List<String> warnings = new ArrayList<>(settings.warnings());
+        warnings.addAll(settings.gaps());
         if (output.json()) {
             session.print(json(view, versions, warnings));
         } else {

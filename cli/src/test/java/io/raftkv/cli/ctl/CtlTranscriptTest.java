@@ -76,12 +76,14 @@ class CtlTranscriptTest {
                         "databases: 0, 2, 4, 6, 8, 10, 12, 14 in shard 0; 1, 3, 5, 7, 9, 11, 13, 15 in shard 1",
                         "survives no further failure: not all shards have a leader",
                         "version: 1.2, commit 0a1b2c3d, on 2 of 2 processes",
+                        "not checked: the settings of " + store.address() + ": ERR unknown command 'RKV.CONFIG'",
                         "SHARD  GROUP  LEADER           TERM  REPLICAS  LAG  STATE",
                         "1      1      -                -     1/1       -    no leader; " + store.address()
                                 + ": waiting for a vote",
                         "0      1      " + leader + "5     1/1       3    serving");
         assertThat(ctl("status --output json").out())
                 .contains("\"version\":1", "\"shard\":0", "\"lag\":3", "\"keys\":42", "\"state\":\"serving\"")
+                .contains("\"warnings\":[\"not checked: the settings of " + store.address())
                 .contains("\"mixed-releases\":false", "\"release\":\"1.2\",\"commit\":\"0a1b2c3d\"");
     }
 
