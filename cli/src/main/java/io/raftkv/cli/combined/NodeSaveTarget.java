@@ -8,6 +8,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Clock;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -86,14 +87,30 @@ record NodeSaveTarget(RedisFiles files, long serverId) implements SaveTarget {
         if (savedAt(aside) > savedAt(file())) {
             return false;
         }
-        boolean isFirst = !Files.deleteIfExists(aside);
-        if (keepAs(aside) && isFirst) {
+        boolean isFirst = !Files.exists(aside);
+        replaceKept(aside);
+        if (isFirst) {
             LOG.warn(
                     "another node has saved {}, and its newest file is kept as {}; give each node its own dbfilename",
                     file(),
                     aside);
         }
         return true;
+    }
+
+    /** Gives {@code aside} the content of the file in one step, so that a crash leaves the earlier save or the new one. */
+    private void replaceKept(Path aside) throws IOException {
+        Path link = Path.of(file() + "." + id() + ".link");
+        Files.deleteIfExists(link); // After a crash. The file still has this content, or a later save has kept it.
+        Path source = link;
+        try {
+            Files.createLink(link, file());
+        } catch (FileSystemException | UnsupportedOperationException noLinks) {
+            source = file();
+        }
+        Files.move(source, aside, StandardCopyOption.ATOMIC_MOVE);
+        Files.deleteIfExists(link); // A rename does nothing if both names are links to one file.
+        WholeFile.syncFolderOf(aside);
     }
 
     private void keepForGood() throws IOException {

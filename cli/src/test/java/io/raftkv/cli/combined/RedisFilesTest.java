@@ -11,12 +11,18 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.StandardWatchEventKinds;
+import java.nio.file.WatchKey;
+import java.nio.file.WatchService;
 import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -93,6 +99,43 @@ class RedisFilesTest {
         Files.write(two.file(), older);
         save(two, 5);
         assertThat(setAside()).map(Files::readAllBytes).contains(older, newer);
+    }
+
+    /** The machine may stop after any change of the folder. */
+    @Test
+    @EnabledOnOs(OS.LINUX) // Elsewhere, a watch polls.
+    void theKeptSaveOfAnotherNodeIsReplacedInOneStep() throws Exception {
+        NodeSaveTarget one = new NodeSaveTarget(files("--data", "one"), 1);
+        NodeSaveTarget two = new NodeSaveTarget(files("--data", "two"), 2);
+        save(one, 1);
+        save(two, 2);
+        Path kept = setAside().get(0);
+        byte[] newer = save(one, 3);
+
+        List<Object> deleted = new ArrayList<>();
+        try (WatchService watch = dir.getFileSystem().newWatchService()) {
+            dir.register(watch, StandardWatchEventKinds.ENTRY_DELETE);
+            save(two, 4);
+            while (!deleted.contains(two.temporary().getFileName())) {
+                WatchKey key = watch.take();
+                key.pollEvents().forEach(event -> deleted.add(event.context()));
+                key.reset();
+            }
+        }
+        assertThat(deleted).doesNotContain(kept.getFileName());
+        assertThat(kept).hasBinaryContent(newer);
+    }
+
+    @Test
+    void aSaveThatWasKeptBeforeACrashLeavesNoFurtherName() throws IOException {
+        NodeSaveTarget one = new NodeSaveTarget(files("--data", "one"), 1);
+        byte[] saved = save(one, 1);
+        Path kept = Files.createLink(dir.resolve("dump.rdb.of-0000000000000001"), one.file());
+        Files.createLink(dir.resolve("dump.rdb.0000000000000002.link"), one.file());
+
+        save(new NodeSaveTarget(files("--data", "two"), 2), 2);
+        assertThat(setAside()).containsExactly(kept);
+        assertThat(kept).hasBinaryContent(saved);
     }
 
     @ParameterizedTest
