@@ -26,6 +26,7 @@ import io.raftkv.kvserver.cluster.PeerCalls;
 import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.cluster.ServerReporter;
 import io.raftkv.kvserver.cluster.ShardTable;
+import io.raftkv.kvserver.cluster.Topology;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.firstformat.OldKvServer;
 import io.raftkv.kvserver.migration.Migrator;
@@ -362,6 +363,12 @@ public final class KvServer implements AutoCloseable {
         try (ServerFolder folder = ServerFolder.open(data, PROGRAM)) {
             return folder.serverId();
         }
+    }
+
+    /** Returns the id of a server as CLUSTER shows it. */
+    @Internal
+    public static String nodeIdOf(long serverId) {
+        return Topology.nodeIdOf(serverId);
     }
 
     /** Returns the id of the cluster; empty until a coordinator has replied. */

@@ -13,7 +13,6 @@ import io.raftkv.transfer.ServerLink;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
-import java.util.HexFormat;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -56,11 +55,6 @@ record CopyCheck(NodePlan plan, NodeFolder folder) {
         }
     }
 
-    /** Returns the id of a server as CLUSTER shows it. */
-    private static String nodeId(long id) {
-        return HexFormat.of().toHexDigits(id) + "0".repeat(24);
-    }
-
     /** Returns the other members of the coordinator. */
     private List<HostPort> others() {
         return Objects.requireNonNullElse(plan.founding().known(), List.of());
@@ -68,7 +62,7 @@ record CopyCheck(NodePlan plan, NodeFolder folder) {
 
     /** Asks KV servers, which reply at once also when the coordinator has no majority. */
     private Optional<HostPort> addressInCluster(ClusterServers servers, long id) {
-        Pattern own = Pattern.compile("^" + nodeId(id) + " (\\S+)@", Pattern.MULTILINE);
+        Pattern own = Pattern.compile("^" + KvServer.nodeIdOf(id) + " (\\S+)@", Pattern.MULTILINE);
         return others().stream()
                 .flatMap(other -> ask(servers, NodeAddress.ofCoordinator(other).server(), "NODES").stream())
                 .flatMap(nodes -> own.matcher(nodes).results())
@@ -78,7 +72,7 @@ record CopyCheck(NodePlan plan, NodeFolder folder) {
 
     private void awaitEnd(ClusterServers servers, HostPort address, long id, Consumer<String> messages)
             throws InterruptedException {
-        Optional<String> own = Optional.of(nodeId(id));
+        Optional<String> own = Optional.of(KvServer.nodeIdOf(id));
         for (boolean isFirst = true; !ask(servers, address, "MYID").equals(own); isFirst = false) {
             if (!hasSession(address, id)) {
                 return;
