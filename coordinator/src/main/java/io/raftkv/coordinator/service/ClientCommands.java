@@ -79,7 +79,7 @@ public final class ClientCommands implements RespHandler {
     /**
      * @param defaultTimeoutMs the time-out of sessions whose clients request none
      * @param security the users whom this node accepts, and its peer key
-     * @param aclGate asked before the rights to ACL. Of the commands of Redis at this port, only that one changes the cluster
+     * @param aclGate refuses ACL while {@code rename-command} disables it. No other command of Redis at this port changes the cluster
      */
     public ClientCommands(
             ClientService service,

@@ -26,13 +26,12 @@ import org.jspecify.annotations.Nullable;
  * u32 magic "RKCS" | u8 version | u8 level | i64 level changed | i64 next session
  * | from version 2 on: i64 last token, i64 last event of removed services, i64 last backup, i64 version of the settings, settings, planner
  * | sessions | services | shard registry | from version 3 on: the slot layout of each map, balancing
- * | from version 4 on: periods, nodes | from version 6 on: sources of settings
+ * | from version 4 on: periods, nodes | from version 5 on: sources of settings
  * | members | users, if they were ever changed
  * </pre>
  *
  * <p>Clusters write version 2 from {@link Feature#SERVICES} on, and version 3 once they have split, merged or pinned a shard, or changed a
- * setting of the balance. They write version 4 from {@link Feature#RECIPES} on, and version 5 from {@link Feature#PERIOD_MARKS} on.
- * They write version 6 once a setting has a source.
+ * setting of the balance. They write version 4 from {@link Feature#RECIPES} on, and version 5 from {@link Feature#SETTING_SOURCES} on.
  *
  * <p>Threads: the group's event loop; a copy belongs to its creator.
  */
@@ -40,8 +39,7 @@ final class StateData {
     private static final int MAGIC = 0x524b4353;
     private static final int WITH_LAYOUTS = 3;
     private static final int WITH_PERIODS = 4;
-    private static final int WITH_PERIOD_MARKS = 5;
-    private static final int WITH_SOURCES = 6;
+    private static final int WITH_SOURCES = 5;
 
     final TreeMap<Long, ServiceSession> sessions = new TreeMap<>();
     final TreeMap<String, Service> services = new TreeMap<>();
@@ -176,15 +174,14 @@ final class StateData {
     }
 
     private static int versionAt(int level) {
-        if (Feature.PERIOD_MARKS.isIn(level)) {
-            return WITH_PERIOD_MARKS;
+        if (Feature.SETTING_SOURCES.isIn(level)) {
+            return WITH_SOURCES;
         }
         return Feature.RECIPES.isIn(level) ? WITH_PERIODS : Feature.SERVICES.isIn(level) ? 2 : 1;
     }
 
     void write(WireWriter out) {
         int version = Math.max(versionAt(level), shards.hasLayouts() || planner.hasBalancing() ? WITH_LAYOUTS : 1);
-        version = Math.max(version, settings.sources().isEmpty() ? 1 : WITH_SOURCES);
         out.i32(MAGIC).u8(version).u8(level).i64(levelChangedMs).i64(nextSession);
         if (Feature.SERVICES.isIn(level)) {
             out.i64(lastToken).i64(lastRemovedEvent).i64(lastBackupMs).i64(settings.version());
@@ -218,8 +215,7 @@ final class StateData {
         int version = in.u8();
         int level = in.u8();
         boolean addsLayouts = version == WITH_LAYOUTS && Feature.SPLITS.isIn(level) && !Feature.RECIPES.isIn(level);
-        boolean addsSources = version == WITH_SOURCES && Feature.SETTING_SOURCES.isIn(level);
-        if (magic != MAGIC || version != versionAt(level) && !addsLayouts && !addsSources) {
+        if (magic != MAGIC || version != versionAt(level) && !addsLayouts) {
             throw new WireException("no coordinator state of version " + versionAt(level) + ": it begins with "
                     + Integer.toHexString(magic) + ", version " + version);
         }

@@ -8,6 +8,7 @@ import io.raftkv.protocol.SettingEdit;
 import io.raftkv.protocol.SettingSource;
 import io.raftkv.protocol.SettingValues;
 import io.raftkv.resp.Fields;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -41,6 +42,13 @@ class SettingSourcesTest {
         fixture.load(fixture.snapshot());
         assertThat(SettingValues.of(fixture.state.settings().toReply()).sourceOf("timeout"))
                 .isEqualTo(LINE);
+    }
+
+    @Test
+    void sourcesNeedNoFurtherVersionOfTheSnapshot() {
+        byte[] without = fixture.snapshot();
+        fixture.ok(edit(0, "timeout", LINE));
+        assertThat(fixture.snapshot()).startsWith(Arrays.copyOf(without, 5)); // The magic number and the version.
     }
 
     @Test
