@@ -7,6 +7,7 @@ import io.raftkv.protocol.Migration;
 import io.raftkv.protocol.ShardMap;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.protocol.SlotRange;
+import io.raftkv.protocol.WriteStop;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
@@ -224,6 +225,7 @@ public record ClusterView(
                         && waitingForDisk(shard).isEmpty()
                         && withFullDisk(shard).isEmpty()
                         && !hasFrozenDatabase(shard)
+                        && writeStopsOf(shard).isEmpty()
                         && !isAhead(shard)
                 ? Severity.OK
                 : Severity.WARNING;
@@ -239,6 +241,32 @@ public record ClusterView(
 
     private static boolean hasFrozenDatabase(Shard shard) {
         return shard.status() != null && shard.status().frozenDatabase() >= 0;
+    }
+
+    private static List<WriteStop> writeStopsOf(Shard shard) {
+        return shard.status() == null ? List.of() : shard.status().writeStops();
+    }
+
+    /** Returns the write stops that the leader of any shard reports. */
+    public List<WriteStop> writeStops() {
+        return WriteStop.merged(
+                shards().stream().flatMap(shard -> writeStopsOf(shard).stream()).toList());
+    }
+
+    /** Returns a sentence for each write stop, and one more if an interrupted command has left some shards without any. */
+    public List<String> writeStopLines() {
+        List<String> lines =
+                new ArrayList<>(writeStops().stream().map(WriteStop::text).toList());
+        String open = shards().stream()
+                .filter(shard -> shard.serves()
+                        && !shard.ranges().isEmpty()
+                        && writeStopsOf(shard).isEmpty())
+                .map(shard -> Integer.toString(shard.number()))
+                .collect(Collectors.joining(", "));
+        if (!lines.isEmpty() && !open.isEmpty()) {
+            lines.add("these shards still accept writes: " + open + "; repeat the command that was interrupted");
+        }
+        return lines;
     }
 
     /** Returns the highest severity of a shard. */
@@ -295,6 +323,12 @@ public record ClusterView(
         }
         if (hasFrozenDatabase(shard)) {
             state.add("writes to database " + leader.frozenDatabase() + " wait until it is shared");
+        }
+        if (!leader.writeStops().isEmpty()) {
+            state.add(
+                    leader.writeStops().stream().anyMatch(WriteStop::isLasting)
+                            ? "writes are stopped"
+                            : "writes are paused");
         }
         if (isAhead(shard)) {
             state.add("its time is " + leader.clockLeadMs() / 1_000 + " s ahead of the clock");

@@ -1,5 +1,6 @@
 package io.raftkv.overview;
 
+import io.raftkv.protocol.WriteStop;
 import io.raftkv.resp.Fields;
 import io.raftkv.resp.RespValue;
 import java.util.Collection;
@@ -34,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param sharedDatabase the database of the plain port that shows the keys of the cluster; -1 for none
  * @param frozenDatabase the database of this shard whose writes wait until it is shared; -1 for none
  * @param clockLeadMs how far the time of the shard is ahead of the leader's clock; 0 if that is harmless, and for followers
+ * @param writeStops why the shard executes no writes
  */
 public record ReplicaStatus(
         int shard,
@@ -60,7 +62,8 @@ public record ReplicaStatus(
         ShardLocks locks,
         int sharedDatabase,
         int frozenDatabase,
-        long clockLeadMs) {
+        long clockLeadMs,
+        List<WriteStop> writeStops) {
     /** Smaller backlogs are normal under load. Bytes. */
     private static final long MIN_BACKLOG = 1 << 20;
 
@@ -124,7 +127,8 @@ public record ReplicaStatus(
                 ShardLocks.of(fields),
                 number(fields, "shared-database", -1),
                 number(fields, "frozen-database", -1),
-                fields.get("clock-lead-ms").isNull() ? 0 : fields.number("clock-lead-ms"));
+                fields.get("clock-lead-ms").isNull() ? 0 : fields.number("clock-lead-ms"),
+                fields.get("write-stops").isNull() ? List.of() : fields.list("write-stops", WriteStop::of));
     }
 
     private static List<List<RespValue>> rows(Fields fields, String name) {

@@ -56,6 +56,7 @@ public final class ShardExplanation {
         }
         addClock(shard, leader.clockLeadMs() / 1_000, lines);
         addLocks(view, shard, leader.locks(), lines);
+        leader.writeStops().forEach(stop -> lines.add("Its " + stop.text() + "."));
         if (leader.frozenDatabase() >= 0) {
             lines.add("Database " + leader.frozenDatabase()
                     + " is frozen, and its writes wait: it is being shared. If that command was interrupted, repeat it: ctl database share "

@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
         description = {
             "Show and change the state of the cluster: at a prompt, by one command given as arguments, or by lines from"
                     + " standard input.",
-            "Commands: query, join, leave, move, split, merge, cancel, replace, retire, plan, database, feed, services, watch, remove-service, slots, setslot, clearslot, alive,"
+            "Commands: query, join, leave, move, split, merge, cancel, replace, retire, plan, database, feed, writes, services, watch, remove-service, slots, setslot, clearslot, alive,"
                     + " members, status, servers, top, bigkeys, explain, info, coordinator, upgrade, config, users, restart-plan, can-stop, wait, help.",
             "With lines from standard input all lines are run, and the exit code is 1 if one of them failed."
         },

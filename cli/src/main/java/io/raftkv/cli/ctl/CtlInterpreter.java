@@ -44,6 +44,7 @@ final class CtlInterpreter implements LineLoop.Interpreter {
                 .add("plan", () -> new PlanCommand(session))
                 .add("database", () -> new DatabaseCommand(session))
                 .add("feed", () -> new FeedCommand(session))
+                .add("writes", () -> new WritesCommand(session))
                 .add("services", () -> new ServicesCommand(session))
                 .add("watch", () -> new WatchCommand(session))
                 .add("remove-service", () -> new RemoveServiceCommand(session))

@@ -11,6 +11,7 @@ import io.raftkv.overview.Severity;
 import io.raftkv.overview.Survival;
 import io.raftkv.protocol.ClusterInfo;
 import io.raftkv.protocol.FeatureLevels;
+import io.raftkv.protocol.WriteStop;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -53,6 +54,7 @@ final class StatusCommand implements Callable<Integer> {
         } else {
             ClusterInfo coordinator = session.coordinator().info();
             session.printSummary(view, coordinator);
+            view.writeStopLines().forEach(line -> session.print(Table.text(session.console(), Severity.WARNING, line)));
             session.print(databases(
                     DatabaseLayout.of(coordinator.databases()), view.map().founders(), view.sharedDatabase()));
             if (!view.replicas().isEmpty()) {
@@ -142,6 +144,11 @@ final class StatusCommand implements Callable<Integer> {
         if (view.sharedDatabase() >= 0) {
             whole.put("shared-database", view.sharedDatabase());
         }
+        if (!view.writeStops().isEmpty()) {
+            whole.put(
+                    "write-stops",
+                    view.writeStops().stream().map(StatusCommand::fields).toList());
+        }
         Survival survival = Survival.of(view);
         Map<String, Object> survives = new LinkedHashMap<>();
         survives.put("servers", survival.servers());
@@ -155,6 +162,14 @@ final class StatusCommand implements Callable<Integer> {
             whole.put("warnings", warnings);
         }
         return Json.of(whole);
+    }
+
+    private static Map<String, Object> fields(WriteStop stop) {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("owner", stop.owner());
+        fields.put("since-ms", stop.sinceMs());
+        fields.put("lasting", stop.isLasting());
+        return fields;
     }
 
     private static Map<String, Object> fields(ClusterView.Shard shard, ClusterView view) {

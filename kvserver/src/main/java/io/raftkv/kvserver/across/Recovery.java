@@ -61,7 +61,9 @@ public final class Recovery {
 
     /** Threads: the loop of the shard. */
     private void settleOverdue(ShardGroup group) {
-        List<Terms> overdue = group.transactions().overdue(group.group().clusterTimeMs());
+        // During a write stop, a transaction that has not committed would keep its locks until its patience is over.
+        long nowMs = group.stops().isEmpty() ? group.group().clusterTimeMs() : Long.MAX_VALUE;
+        List<Terms> overdue = group.transactions().overdue(nowMs);
         if (!overdue.isEmpty()) {
             loop.execute(() -> overdue.forEach(keys::settle));
         }

@@ -5,6 +5,7 @@ import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.apply.SlotEntries;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.engine.DamagedPageException;
+import io.raftkv.kvserver.script.Scripts;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.Migration;
@@ -65,9 +66,15 @@ final class SlotReceiver extends Stepper {
                 SlotEntries.SourceFeed feed = SlotEntries.SourceFeed.of(source.shard(), source.feed());
                 boolean leavesScripts = source.ownership().served().isEmpty()
                         && Feature.SCRIPT_SEARCH.isIn(table.state().level());
-                Bytes entry = leavesScripts
-                        ? SlotEntries.partOfLastBatch(batch, part, scripts.freeze(), feed)
-                        : SlotEntries.part(batch, part, own.served().isEmpty() ? scripts.freeze() : null, feed);
+                Scripts.Output texts = leavesScripts || own.served().isEmpty() ? scripts.freeze() : null;
+                Bytes entry;
+                if (!source.stops().isEmpty()) {
+                    entry = SlotEntries.partOfStopped(batch, part, texts, feed, source.stops());
+                } else if (texts != null && leavesScripts) {
+                    entry = SlotEntries.partOfLastBatch(batch, part, texts, feed);
+                } else {
+                    entry = SlotEntries.part(batch, part, texts, feed);
+                }
                 shard.proposeWhenFree(batch.slots(), entry, end);
             } catch (DamagedPageException e) {
                 shard.execute(() ->

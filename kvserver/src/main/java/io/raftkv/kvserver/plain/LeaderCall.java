@@ -1,6 +1,7 @@
 package io.raftkv.kvserver.plain;
 
 import io.raftkv.kvserver.apply.Sharing;
+import io.raftkv.kvserver.apply.WriteStops;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.metrics.MeasuredClient;
 import io.raftkv.protocol.ErrorCode;
@@ -34,7 +35,7 @@ abstract class LeaderCall extends RetriedCall {
     private final Supplier<ShardWork> work;
     private final Reply reply;
     private final int timeoutMs;
-    /** Whether the last attempt was refused because the database is being shared. So no attempt was executed. */
+    /** Whether the last attempt was refused because of a write stop, or because the database is being shared. So no attempt was executed. */
     private boolean isPaused;
 
     /** When the attempts began to be refused for a lack of heap; empty if the last one had another result. */
@@ -66,7 +67,7 @@ abstract class LeaderCall extends RetriedCall {
         if (client != null && client.isDismissed()) {
             giveUp(new RaftException.OutcomeUnknown("the client was sent to another server"));
         } else if (wasPaused && reply.connection().isClosing()) {
-            giveUp(new RaftException.Busy("the client has left while its database was being shared", 0));
+            giveUp(new RaftException.Busy("the client has left while its writes were paused", 0));
         } else {
             link.send(work.get(), reply, this);
         }
@@ -74,7 +75,11 @@ abstract class LeaderCall extends RetriedCall {
 
     @Override
     protected final @Nullable RaftException refusal(@Nullable Object result) {
-        isPaused = Sharing.PAUSED.equals(result);
+        boolean isStopped = WriteStops.PAUSED.equals(result);
+        if (isStopped) {
+            restartTimeout(); // The owner of the stop decides how long writes wait.
+        }
+        isPaused = isStopped || Sharing.PAUSED.equals(result);
         return result instanceof RespValue.Error error && ErrorCode.of(error).isSafeToRepeat() && !needsOperator(error)
                 ? new RaftException.Busy(error.message(), 0)
                 : null;

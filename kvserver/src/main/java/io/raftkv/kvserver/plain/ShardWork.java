@@ -6,6 +6,7 @@ import io.raftkv.kvserver.command.Queued;
 import io.raftkv.kvserver.command.Watched;
 import io.raftkv.kvserver.pubsub.TrackedClient;
 import io.raftkv.kvserver.shard.SessionToken;
+import io.raftkv.protocol.WriteStop;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -31,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  * ALL argument*                              executes the part of one shard of a command for all shards
  * EVERY slots argument*                      the same, with the slots that the shard serves
  * COUNT                                      counts the keys of all databases
+ * STOP owner lease                           adds or renews a write stop
+ * RESUME owner                               ends write stops
  * TRACK noloop prefix*                       turns on CLIENT TRACKING for the client of this connection; BCAST if there are prefixes
  *
  * command = database count argument*
@@ -129,6 +132,14 @@ public interface ShardWork {
     /** Returns for each database the number of keys, and of those with a deadline. */
     record Count() implements ShardWork {}
 
+    /** See {@link io.raftkv.kvserver.apply.StopEntries#stop}. */
+    record Stop(String owner, long leaseMs) implements ShardWork {
+        public static final long MAX_LEASE_MS = TimeUnit.DAYS.toMillis(1);
+    }
+
+    /** See {@link io.raftkv.kvserver.apply.StopEntries#resume}. */
+    record Resume(String owner) implements ShardWork {}
+
     /** Sends the invalidations for one client, who alone uses the connection. They are the same messages as for a client with protocol 3. */
     record Track(TrackedClient.Options options) implements ShardWork {}
 
@@ -182,6 +193,11 @@ public interface ShardWork {
             out.args.addAll(Arrays.asList(part.command()));
         } else if (this instanceof Count) {
             out.text("COUNT");
+        } else if (this instanceof Stop stop) {
+            out.text("STOP").args.add(stop.owner().getBytes(StandardCharsets.UTF_8));
+            out.number(stop.leaseMs());
+        } else if (this instanceof Resume resume) {
+            out.text("RESUME").args.add(resume.owner().getBytes(StandardCharsets.UTF_8));
         } else if (this instanceof Track track) {
             TrackedClient.Options options = track.options();
             out.text("TRACK").flag(options.noLoop());
@@ -217,6 +233,16 @@ public interface ShardWork {
             case "COUNT" -> {
                 in.end();
                 return new Count();
+            }
+            case "STOP", "RESUME" -> {
+                String owner = new String(in.next(), StandardCharsets.UTF_8);
+                ShardWork work =
+                        kind.equals("STOP") ? new Stop(owner, in.number(Stop.MAX_LEASE_MS)) : new Resume(owner);
+                in.end();
+                if (!WriteStop.isOwner(owner) && !work.equals(new Resume(""))) {
+                    throw WorkReader.malformed();
+                }
+                return work;
             }
             case "TRACK" -> {
                 boolean noLoop = in.flag();

@@ -2,6 +2,7 @@ package io.raftkv.kvserver.route;
 
 import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.apply.SlotEntries;
+import io.raftkv.kvserver.apply.StopEntries;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.Args;
 import io.raftkv.kvserver.command.Command;
@@ -21,6 +22,7 @@ import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.delivery.Delivery;
 import io.raftkv.kvserver.shard.delivery.ShardWrite;
 import io.raftkv.kvserver.shard.request.BlockingCall;
+import io.raftkv.kvserver.shard.request.KeyUse;
 import io.raftkv.kvserver.shard.request.ShardRead;
 import io.raftkv.kvserver.shard.request.ShardTask;
 import io.raftkv.protocol.Feature;
@@ -43,6 +45,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loops of the connections.
  */
 public final class LocalLeader implements LeaderLink.Leader {
+    /** A change of the write stops ends only when no slots are on their way. Longer than one of its rounds. */
+    private static final int KEEP_SLOTS_MS = 500;
+
     private final LocalShards shards;
     private final ShardTable table;
     private final Limits limits;
@@ -125,6 +130,10 @@ public final class LocalLeader implements LeaderLink.Leader {
                         reply);
             } else if (work instanceof ShardWork.ForAllShards part) {
                 propose(shard, entry(shard, part), reply);
+            } else if (work instanceof ShardWork.Stop stop) {
+                changeStops(shard, StopEntries.stop(stop.owner(), stop.leaseMs()), reply);
+            } else if (work instanceof ShardWork.Resume resume) {
+                changeStops(shard, StopEntries.resume(resume.owner()), reply);
             } else if (work instanceof ShardWork.Count) {
                 shards.submit(
                         ShardTask.readShard(ShardTask.NO_SLOT, 0, view -> count(shard))
@@ -141,6 +150,18 @@ public final class LocalLeader implements LeaderLink.Leader {
 
     private void propose(int shard, Bytes entry, Reply reply) {
         shards.submit(ShardTask.writeShard(ShardTask.NO_SLOT, entry, false).inShard(shard), reply);
+    }
+
+    private void changeStops(int shard, Bytes entry, Reply reply) throws CommandException {
+        if (!Feature.WRITE_STOP.isIn(shards.levels.level())) {
+            throw new CommandException("TRYAGAIN this server has not learned of the upgrade yet");
+        }
+        ShardGroup group = table.group(shard);
+        if (group != null) {
+            group.keepSlotsFor(KEEP_SLOTS_MS);
+        }
+        ShardTask task = ShardTask.writeShard(ShardTask.NO_SLOT, entry, false);
+        shards.submit(task.inShard(shard).using(KeyUse.ENDS_TRANSACTION), reply);
     }
 
     /** Returns the hash slot that the shard must serve for the commands of a cluster client. */

@@ -54,6 +54,7 @@ final class CommandTables {
     private final CommandStatistics statistics;
     private final LocalLeader leader;
     private final FeedCommands feed;
+    private final WritesCommand writes;
 
     CommandTables(
             LocalShards shards,
@@ -69,6 +70,7 @@ final class CommandTables {
         this.statistics = statistics;
         leader = new LocalLeader(shards, statistics);
         feed = new FeedCommands(shards, leader);
+        writes = new WritesCommand(shards, leader);
         plainRoute = new PlainRoute(shards, leader, messages.plain(), shared);
         CommandTable ofSentinel = new CommandTable();
         tools.registerForSentinel(ofSentinel);
@@ -123,6 +125,7 @@ final class CommandTables {
         new ServerCommands(shards.table).register(rows);
         new DurabilityCommands(shards).register(rows);
         feed.register(rows);
+        Handlers.add(rows, "rkv.writes", Handlers.checked(writes::execute));
         tools.register(rows, isCluster, on(route, DataCommands.get("memory")));
         messages.commands().register(rows);
         TransactionCommands transactions = new TransactionCommands(rows, route, shards, statistics);

@@ -9,6 +9,7 @@ import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.apply.Readers;
 import io.raftkv.kvserver.apply.ShardFeed;
 import io.raftkv.kvserver.apply.Sharing;
+import io.raftkv.kvserver.apply.WriteStops;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.dump.ShardDump;
 import io.raftkv.kvserver.engine.Engine;
@@ -142,6 +143,7 @@ public final class ShardGroup {
             }
             state.log().onOwnership(this::slotsChanged);
             state.log().onUnlocked(service::unlocked);
+            state.log().onStops(() -> group.loop().execute(service::stopsChanged));
             state.log().feed().onRecords(feedWaits::changed);
             state.log().feed().onReaders(() -> listener.bookmarksChanged(this));
             listener.bookmarksChanged(this);
@@ -215,6 +217,11 @@ public final class ShardGroup {
     /** Returns the database of the plain port that this shard has shared, or is sharing. Threads: any. */
     public Sharing sharing() {
         return state.log().sharing();
+    }
+
+    /** Returns the write stops, as far as this replica has applied the log. Threads: any. */
+    public WriteStops stops() {
+        return state.log().stops();
     }
 
     /** Returns the settings of the feed, and the bookmarks, as far as this replica has applied the log. Threads: any. */

@@ -3,7 +3,9 @@ package io.raftkv.kvserver.shard;
 import io.raftkv.kvserver.apply.AcrossEntries;
 import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.apply.Footprint;
+import io.raftkv.kvserver.apply.StopEntries;
 import io.raftkv.kvserver.apply.WriteParts;
+import io.raftkv.kvserver.apply.WriteStops;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.loop.LongWriteThread;
@@ -13,10 +15,12 @@ import io.raftkv.kvserver.shard.request.Departures;
 import io.raftkv.kvserver.shard.request.HeldRequests;
 import io.raftkv.kvserver.shard.request.LockWaits;
 import io.raftkv.kvserver.shard.request.Request;
+import io.raftkv.kvserver.shard.request.StoppedWrites;
 import io.raftkv.kvserver.shard.state.ShardIds;
 import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.kvserver.shard.upkeep.KeyEviction;
 import io.raftkv.protocol.ScriptError;
+import io.raftkv.protocol.WriteStop;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;
@@ -76,6 +80,7 @@ public final class ShardService {
     private final ReadsAtFollower followerReads;
     private final WriteProposer writes;
     private final WriteHold writeHold;
+    private final StoppedWrites stopped;
     /** Reads that wait for an entry with the present time. */
     private List<Request> waitForTime = new ArrayList<>();
 
@@ -131,6 +136,7 @@ public final class ShardService {
                 new ReadsAtFollower(group, state, reads, departures, locks, memory.cache(), this::redirectOrHold);
         this.writes = new WriteProposer(group, state, sessions, memory, eviction);
         this.writeHold = new WriteHold(group.loop(), state, held::letOthersPass);
+        this.stopped = new StoppedWrites(group, state, memory, this::hold);
     }
 
     public WriteHold writeHold() {
@@ -230,7 +236,7 @@ public final class ShardService {
 
     /** Ends a command that waits for its keys, whose {@link BlockingCall#end()} was set. */
     public void endWaiting(Request request, BlockingCall call) {
-        if (held.remove(request)) {
+        if (held.remove(request) || stopped.remove(request)) {
             hold(request); // Which replies at once.
         } else {
             blocked.end(request, call);
@@ -265,6 +271,9 @@ public final class ShardService {
             // The log may have a lock that is not applied. Of the writes around its end, only the earlier would be
             // refused.
             hold(request);
+            return;
+        } else if (stopped.covers(write) && !hasResult(request)) {
+            turnAway(request, write);
             return;
         } else if (writeHold.isOn() && !request.task.endsTransaction() && !hasResult(request)) {
             refusal = "it is being frozen for an RDB file";
@@ -301,6 +310,38 @@ public final class ShardService {
         } else if (instead != null) {
             reply(request, instead);
         }
+    }
+
+    /** Handles a write during a write stop. A refusal is final, so it goes through the log. */
+    private void turnAway(Request request, Bytes write) {
+        WriteStop lasting = state.log().stops().lasting();
+        if (lasting == null) {
+            metStop(request);
+            return;
+        }
+        writes.proposeOwn(StopEntries.inPlaceOf(write), new Completion() {
+            @Override
+            public void succeeded(@Nullable Object result) {
+                if ((result instanceof SessionReply inSession ? inSession.result() : result) == WriteStops.PAUSED) {
+                    // Also if the stop has ended meanwhile. Another attempt would follow later writes of the client.
+                    takeBack(request, lasting.refusal());
+                } else {
+                    applied(request, result);
+                }
+            }
+
+            @Override
+            public void failed(RaftException failure) {
+                refused(request, failure);
+            }
+        });
+    }
+
+    private void metStop(Request request) {
+        if (request.task.blocking() != null) {
+            blocked.executed(request.call(), false);
+        }
+        stopped.add(request);
     }
 
     private void proposalEnded(Request request) {
@@ -365,7 +406,10 @@ public final class ShardService {
     }
 
     private boolean isTurnedAway(Request request, RespValue result) {
-        if (result == AcrossEntries.LOCKED && leader.isSelf() && !closed) {
+        if (result == WriteStops.PAUSED) {
+            metStop(request);
+            return true;
+        } else if (result == AcrossEntries.LOCKED && leader.isSelf() && !closed) {
             locks.add(request, resumeWrite);
             return true;
         } else if (result == AcrossEntries.LOCKED) {
@@ -599,6 +643,12 @@ public final class ShardService {
         locks.releaseSoon();
     }
 
+    /** Lets the writes continue that have waited for the end of a write stop. */
+    void stopsChanged() {
+        stopped.check();
+        retrySoon();
+    }
+
     /** Returns the number of requests that wait for locks. Threads: any. */
     int lockedRequests() {
         return locks.size();
@@ -610,6 +660,7 @@ public final class ShardService {
         writes.leaderChanged();
         isReady = next.ready();
         writeHold.leaderChanged(isReady);
+        stopped.leaderChanged(leader.isSelf() && !closed);
         if (!leader.isSelf()) {
             locks.releaseAll();
             departures.releaseAll();
@@ -628,6 +679,7 @@ public final class ShardService {
     /** Replies to all held requests, and holds no more. */
     void close() {
         closed = true;
+        stopped.leaderChanged(false);
         locks.releaseAll();
         departures.releaseAll();
         blocked.removeAll().forEach(this::giveUp);

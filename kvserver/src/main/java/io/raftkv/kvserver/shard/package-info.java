@@ -19,12 +19,13 @@
  *   <li><b>Replied</b>, on the loop of its connection. The commands that have waited for it start.
  * </ol>
  *
- * <p>A request can wait in three further states. It has had no effect there, and continues as an arrived one.
+ * <p>A request can wait in four further states. It has had no effect there, and continues as an arrived one.
  *
  * <ul>
  *   <li><b>Held</b> in {@code HeldRequests}: the shard has no leader, or its leader has no room. After its time, the request gets {@code
  *       CLUSTERDOWN} or {@code TRYAGAIN}.
  *   <li><b>Blocked</b> in {@code BlockedRequests}: a command such as {@code BLPOP} waits until a key changes.
+ *   <li><b>Paused</b> in {@code StoppedWrites}: the shard has a write stop with a lease.
  *   <li><b>Departed</b> in {@code Departures}: its hash slot is on the way to another shard, where the request arrives again.
  * </ul>
  *

@@ -12,6 +12,7 @@ import io.raftkv.kvserver.migration.MigrationStatus;
 import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.shard.LeaderView;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.protocol.WriteStop;
 import io.raftkv.raft.Configuration;
 import io.raftkv.raft.GroupFailure;
 import io.raftkv.raft.GroupStatus;
@@ -121,6 +122,7 @@ final class StatusCommand implements CommandHandler {
                 .add("shared-database", PlainDatabases.forClients(table.sharedDatabase()))
                 .add("frozen-database", frozenDatabase(group))
                 .add("clock-lead-ms", view.ready() ? group.clockLeadMs() : 0)
+                .add("write-stops", WriteStop.toReply(group.stops().all()))
                 .toReply();
     }
 

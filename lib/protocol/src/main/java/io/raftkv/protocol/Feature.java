@@ -51,6 +51,7 @@ public enum Feature {
     ARCHIVES(5, "Archives, from which any moment can be restored."),
 
     TRIES(6, "A try for a lock leaves no claim."),
+    WRITE_STOP(6, "Writes can be stopped by an entry in each log."),
     SCRIPT_SEARCH(6, "`EVALSHA` at the plain port finds the scripts of all shards, and a merge keeps them."),
     SHARED_NUMBER(6, "The number of the shared database counts in scripts, and in the events of other servers."),
     PERIOD_MARKS(6, "A period of a job can be given back, or repeated until it is done."),

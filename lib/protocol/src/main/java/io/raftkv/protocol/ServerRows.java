@@ -384,6 +384,7 @@ final class ServerRows {
                         "Stores, deletes or lists how far archives and mirrors have come.",
                         "admin",
                         "noscript")
+                .keyless("rkv.writes", -2, SHARED, "Stops or resumes the writes of all shards.", "admin", "noscript")
                 .keyless(
                         "rkv.clients",
                         -2,

@@ -105,7 +105,7 @@ public interface RespConnection {
     /** Executes no further commands, and closes the connection after all due replies are written. */
     void closeAfterReplies();
 
-    /** Returns whether no further commands are executed, mostly because the client has gone. */
+    /** Returns whether no further commands are executed, mostly because the client has gone. Threads: any. */
     default boolean isClosing() {
         return false;
     }

@@ -84,7 +84,7 @@ final class ServerConnection implements RespConnection {
 
     private int pauses;
     private boolean watchesEnd;
-    private boolean closing;
+    private volatile boolean closing;
     private boolean refused;
 
     ServerConnection(

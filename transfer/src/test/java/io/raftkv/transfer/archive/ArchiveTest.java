@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftkv.kvserver.apply.AnswerCodec;
 import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.apply.SlotEntries;
+import io.raftkv.kvserver.apply.StopEntries;
+import io.raftkv.kvserver.apply.WriteStops;
 import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.protocol.SlotRange;
 import io.raftkv.raft.Bytes;
@@ -210,6 +212,21 @@ class ArchiveTest {
         long timeMs = cluster.append(0, once);
         archiver.round();
         assertThat(at(timeMs)).as("after a repetition").isEqualTo(Map.of("b", "1"));
+    }
+
+    @Test
+    void aWriteThatAStopHasRefusedIsNotRestored() throws IOException {
+        cluster.write(0, "set b 1");
+        cluster.append(0, StopEntries.stop("in the snapshot", WriteStops.LASTING));
+        Archiver archiver = start();
+        long stoppedMs = cluster.write(0, "incr b");
+        cluster.append(0, StopEntries.resume(""));
+        cluster.write(0, "incr b");
+        cluster.append(0, StopEntries.stop("in the log", 1_000));
+        long pausedMs = cluster.write(0, "incr b");
+        archiver.round();
+        assertThat(at(stoppedMs)).isEqualTo(Map.of("b", "1"));
+        assertThat(at(pausedMs)).isEqualTo(Map.of("b", "2"));
     }
 
     @Test

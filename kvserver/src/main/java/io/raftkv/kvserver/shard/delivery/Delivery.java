@@ -185,6 +185,11 @@ public final class Delivery extends Request implements PipelineOrder.Item, Runna
     }
 
     @Override
+    public boolean isRepeatedBySender() {
+        return isShared;
+    }
+
+    @Override
     public boolean reserveReply(long bytes) {
         ShardService current = shard;
         shard = null; // Before the loop of the connection may run this request.

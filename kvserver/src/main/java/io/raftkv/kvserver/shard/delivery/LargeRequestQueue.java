@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.shard.delivery;
 
+import io.raftkv.kvserver.apply.WriteStops;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.RequestSize;
 import io.raftkv.kvserver.resources.SideThread;
@@ -9,6 +10,7 @@ import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,6 +25,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class LargeRequestQueue {
     private static final Logger LOG = LoggerFactory.getLogger(LargeRequestQueue.class);
+
+    private static final int PAUSE_MS = 500;
 
     private final ShardFinder directory;
     private final Executor encoder = SideThread.named("large-writes");
@@ -39,7 +43,7 @@ public final class LargeRequestQueue {
         order.barrier(reply::nil, done -> {
             Reply ending = andThen(reply, done);
             // Only after this write has left the queue, because the forwarded one may have to enter it.
-            submit(
+            submitBesidePause(
                     write,
                     forwarding == null
                             ? ending
@@ -53,6 +57,22 @@ public final class LargeRequestQueue {
                                     }
                                 }
                             });
+        });
+    }
+
+    /** Repeats a write during a pause of the writes. It waits outside the queue, where it would hold up those of other servers. */
+    private void submitBesidePause(ShardWrite write, Reply reply) {
+        submit(write, new ForwardedReply(reply) {
+            @Override
+            public void send(RespValue value) {
+                if (value == WriteStops.PAUSED && !connection().isClosing()) {
+                    connection()
+                            .eventLoop()
+                            .schedule(() -> submitBesidePause(write, reply), PAUSE_MS, TimeUnit.MILLISECONDS);
+                } else {
+                    reply.send(value);
+                }
+            }
         });
     }
 

@@ -47,6 +47,9 @@ public abstract class Request {
     /** Lets the requests of other clients on the same connection, and their replies, pass this waiting request. */
     public abstract void letOthersPass();
 
+    /** Returns whether the sender is a server, which repeats a write that has met a pause. */
+    public abstract boolean isRepeatedBySender();
+
     /** Returns the place of the reply in its connection. Only {@link #replyWith} may send it. */
     public abstract Reply reply();
 

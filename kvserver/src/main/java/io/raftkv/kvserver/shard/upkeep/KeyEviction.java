@@ -159,7 +159,12 @@ public final class KeyEviction implements CacheShare, KeyUsage.Source {
     }
 
     private void evict() {
-        if (isUnderWay || isWaiting || isClosed || !group.isLeader() || state.hasFailed()) {
+        if (isUnderWay
+                || isWaiting
+                || isClosed
+                || !group.isLeader()
+                || state.hasFailed()
+                || !state.log().stops().isEmpty()) {
             return;
         }
         measure();
@@ -237,7 +242,7 @@ public final class KeyEviction implements CacheShare, KeyUsage.Source {
 
     @Override
     public long evictableBytes() {
-        return victims.bytes(state.engine());
+        return state.log().stops().isEmpty() ? victims.bytes(state.engine()) : 0;
     }
 
     @Override

@@ -71,6 +71,14 @@ public abstract class RetriedCall implements Completion {
         }
     }
 
+    /** Lets the time-out begin again, because the request waits for something that may take longer. */
+    protected final void restartTimeout() {
+        if (!isEnded && deadline != null) {
+            deadline.cancel();
+            deadline = loop.schedule(TimeUnit.MILLISECONDS.toNanos(timeoutMs), this::outOfTime, this::loopEnded);
+        }
+    }
+
     private void loopEnded() {
         String why = "the event loop of this call has ended";
         giveUp(mayBeDone() ? new RaftException.OutcomeUnknown(why) : new RaftException.Stopped(why));

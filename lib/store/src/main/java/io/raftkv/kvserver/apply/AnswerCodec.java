@@ -28,7 +28,10 @@ public final class AnswerCodec implements ResultCodec {
 
     @Override
     public boolean isKept(Object answer) {
-        return answer != WriteParts.INCOMPLETE && answer != AcrossEntries.LOCKED && answer != Sharing.PAUSED;
+        return answer != WriteParts.INCOMPLETE
+                && answer != AcrossEntries.LOCKED
+                && answer != Sharing.PAUSED
+                && answer != WriteStops.PAUSED;
     }
 
     @Override

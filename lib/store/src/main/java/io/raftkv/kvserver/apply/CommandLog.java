@@ -122,6 +122,7 @@ public final class CommandLog {
     private final Ownership first;
     private Runnable onOwnership = () -> {};
     private Runnable onUnlocked = () -> {};
+    private Runnable onStops = () -> {};
 
     // The state outside the engine.
     private volatile Scripts scripts = new Scripts();
@@ -129,6 +130,7 @@ public final class CommandLog {
     private final AtomicLong writeCount = new AtomicLong();
     private volatile Ownership ownership;
     private volatile Sharing sharing = Sharing.NONE;
+    private volatile WriteStops stops = WriteStops.NONE;
     private volatile OpenTransactions transactions = new OpenTransactions();
 
     /** The last result of TIME, or 0. */
@@ -250,6 +252,21 @@ public final class CommandLog {
         return sharing;
     }
 
+    /** Threads: any. */
+    public WriteStops stops() {
+        return stops;
+    }
+
+    /** Sets a task that runs when {@link #stops} may have changed, before the next command. It must not use the engine. */
+    public void onStops(Runnable task) {
+        onStops = task;
+    }
+
+    void setStops(WriteStops next) {
+        stops = next;
+        onStops.run();
+    }
+
     /** Returns the locks and commits of transactions across shards. A snapshot replaces the object. */
     public OpenTransactions transactions() {
         return transactions;
@@ -343,6 +360,8 @@ public final class CommandLog {
         } else if (number == LoggedCommand.ALLOWANCE && Feature.WHOLE_WRITES.isIn(level)) {
             lastAllowance = lastAllowance.next(database, in);
             return apply(entry, in, lastAllowance, engine);
+        } else if (!stops.isEmpty() && StoppedCommands.contain(number, database, new LoggedCommand.Reader(in.rest()))) {
+            return WriteStops.PAUSED;
         }
         if (number != LoggedCommand.PIPELINE) { // It decodes one command at a time.
             arguments.take(in);
@@ -354,7 +373,7 @@ public final class CommandLog {
         engine.listen(active == null ? null : changes);
         Execution execution = executionFor(entry, level, allowance, engine, active);
         growth.allow(execution.maxGrowth());
-        if (number < LoggedCommand.FIRST_INTERNAL || number > LoggedCommand.LAST_INTERNAL) {
+        if (!LoggedCommand.isInternal(number)) {
             return execution.command(number, database, in.args(), length);
         }
         if (number == LoggedCommand.FLUSH || number == LoggedCommand.SCRIPTS || number == LoggedCommand.EVICT) {
@@ -395,6 +414,7 @@ public final class CommandLog {
                 new AcrossSteps(this, entry, level, engine, active).apply(database, in.args(), allowance, length);
             case LoggedCommand.SHARING -> share(entry, database, in.args(), engine, active);
             case LoggedCommand.READERS -> ReaderEntries.apply(database, in.args(), entry, feed);
+            case LoggedCommand.STOPS -> StopEntries.apply(database, in.args(), entry, this);
             default -> throw unknown(level, number);
         };
     }
@@ -484,7 +504,8 @@ public final class CommandLog {
                         transactions.locked(),
                         departed,
                         feed,
-                        received -> takeScripts(received, level))
+                        received -> takeScripts(received, level),
+                        ofSource -> setStops(stops.withAll(ofSource, entry)))
                 .apply(args);
         checksum.add(RespValue.ok(), engine.size(), engine.bytes());
         own(next);
@@ -585,6 +606,7 @@ public final class CommandLog {
     public State freeze() {
         return new LogState(
                         checksum,
+                        stops,
                         feed.readers(),
                         feed.freeze(),
                         sharing,
@@ -612,6 +634,7 @@ public final class CommandLog {
         return () -> {
             load(state);
             own(state.ownership());
+            onStops.run();
         };
     }
 
@@ -623,6 +646,7 @@ public final class CommandLog {
         lastMicros = state.lastMicros();
         addedBytes = state.addedBytes();
         sharing = state.sharing();
+        stops = state.stops();
         transactions = state.transactions();
         difference = null;
         feed.load(state.readers(), state.records());

@@ -12,13 +12,14 @@ import java.io.InputStream;
  * only when it is in use.
  *
  * <pre>
- * checksum | [i32 -5 | readers | feed] | [i32 -4 | sharing | transactions] | [i32 -3 | ownership] | [i32 -2 | i64 micros | i64 added] | scripts
+ * checksum | [i32 -6 | stops] | [i32 -5 | readers | feed] | [i32 -4 | sharing | transactions] | [i32 -3 | ownership] | [i32 -2 | i64 micros | i64 added] | scripts
  * </pre>
  *
  * <p>The scripts begin with their number, which is not negative.
  */
 record LogState(
         ReplicaChecksum checksum,
+        WriteStops stops,
         Readers readers,
         FeedLog records,
         Sharing sharing,
@@ -32,11 +33,13 @@ record LogState(
     private static final int WITH_SLOTS = -3;
     private static final int WITH_TRANSACTIONS = -4;
     private static final int WITH_READERS = -5;
+    private static final int WITH_STOPS = -6;
 
     /** Returns the state of a shard with an empty log. */
     static LogState empty(Ownership first) {
         return new LogState(
                 new ReplicaChecksum(),
+                WriteStops.NONE,
                 Readers.NONE,
                 new FeedLog(0),
                 Sharing.NONE,
@@ -55,6 +58,10 @@ record LogState(
         return target -> {
             DataOutputStream out = new DataOutputStream(target);
             sum.writeTo(out);
+            if (!stops.isEmpty()) {
+                out.writeInt(WITH_STOPS);
+                stops.writeTo(out);
+            }
             if (!readers.equals(Readers.NONE)) {
                 out.writeInt(WITH_READERS);
                 readers.writeTo(out);
@@ -86,6 +93,11 @@ record LogState(
         DataInputStream in = new DataInputStream(source);
         ReplicaChecksum sum = ReplicaChecksum.read(in);
         int part = in.readInt();
+        WriteStops stops = WriteStops.NONE;
+        if (part == WITH_STOPS) {
+            stops = WriteStops.read(in);
+            part = in.readInt();
+        }
         Readers readers = Readers.NONE;
         FeedLog records = new FeedLog(0);
         if (part == WITH_READERS) {
@@ -108,6 +120,6 @@ record LogState(
         long micros = part == SECOND_VERSION ? in.readLong() : 0;
         long added = part == SECOND_VERSION ? in.readLong() : 0;
         Scripts scripts = Scripts.read(part == SECOND_VERSION ? in.readInt() : part, in);
-        return new LogState(sum, readers, records, shared, open, slots, micros, added, scripts);
+        return new LogState(sum, stops, readers, records, shared, open, slots, micros, added, scripts);
     }
 }

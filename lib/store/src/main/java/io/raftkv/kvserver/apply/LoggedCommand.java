@@ -40,12 +40,18 @@ final class LoggedCommand {
     static final int ACROSS = 252;
     static final int SHARING = 253;
     static final int READERS = 254;
+    /** The first internal command behind the numbers of {@link DataCommands}. */
+    static final int STOPS = 1_000;
 
     private static final byte[] NO_NAME = {};
 
     private static final int HASHED_BYTES = 32;
 
     private LoggedCommand() {}
+
+    static boolean isInternal(int number) {
+        return number >= FIRST_INTERNAL && (number <= LAST_INTERNAL || number >= STOPS);
+    }
 
     /** Encodes a command with free bytes before it, see {@link SessionCommand#plainAround}. */
     static byte[] encode(int level, int number, int database, byte[][] args, int roomBytes) {

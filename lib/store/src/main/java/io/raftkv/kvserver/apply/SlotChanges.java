@@ -37,12 +37,14 @@ final class SlotChanges {
     private final Consumer<Set<Key>> departed;
     private final ShardFeed feed;
     private final Consumer<Scripts> scripts;
+    private final Consumer<WriteStops> stops;
     private final Ownership before;
     private final Footprints locked;
 
     /**
      * @param departed receives keys that the shard serves no longer
      * @param scripts receives those of the source
+     * @param stops receives those of the source
      */
     SlotChanges(
             EntryInfo entry,
@@ -52,7 +54,8 @@ final class SlotChanges {
             Footprints locked,
             Consumer<Set<Key>> departed,
             ShardFeed feed,
-            Consumer<Scripts> scripts) {
+            Consumer<Scripts> scripts,
+            Consumer<WriteStops> stops) {
         this.entry = entry;
         this.engine = engine;
         this.longWork = longWork;
@@ -61,6 +64,7 @@ final class SlotChanges {
         this.departed = departed;
         this.feed = feed;
         this.scripts = scripts;
+        this.stops = stops;
     }
 
     /** Returns the new state. */
@@ -123,7 +127,10 @@ final class SlotChanges {
         if (in.available() > 0) {
             feed.attached(Readers.Feed.read(in), new FeedRecord.Source(in.readInt(), in.readLong()));
         }
-        if (args.length > 3) {
+        if (args.length > 4) {
+            stops.accept(WriteStops.read(new DataInputStream(new ByteArrayInputStream(args[4]))));
+        }
+        if (args.length > 3 && args[3].length > 0) {
             DataInputStream texts = new DataInputStream(new ByteArrayInputStream(args[3]));
             scripts.accept(Scripts.read(texts.readInt(), texts));
         }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * DETACH term range                          source: stops to serve the slots, and moves their keys to a system database
  * PART   id range from to, keys              target: stores keys in a system database, if {@code from} is the next place
- * ATTACH id range from to [feed], keys, [scripts]   target: stores the last keys, and serves the slots
+ * ATTACH id range from to [feed], keys, [scripts, [stops]]   target: stores the last keys, and serves the slots
  * DROP   id                                  source: deletes the keys, which the target has attached
  * CLOSE  migration                           source: refuses further batches of the migration
  * LEARN  owners                              any shard: takes over later epochs, after a manual recovery has lost entries
@@ -113,13 +113,23 @@ public final class SlotEntries {
     /** Like the method before, for a source that may have a feed. */
     public static Bytes part(
             Ownership.Batch batch, KeyParts.Part part, Scripts.@Nullable Output scripts, @Nullable SourceFeed feed) {
-        return part(feed == null ? Feature.SPLITS : Feature.CHANGE_FEED, batch, part, scripts, feed);
+        return part(feed == null ? Feature.SPLITS : Feature.CHANGE_FEED, batch, part, scripts, feed, WriteStops.NONE);
     }
 
     /** Returns a part of the last batch of a source. A target with slots adds the scripts of EVAL to its own. */
     public static Bytes partOfLastBatch(
             Ownership.Batch batch, KeyParts.Part part, Scripts.Output scripts, @Nullable SourceFeed feed) {
-        return part(Feature.SCRIPT_SEARCH, batch, part, scripts, feed);
+        return part(Feature.SCRIPT_SEARCH, batch, part, scripts, feed, WriteStops.NONE);
+    }
+
+    /** Returns a part of a source whose writes are stopped. The target takes over these stops with the slots. */
+    public static Bytes partOfStopped(
+            Ownership.Batch batch,
+            KeyParts.Part part,
+            Scripts.@Nullable Output scripts,
+            @Nullable SourceFeed feed,
+            WriteStops stops) {
+        return part(Feature.WRITE_STOP, batch, part, scripts, feed, stops);
     }
 
     private static Bytes part(
@@ -127,7 +137,8 @@ public final class SlotEntries {
             Ownership.Batch batch,
             KeyParts.Part part,
             Scripts.@Nullable Output scripts,
-            @Nullable SourceFeed feed) {
+            @Nullable SourceFeed feed,
+            WriteStops stops) {
         EntryFields fields = out -> {
             SlotCodec.write(out, batch.id());
             SlotCodec.write(out, batch.slots());
@@ -143,11 +154,14 @@ public final class SlotEntries {
             return encode(PART, fields, part.bytes());
         }
 
-        if (scripts == null) {
-            return encode(needed, ATTACH, fields, part.bytes());
+        EntryFields texts = scripts == null ? out -> {} : scripts::writeTo;
+        if (!stops.isEmpty()) {
+            EntryFields ofSource = stops::writeTo;
+            return encode(needed, ATTACH, fields, part.bytes(), texts.toBytes(), ofSource.toBytes());
         }
-        EntryFields texts = scripts::writeTo;
-        return encode(needed, ATTACH, fields, part.bytes(), texts.toBytes());
+        return scripts == null
+                ? encode(needed, ATTACH, fields, part.bytes())
+                : encode(needed, ATTACH, fields, part.bytes(), texts.toBytes());
     }
 
     public static Bytes drop(Ownership.BatchId batch) {

@@ -33,6 +33,7 @@ final class KnownCommands {
             Map.entry("rkv.mark", Feature.SCRIPT_MARKS),
             Map.entry("rkv.reserve", Feature.ROOM_FOR_REPLICAS),
             Map.entry("rkv.share", Feature.ONE_KEYSPACE),
+            Map.entry("rkv.writes", Feature.WRITE_STOP),
             Map.entry("save", Feature.SCRIPT_SAVES),
             Map.entry("script|show", Feature.REDIS_8),
             Map.entry("shutdown", Feature.SCRIPT_SAVES),
