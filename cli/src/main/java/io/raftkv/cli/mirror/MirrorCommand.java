@@ -10,7 +10,6 @@ import io.raftkv.transfer.mirror.Mirror;
 import io.raftkv.transfer.mirror.Pairing;
 import io.raftkv.transfer.mirror.Switch;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -54,7 +53,7 @@ public final class MirrorCommand implements Callable<Integer> {
     @Command(
             name = "switch",
             description = {
-                "Pause the writes, wait for the mirror, and prove that both sides are equal. Then the mirror ends, and the writes stay paused.",
+                "Pause the writes, wait for the mirror, and prove that both sides are equal. Then the mirror ends, and the cluster refuses writes.",
                 "The exit code is 0 if both sides are equal, 1 if they differ, and 3 if that is unknown. With 1 and 3, the writes and the mirror continue."
             },
             footer = {"", "Example: raftkv mirror switch --plain --to redis://10.0.0.9:6379"})
@@ -69,16 +68,21 @@ public final class MirrorCommand implements Callable<Integer> {
                             description = "Shorten the pause: only wait until the mirror has written everything.")
                     boolean skipsProof,
             @Option(
+                            names = "--partial",
+                            description =
+                                    "Without --plain or --database: switch although databases of the plain port have keys. These stay behind.")
+                    boolean isPartial,
+            @Option(
                             names = "--wait",
                             paramLabel = "TIME",
                             defaultValue = "30s",
                             description = "How long to wait for the mirror, before the pause and in it. Default: 30s.")
                     String wait) {
-        Duration patience = ClusterOptions.duration("--wait", wait);
+        Switch.Options choices =
+                new Switch.Options(ClusterOptions.duration("--wait", wait), !skipsProof, isDrill, isPartial);
         return Signals.interrupting(() -> {
             try (ClusterServers cluster = sides.cluster(console)) {
-                return ExitCode.of(
-                        Switch.execute(console, sides.pairing(cluster, console), patience, !skipsProof, isDrill));
+                return ExitCode.of(Switch.execute(console, sides.pairing(cluster, console), choices));
             } catch (IOException | IllegalStateException e) {
                 Failures.report(e, console.err());
                 return ExitCode.UNKNOWN;

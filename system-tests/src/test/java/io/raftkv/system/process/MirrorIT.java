@@ -1,6 +1,7 @@
 package io.raftkv.system.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.system.harness.Build;
@@ -91,7 +92,7 @@ class MirrorIT {
         while (!opened.isEmpty()) {
             opened.pop().close();
         }
-        unpause();
+        cluster.ctl("writes resume");
         plain.call("FLUSHALL");
         plain.call("FUNCTION", "FLUSH");
         across.call("FLUSHDB");
@@ -101,14 +102,6 @@ class MirrorIT {
     private void disconnect() {
         plain.close();
         across.close();
-    }
-
-    private static void unpause() {
-        for (int port : cluster.serverPorts()) {
-            try (Keys server = new Keys(port)) {
-                server.call("CLIENT", "UNPAUSE");
-            }
-        }
     }
 
     private <T extends AutoCloseable> T open(T resource) {
@@ -228,12 +221,9 @@ class MirrorIT {
         assertThat(start(lines.get(1) + " --replace").ended(2)).contains("its data are live");
         assertThat(start(lines.get(3)).ended(0)).contains("was switched at");
 
-        CompletableFuture<Object> late =
-                CompletableFuture.supplyAsync(() -> plain.call("SET", "after", "the switch"), OwnThread::start);
-        Processes.patiently()
-                .until(() -> across.call("INFO", "clients").toString().contains("blocked_clients:1"));
-        unpause();
-        late.get();
+        assertThatThrownBy(() -> plain.call("SET", "after", "the switch")).hasMessageStartingWith("READONLY");
+        cluster.ctl("writes resume");
+        plain.call("SET", "after", "the switch");
         assertThat(start(lines.get(3)).ended(1)).contains("has accepted writes since");
         assertThat(target.keys.call("GET", "after")).isEqualTo("the drill");
     }
@@ -295,8 +285,11 @@ class MirrorIT {
 
         Background mirror = start("mirror" + sides).await(CAUGHT_UP);
         Runnable slip = () -> {
-            unpause();
-            plain.call("SET", "a", 2);
+            String owner = cluster.ctl("writes").replaceAll("(?s).* by |;.*", "");
+            CompletableFuture<Object> write =
+                    CompletableFuture.supplyAsync(() -> plain.call("SET", "a", 2), OwnThread::start);
+            // Again and again, because the switch renews its pause.
+            Processes.patiently().until(() -> across.call("RKV.WRITES", "RESUME", owner) != null && write.isDone());
         };
         assertThat(start("mirror switch" + sides, Map.of("comparing both sides", slip))
                         .ended(3))
@@ -460,7 +453,7 @@ class MirrorIT {
         new RandomData(7, across, Set.of(RandomData.Feature.values())).write("cluster", 3, 600);
         assertThat(start("mirror switch" + databases).ended(0))
                 .contains("leaves out the keys of the databases cluster");
-        start("mirror switch" + keys).ended(0);
+        start("mirror switch --partial" + keys).ended(0);
         Keys.assertEqual(contents(secondPlain, 0), plain.contents(0));
         Keys.assertEqual(contents(secondCluster, 0), across.contents(0));
 
@@ -481,15 +474,8 @@ class MirrorIT {
         Keys.assertEqual(contents(target.keys, 0), contents(secondPlain, 0));
 
         Keys atSpare = open(new Keys(Processes.plainPort(spare)));
-        CompletableFuture<Object> late =
-                CompletableFuture.supplyAsync(() -> atSpare.call("SET", "shared", 2), OwnThread::start);
-        Keys observer = open(new Keys(spare));
-        Processes.patiently()
-                .until(() -> late.isDone()
-                        || observer.call("INFO", "clients").toString().contains("blocked_clients:1"));
-        assertThat(late).as("a write at a server without a group").isNotDone();
-        observer.call("CLIENT", "UNPAUSE");
-        late.get();
+        assertThatThrownBy(() -> atSpare.call("SET", "shared", 2), "a write at a server without a group")
+                .hasMessageStartingWith("READONLY");
     }
 
     @Test

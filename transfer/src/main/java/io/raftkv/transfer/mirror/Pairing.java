@@ -4,7 +4,6 @@ import io.raftkv.config.DatabaseLayout;
 import io.raftkv.config.DatabaseSet;
 import io.raftkv.protocol.Bookmark;
 import io.raftkv.protocol.Change;
-import io.raftkv.resp.RespValue;
 import io.raftkv.transfer.ClusterServers;
 import io.raftkv.transfer.Keyspace;
 import io.raftkv.transfer.ServerLink;
@@ -89,8 +88,21 @@ public record Pairing(
 
     /** Warns of databases with keys that the mirror leaves out. The user may have forgotten {@code --plain}. */
     void warnOfOmissions(Selection selection, TransferListener listener) throws IOException {
+        try {
+            DatabaseSet omitted = omissions(selection);
+            if (!omitted.isEmpty()) {
+                listener.message("warning: this mirror leaves out the keys of the databases " + omitted
+                        + "; see --plain and --database");
+            }
+        } catch (ServerLink.ErrorReply e) {
+            listener.message("warning: could not count the keys that this mirror leaves out: " + FailureText.of(e));
+        }
+    }
+
+    /** Returns the databases with keys that the mirror leaves out. */
+    DatabaseSet omissions(Selection selection) throws IOException {
         int shared = cluster().sharedDatabase();
-        DatabaseSet omitted = cluster().ask(server -> {
+        return cluster().ask(server -> {
             DatabaseSet found = DatabaseSet.NONE;
             for (int number = 0; number < DatabaseLayout.COUNT; number++) {
                 if (number != shared
@@ -104,14 +116,9 @@ public record Pairing(
                     ? found.with(Change.CLUSTER)
                     : found;
         });
-        if (!omitted.isEmpty()) {
-            listener.message("warning: this mirror leaves out the keys of the databases " + omitted
-                    + "; see --plain and --database");
-        }
     }
 
-    /** A server without a plain port replies with an error. */
     private static boolean hasKeys(ServerLink server, String... count) throws IOException {
-        return server.ask(count) instanceof RespValue.Int keys && keys.value() > 0;
+        return server.call(count).asLong() > 0;
     }
 }

@@ -1,5 +1,6 @@
 package io.raftkv.transfer.mirror;
 
+import io.raftkv.config.DatabaseSet;
 import io.raftkv.protocol.ChangePage;
 import io.raftkv.transfer.Comparison;
 import io.raftkv.transfer.Keyspace;
@@ -41,34 +42,45 @@ public final class Switch {
     private final ChangeFeed feed;
     private final Duration patience;
     private final boolean compares;
+    private final boolean mayOmit;
     private final String id = UUID.randomUUID().toString();
 
-    /** @param patience for each wait for the mirror */
-    private Switch(
-            TransferListener listener,
-            Pairing pairing,
-            Target target,
-            ChangeFeed feed,
-            Duration patience,
-            boolean compares) {
-        this.compares = compares;
+    /**
+     * What the user has chosen.
+     *
+     * @param patience for each wait for the mirror
+     * @param isDrill whether the writes and the mirror continue also after a success
+     * @param isPartial whether databases with keys may stay behind, although no option has selected the others
+     */
+    public record Options(Duration patience, boolean compares, boolean isDrill, boolean isPartial) {
+        private boolean mayOmit(Pairing pairing) {
+            return isPartial || pairing.source().isPlain();
+        }
+    }
+
+    private Switch(TransferListener listener, Pairing pairing, Target target, ChangeFeed feed, Options options) {
+        this.compares = options.compares;
+        this.mayOmit = options.mayOmit(pairing);
         this.listener = listener;
         this.pairing = pairing;
         this.target = target;
         this.marker = new Marker(pairing, target);
         this.feed = feed;
-        this.patience = patience;
+        this.patience = options.patience;
     }
 
     /** Connects to both sides, and switches. Returns false if they differ. */
-    public static boolean execute(
-            TransferListener listener, Pairing pairing, Duration patience, boolean compares, boolean isDrill)
-            throws IOException {
+    @SuppressWarnings("try") // The pings need no call.
+    public static boolean execute(TransferListener listener, Pairing pairing, Options options) throws IOException {
         Selection selection = Selection.of(pairing);
-        pairing.warnOfOmissions(selection, listener);
+        if (options.mayOmit(pairing)) {
+            pairing.warnOfOmissions(selection, listener);
+        }
         try (Target target = Target.forSwitch(pairing);
-                ChangeFeed feed = new ChangeFeed(pairing, selection)) {
-            return new Switch(listener, pairing, target, feed, patience, compares).run(isDrill);
+                ChangeFeed feed = new ChangeFeed(pairing, selection);
+                // A new connection would hide a restart of the target.
+                KeepAlive pings = new KeepAlive(pairing.cluster().loops(), target.linksToAll())) {
+            return new Switch(listener, pairing, target, feed, options).run(options.isDrill);
         }
     }
 
@@ -86,12 +98,15 @@ public final class Switch {
         } else if (!state.get(Marker.KEYS).equals(pairing.source().name())) {
             throw new IllegalArgumentException(pairing.name() + " is a mirror of " + state.get(Marker.KEYS)
                     + "; give the same --plain or --database as to raftkv mirror");
-        } else if (state.is(Marker.SWITCHED)) {
+        }
+        requireAllDatabases();
+        if (state.is(Marker.SWITCHED)) {
             return confirm(state, isDrill);
         }
         long nowMs = feed.check();
         await("is not up to date", found -> found.hasCopy() && found.number(Marker.UNTIL) >= nowMs - NEAR_MS);
-        try (WritePause pause = new WritePause(listener, pairing.cluster())) {
+        // An owner of its own, because another run must not end this pause.
+        try (Standstill pause = Standstill.of(listener, pairing, owner() + " (run " + id.substring(0, 8) + ")")) {
             listener.message("pausing the writes");
             pause.begin();
             return switchPaused(pause, isDrill);
@@ -100,17 +115,28 @@ public final class Switch {
         }
     }
 
-    private boolean switchPaused(WritePause pause, boolean isDrill) throws IOException {
+    private String owner() {
+        return "the switch to " + pairing.name();
+    }
+
+    private void requireAllDatabases() throws IOException {
+        DatabaseSet omitted = mayOmit ? DatabaseSet.NONE : pairing.omissions(Selection.of(pairing));
+        if (!omitted.isEmpty()) {
+            throw new IllegalArgumentException("the keys of the databases " + omitted + " would stay behind, so this"
+                    + " command does not switch. Mirror them with --plain, or add --partial to leave them out");
+        }
+    }
+
+    private boolean switchPaused(Standstill pause, boolean isDrill) throws IOException {
         long beginNanos = System.nanoTime();
         String cursor = stopMirror();
         listener.message("the mirror has written everything" + (compares ? "; comparing both sides" : ""));
         Comparison.Result result = compares ? compare() : new Comparison.Result(0, 0, 0, 0, List.of());
+        requireAllDatabases();
+        requireNoWritesSince(cursor); // Already now, because writes get errors after the next step.
         if (!isDrill && result.different() == 0) {
             pause.prolong();
-        }
-        if (hasWritesSince(cursor)) {
-            throw new IOException("the cluster has changed during the pause: a server was restarted, a client has ended"
-                    + " the pause, or keys were evicted. Nothing was switched; repeat the command");
+            requireNoWritesSince(cursor);
         }
         result.print(listener::result);
         listener.result(compares ? result.summary() : "NOT compared");
@@ -183,6 +209,12 @@ public final class Switch {
         }
     }
 
+    private void requireNoWritesSince(String cursor) throws IOException {
+        if (hasWritesSince(cursor)) {
+            throw new IOException("the cluster has changed during the pause. Nothing was switched; repeat the command");
+        }
+    }
+
     private boolean hasWritesSince(String cursor) throws IOException {
         long endNanos = System.nanoTime() + patience.toNanos();
         feed.seek(cursor);
@@ -195,7 +227,7 @@ public final class Switch {
         throw new IOException("the change feed could not be read to its end; see: raftkv ctl status");
     }
 
-    private void commit(WritePause pause) throws IOException {
+    private void commit(Standstill pause) throws IOException {
         String switched = Marker.SWITCHED + "at " + Instant.now().truncatedTo(ChronoUnit.SECONDS);
         Marker.State before;
         pause.setRemains(true);
@@ -203,14 +235,15 @@ public final class Switch {
             before = marker.advance(Marker.HOLDING + id, switched);
         } catch (IOException e) {
             throw new IOException(
-                    "the switch may have happened, so the writes stay paused; repeat the command. " + FailureText.of(e),
+                    "the switch may have happened, so the writes stay stopped; repeat the command. "
+                            + FailureText.of(e),
                     e);
         }
         if (!before.get(Marker.PHASE).equals(Marker.HOLDING + id)) {
             pause.setRemains(before.is(Marker.SWITCHED)); // By a second command.
             throw new IOException("the mirror has continued meanwhile, so nothing was switched; repeat the command");
         }
-        announce();
+        announce(pause);
     }
 
     /** Repeats the end of a switch that has happened. The target may be live, so only the source is checked. */
@@ -221,26 +254,24 @@ public final class Switch {
         }
         listener.message(fact);
         if (!hasWritesSince(state.get(Marker.CURSOR))) {
-            try (WritePause pause = new WritePause(listener, pairing.cluster())) {
+            try (Standstill pause = Standstill.of(listener, pairing, owner())) {
                 pause.setRemains(true);
                 pause.prolong();
-            }
-            if (!hasWritesSince(state.get(Marker.CURSOR))) {
-                announce();
-                return true;
+                if (!hasWritesSince(state.get(Marker.CURSOR))) {
+                    announce(pause);
+                    return true;
+                }
             }
         }
         listener.result("the cluster has accepted writes since then, which " + pairing.name() + " lacks");
         return false;
     }
 
-    private void announce() {
+    private void announce(Standstill pause) {
         pairing.deleteBookmark(listener);
         listener.result("switched to " + pairing.name() + "; the mirror has ended");
-        listener.message(
-                "Give your applications the new address now, and restart them. Then stop this cluster: its writes"
-                        + " stay paused for " + WritePause.LONGEST.toHours()
-                        + " hours, or until a server restarts.");
+        listener.message("Give your applications the new address now, and restart them. Then stop this cluster: "
+                + pause.future());
     }
 
     /** Uses new connections, because those of the switch may have failed. Also runs after an interrupt. */

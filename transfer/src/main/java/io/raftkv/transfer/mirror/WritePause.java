@@ -25,13 +25,13 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lets the writes at all servers wait, by CLIENT PAUSE. The pause is short and is renewed, so writes continue soon if this process is killed.
+ * Lets the writes at all servers wait, by CLIENT PAUSE, in a cluster that has no {@link LoggedStop} yet. The pause is short and is renewed.
  *
  * <p>Threads: one calls. Each server has a thread, so a server that hangs does not delay the others.
  */
-final class WritePause implements AutoCloseable {
+final class WritePause implements Standstill {
     /** The longest pause that servers accept. */
-    static final Duration LONGEST = Duration.ofDays(1);
+    private static final Duration LONGEST = Duration.ofDays(1);
 
     private static final Duration LEASE = Duration.ofSeconds(10);
     private static final Duration RENEWAL = Duration.ofSeconds(1);
@@ -65,21 +65,33 @@ final class WritePause implements AutoCloseable {
         return servers;
     }
 
-    /** Returns when each server that runs has paused. Writes that a server has accepted before may still take effect. */
-    void begin() throws IOException {
+    /** Returns when each server that runs has paused. */
+    @Override
+    public void begin() throws IOException {
         threads.forEach((server, thread) -> renewals.add(thread.scheduleWithFixedDelay(
                 () -> send(server, pause(LEASE)), RENEWAL.toMillis(), RENEWAL.toMillis(), TimeUnit.MILLISECONDS)));
         sendToAll(pause(LEASE));
     }
 
-    /** Lets the pause outlast this process, unless {@link #close} ends it. */
-    void prolong() throws IOException {
+    @Override
+    public void prolong() throws IOException {
+        endRenewals(); // One that outlived the connections of the program would warn of a healthy server.
         sendToAll(pause(LONGEST));
     }
 
-    /** Sets whether {@link #close} leaves the servers paused. */
-    void setRemains(boolean value) {
+    @Override
+    public void setRemains(boolean value) {
         remains = value;
+    }
+
+    @Override
+    public String future() {
+        return "its writes stay paused for " + LONGEST.toHours() + " hours, or until a server restarts";
+    }
+
+    /** A renewal that has begun ends before the next command to its server. */
+    private void endRenewals() {
+        renewals.forEach(renewal -> renewal.cancel(false));
     }
 
     private static String[] pause(Duration time) {
@@ -117,7 +129,7 @@ final class WritePause implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        renewals.forEach(renewal -> renewal.cancel(false));
+        endRenewals();
         try {
             if (!remains) {
                 sendToAll("CLIENT", "UNPAUSE");
