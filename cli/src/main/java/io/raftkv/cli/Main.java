@@ -105,7 +105,8 @@ public final class Main {
     }
 
     /** Runs a command and returns the exit code. */
-    public static int run(String[] given, Console console) {
+    public static int run(String[] given, Console unfiltered) {
+        Console console = unfiltered.hidingPasswords(given);
         String[] args = normalized(given);
         Main main = new Main(console);
         CommandSet commands = main.commands();

@@ -7,6 +7,7 @@ import java.io.OutputStreamWriter;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -64,6 +65,12 @@ public record Console(
     /** Returns this console with another width. */
     public Console withColumns(int width) {
         return new Console(in, out, err, inTerminal, outTerminal, width, environment);
+    }
+
+    /** Returns this console with messages that show no password, see {@link PasswordFilter}. */
+    public Console hidingPasswords(String... arguments) {
+        PrintStream filter = new PasswordFilter(err, List.of(arguments));
+        return new Console(in, out, filter, inTerminal, outTerminal, columns, environment);
     }
 
     /** Returns the width for help texts, which are always wrapped. */
