@@ -27,9 +27,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threads: immutable.
  *
- * @param present with the zone for times without one
+ * @param present in the local zone, or in UTC if that is not known
+ * @param local the zone for times without one
  */
-public record Moments(ZonedDateTime present) {
+public record Moments(ZonedDateTime present, LocalZone local) {
     private static final String EXAMPLES =
             "write it as '2026-12-29 14:05:30', 14:05, 'yesterday 14:05 UTC', '10 minutes ago', or latest";
 
@@ -64,8 +65,12 @@ public record Moments(ZonedDateTime present) {
     private static final Pattern AGO = Pattern.compile("(?:now ?)?- ?(.+)|(.+) ago", Pattern.CASE_INSENSITIVE);
     private static final Pattern AMOUNT = Pattern.compile("(\\d{1,9}(?:\\.\\d{1,9})?|an? ) ?([a-z]+),? ?(?:and )?");
 
+    Moments(Instant present, LocalZone local) {
+        this(present.atZone(Objects.requireNonNullElse(local.id(), ZoneId.of("UTC"))), local);
+    }
+
     public static Moments now() {
-        return new Moments(ZonedDateTime.now(ZoneId.systemDefault()));
+        return new Moments(Instant.now(), LocalZone.of(System::getenv));
     }
 
     /** Returns a text that {@link #parse} reads in any zone. */
@@ -146,16 +151,23 @@ public record Moments(ZonedDateTime present) {
     private Instant instant(Parts parts) {
         String name = parts.text("zone");
         ZoneId named = zone(name);
+        if (named == null && local.id() == null) {
+            throw new DateTimeException("the local zone, from TZ or /etc/localtime, is not certain; add an offset as"
+                    + " 'date +%z' prints it, or set TZ to a name such as Europe/Berlin");
+        } else if (!name.isEmpty() && name.equalsIgnoreCase(local.falseName())) {
+            throw new DateTimeException(
+                    "TZ gives the name " + name + " to another zone; write an offset such as +00:00");
+        }
         ZoneId zone = named == null ? present.getZone() : named;
-        LocalDateTime local =
+        LocalDateTime shown =
                 date(parts, present.withZoneSameInstant(zone).toLocalDate()).atTime(clock(parts));
-        List<ZoneOffset> offsets = zone.getRules().getValidOffsets(local);
+        List<ZoneOffset> offsets = zone.getRules().getValidOffsets(shown);
         if (offsets.isEmpty()) {
             throw new DateTimeException("the clocks of " + zone + " have skipped this time");
         }
         // An abbreviation such as CST stands for several zones. So only those of the own zone count.
         List<ZonedDateTime> meant = offsets.stream()
-                .map(offset -> ZonedDateTime.ofStrict(local, offset, zone))
+                .map(offset -> ZonedDateTime.ofStrict(shown, offset, zone))
                 .filter(time -> named != null
                         || name.isEmpty()
                         || ZONE_NAME.format(time).equalsIgnoreCase(name))

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Instant;
 import java.time.ZoneId;
-import java.time.ZonedDateTime;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -13,7 +12,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class MomentsTest {
-    private final Moments moments = new Moments(ZonedDateTime.parse("2026-12-29T15:00:00+01:00[Europe/Berlin]"));
+    private final Moments moments = in("Europe/Berlin");
+
+    private static Moments in(String zone) {
+        return new Moments(Instant.parse("2026-12-29T14:00:00Z"), new LocalZone(ZoneId.of(zone), ""));
+    }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
@@ -99,8 +102,7 @@ class MomentsTest {
         List<String> zones = ZoneId.getAvailableZoneIds().stream().sorted().toList();
         for (int i = 0; i < 500; i++) {
             long timeMs = random.nextLong(1_600_000_000_000L, 2_000_000_000_000L);
-            Moments other = new Moments(
-                    moments.present().withZoneSameInstant(ZoneId.of(zones.get(random.nextInt(zones.size())))));
+            Moments other = in(zones.get(random.nextInt(zones.size())));
             assertThat(moments.parse(other.text(timeMs))).isEqualTo(timeMs);
             assertThat(moments.parse(other.describe(timeMs))).isEqualTo(timeMs);
         }
