@@ -11,16 +11,23 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** Writes an RDB file. The file gets its name when it is complete and on the disk, so an incomplete file never looks like a complete one. */
 public final class RdbFile implements AutoCloseable {
     private final Path path;
     private final Path temporary;
     private final FileChannel channel;
+    /** Identifies the temporary file. Another writer of the same path takes over its name. */
+    private final @Nullable Object identity;
+
     private final OutputStream out;
     private final RdbWriter writer;
+    private boolean isFinished;
 
     public RdbFile(Path path) throws IOException {
         this.path = path;
@@ -28,8 +35,17 @@ public final class RdbFile implements AutoCloseable {
         Files.deleteIfExists(temporary);
         OwnerOnly.createFile(temporary);
         this.channel = FileChannel.open(temporary, StandardOpenOption.WRITE);
+        this.identity = identityOf(temporary);
         this.out = new BufferedOutputStream(Channels.newOutputStream(channel), 1 << 16);
         this.writer = new RdbWriter(out, settings());
+    }
+
+    private static @Nullable Object identityOf(Path file) throws IOException {
+        return Files.readAttributes(file, BasicFileAttributes.class).fileKey();
+    }
+
+    private boolean hasTemporary() throws IOException {
+        return Files.exists(temporary) && Objects.equals(identity, identityOf(temporary));
     }
 
     private static Map<String, String> settings() {
@@ -65,15 +81,23 @@ public final class RdbFile implements AutoCloseable {
     public long finish() throws IOException {
         writer.finish();
         out.flush();
-        channel.close();
+        channel.force(true); // Before the check, so that the rename follows it at once.
+        if (!hasTemporary()) {
+            throw new IOException(path + " was not written, because another command has begun to write it");
+        }
         WholeFile.finish(path);
+        isFinished = true;
+        channel.close();
         return Files.size(path);
     }
 
     /** Deletes an incomplete file. */
     @Override
     public void close() throws IOException {
-        channel.close();
-        Files.deleteIfExists(temporary);
+        try (channel) {
+            if (!isFinished && hasTemporary()) {
+                Files.delete(temporary);
+            }
+        }
     }
 }
