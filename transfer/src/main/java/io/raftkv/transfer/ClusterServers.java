@@ -181,6 +181,22 @@ public final class ClusterServers implements AutoCloseable {
         return new ServerDestination(this, nodes);
     }
 
+    /** Returns whether no node of the coordinator can be reached. A user who may not ask for their addresses gets false. */
+    public boolean isCoordinatorDown() throws IOException {
+        String known = setting("coordinator");
+        return known != null
+                && (known.isEmpty() || HostPort.parseList(known).stream().noneMatch(this::replies));
+    }
+
+    private boolean replies(HostPort address) {
+        try (ServerLink link = connect(address)) {
+            link.ask("PING");
+            return true;
+        } catch (IOException e) {
+            return e instanceof ServerLink.ErrorReply;
+        }
+    }
+
     private List<HostPort> coordinatorsAmong(List<HostPort> addresses) {
         return addresses.stream().filter(this::isCoordinator).toList();
     }

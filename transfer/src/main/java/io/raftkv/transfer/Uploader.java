@@ -95,7 +95,7 @@ public final class Uploader implements AutoCloseable {
     public RespValue call(int database, String... command) throws IOException {
         RespValue reply = ask(database, ServerLink.bytes(command));
         if (reply.isError()) {
-            throw new IOException("the cluster has refused " + command[0] + ": " + reply.errorMessage());
+            throw new Refused(command[0], reply);
         }
         return reply;
     }
@@ -104,6 +104,15 @@ public final class Uploader implements AutoCloseable {
     public void finish() throws IOException {
         acquire(commands, MAX_COMMANDS);
         commands.release(MAX_COMMANDS);
+    }
+
+    /** The reply to a {@link #call} is an error. */
+    public static final class Refused extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        Refused(String command, RespValue reply) {
+            super("the cluster has refused " + command + ": " + reply.errorMessage());
+        }
     }
 
     /** The error {@code OOM} has ended the upload. */

@@ -177,12 +177,13 @@ public final class BackupCommand implements Callable<Integer> {
             BackupSeries series = new BackupSeries(folder, console);
             String id = cluster.id();
             BackupStore target = keep == null ? folder : series.next(id, leftOut, now);
-            console.out().println(new BackupRun(console, cluster, target, leftOut, now).run(hasOnlyKeys));
+            BackupRun run = new BackupRun(console, cluster, target, leftOut, now);
+            console.out().println(run.run(hasOnlyKeys));
             if (keep != null) {
                 series.keep(keep, id, target);
             }
+            return ExitCode.of(!run.wasRefused());
         }
-        return ExitCode.OK;
     }
 
     private void warnOfMissingRights(BackupStore folder, boolean deletes) throws IOException {

@@ -37,6 +37,7 @@ public final class BackupRun {
     private final BackupStore folder;
     private Manifest manifest;
     private long bytes;
+    private boolean wasRefused;
 
     public BackupRun(
             TransferListener listener, ClusterServers cluster, BackupStore folder, DatabaseSet leftOut, Instant now)
@@ -113,6 +114,11 @@ public final class BackupRun {
                 Units.bytes(manifest.bytes()),
                 manifest.omission(),
                 more);
+    }
+
+    /** Returns whether the backup lacks users, settings and services although the coordinator runs. Each repetition would lack them too. */
+    public boolean wasRefused() {
+        return wasRefused;
     }
 
     /** The keys of the database may have reached their shards after these were read. */
@@ -209,7 +215,7 @@ public final class BackupRun {
             try {
                 state = CoordinatorBackup.of(coordinator);
             } catch (IOException e) {
-                warn(e);
+                warn(e, e instanceof Uploader.Refused);
                 return complete(null);
             }
             String more = complete(state);
@@ -224,18 +230,23 @@ public final class BackupRun {
         }
     }
 
-    private @Nullable Destination reach() {
+    private @Nullable Destination reach() throws IOException {
         try {
             return cluster.coordinator();
         } catch (IOException e) {
-            warn(e);
+            warn(e, !cluster.isCoordinatorDown());
             return null;
         }
     }
 
-    /** The keys are worth a backup also while the coordinator is down. */
-    private void warn(IOException why) {
-        listener.message("WARNING: users, settings and services are not in this backup: " + why.getMessage());
+    /** The keys are worth a backup also without the coordinator. Before {@link Feature#TRANSFERS}, it cannot give its state. */
+    private void warn(IOException why, boolean isRunning) throws IOException {
+        wasRefused = isRunning && Feature.TRANSFERS.isIn(cluster.level());
+        listener.message((wasRefused ? "ERROR" : "WARNING") + ": users, settings and services are not in this backup: "
+                + why.getMessage()
+                + (wasRefused
+                        ? ". If ACL or CONFIG is disabled or forbidden, add --peer-key FILE; to do without them, add --keys-only"
+                        : ""));
     }
 
     /** Returns the end of the last message. */
