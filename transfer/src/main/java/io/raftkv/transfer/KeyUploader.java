@@ -61,11 +61,18 @@ final class KeyUploader {
         if (value.isFirst() && value.deadlineMs() <= System.currentTimeMillis()) {
             collected = null;
             listener.ended(database, key, Outcome.EXPIRED, "");
-        } else if (value.isWhole() && value.payload().length <= maxArgumentBytes) {
+            if (!isOneCommand(value)) { // An interrupted run may have left its parts.
+                uploader.send(database, word("UNLINK"), OwnKeys.forPartsOf(key));
+            }
+        } else if (isOneCommand(value)) {
             report(database, key, uploader.send(database, PayloadCommands.restore(value, replaces)));
         } else {
             collect(database, value);
         }
+    }
+
+    private boolean isOneCommand(RdbRecord.Value value) {
+        return value.isWhole() && value.payload().length <= maxArgumentBytes;
     }
 
     private void report(int database, byte[] key, CompletableFuture<RespValue> result) {
