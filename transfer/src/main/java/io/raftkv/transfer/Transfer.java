@@ -201,8 +201,7 @@ public final class Transfer implements AutoCloseable {
             target.read(comparison.cluster(deadlines), progress, number -> inspection.databases().stream()
                     .anyMatch(used -> target.databaseFor(used) == number));
         } catch (IOException e) {
-            if (!(e.getCause() instanceof ServerLink.ErrorReply refusal
-                    && refusal.code().equals("NOPERM"))) {
+            if (!lacksRight(e)) {
                 throw e;
             }
             proof = "; NOT compared, because this user has no right to RKV.BACKUP";
@@ -221,6 +220,12 @@ public final class Transfer implements AutoCloseable {
                         result.different(),
                         target.mayEvict() ? "the cluster evicted keys" : "a client written to either side");
         return result.different() == 0;
+    }
+
+    /** Returns whether a read of a {@link Keyspace} has failed because the user has no right to it. */
+    public static boolean lacksRight(IOException failure) {
+        return failure.getCause() instanceof ServerLink.ErrorReply refusal
+                && refusal.code().equals("NOPERM");
     }
 
     /** Returns whether the cluster has refused no key. */

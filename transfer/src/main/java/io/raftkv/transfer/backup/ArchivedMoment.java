@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,9 @@ public record ArchivedMoment(ArchiveFolder archive, Catalog catalog, long timeMs
     private static final long PATIENCE_MS = 30_000;
 
     private static final Duration PAUSE = Duration.ofMillis(500);
+
+    /** The file that marks the folder of an interrupted {@link #save}. */
+    private static final String UNFINISHED = "unfinished.txt";
 
     /** Finds the only archive in a folder that covers a time, and prints both. Waits for an archiver that is about to store the time. */
     public static ArchivedMoment find(BackupStore named, String typed, TransferListener listener) throws IOException {
@@ -98,6 +102,35 @@ public record ArchivedMoment(ArchiveFolder archive, Catalog catalog, long timeMs
             }
         }
         return new IOException(text.toString());
+    }
+
+    /** Returns whether {@link #save} accepts a folder: it is empty, or has only what an interrupted call has left. */
+    public static boolean canSaveIn(BackupStore folder) throws IOException {
+        Set<String> names = folder.files().keySet();
+        return folder.children().isEmpty()
+                && (names.isEmpty()
+                        || names.contains(UNFINISHED) && names.stream().allMatch(ArchivedMoment::isSaved));
+    }
+
+    private static boolean isSaved(String name) {
+        return Manifest.isData(name) || name.equals(Manifest.NAME) || name.equals(UNFINISHED);
+    }
+
+    /** Like {@link #saveTo}, for a folder of the user. It may be repeated after a failure or a kill. */
+    public Manifest save(BackupStore folder, Path scratch, boolean hasOnlyKeys, TransferListener listener)
+            throws IOException {
+        folder.write(UNFINISHED, "repeat: raftkv restore --at " + Instant.ofEpochMilli(timeMs) + " --save\n");
+        folder.delete(Manifest.NAME::equals);
+        folder.delete(Manifest::isData);
+        Manifest manifest;
+        try {
+            manifest = saveTo(folder, scratch, hasOnlyKeys, listener);
+        } catch (IOException | UncheckedIOException e) {
+            folder.delete(ArchivedMoment::isSaved);
+            throw e;
+        }
+        folder.delete(UNFINISHED::equals);
+        return manifest;
     }
 
     /**

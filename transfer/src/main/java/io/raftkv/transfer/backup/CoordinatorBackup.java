@@ -74,6 +74,9 @@ public record CoordinatorBackup(
         }
         Map<String, Service> services = new TreeMap<>();
         for (List<RespValue> service : state.list("services", RespValue::asList)) {
+            if (service.get(0).asText().equals(UserRestore.SERVICE)) {
+                continue;
+            }
             Map<Integer, Slot> slots = new TreeMap<>();
             for (RespValue slot : service.get(2).asList()) {
                 List<RespValue> row = slot.asList();
@@ -160,10 +163,14 @@ public record CoordinatorBackup(
     /** Says how much there is. The lines of users are secret. */
     @Override
     public String toString() {
+        return String.format(Locale.ROOT, "%,d users, %s", users.size(), withoutUsers());
+    }
+
+    /** Says how many settings and slots there are. */
+    String withoutUsers() {
         return String.format(
                 Locale.ROOT,
-                "%,d users, %,d settings, %,d slots of %,d services",
-                users.size(),
+                "%,d settings, %,d slots of %,d services",
                 settings.size(),
                 services.values().stream()
                         .mapToInt(service -> service.slots.size())

@@ -7,11 +7,11 @@ import io.raftkv.protocol.Fence;
 import io.raftkv.resp.RespValue;
 import io.raftkv.transfer.Capacity;
 import io.raftkv.transfer.ClusterServers;
+import io.raftkv.transfer.TransferListener;
 import io.raftkv.transfer.Uploader;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -27,28 +27,39 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: one.
  */
 final class CoordinatorRestore implements AutoCloseable {
+    private final TransferListener listener;
     private final CoordinatorBackup backup;
     private final ClusterServers cluster;
     private final Uploader coordinator;
-    private final boolean replaces;
+    private final RestoreOptions options;
+    private final UserRestore users;
     private final List<String> kept = new ArrayList<>();
     /** The policies that were written. */
     private Map<String, String> policies = Map.of();
 
     /** Throws if the cluster cannot keep this state. Changes nothing. */
-    CoordinatorRestore(CoordinatorBackup backup, ClusterServers cluster, boolean replaces) throws IOException {
-        this.backup = backup;
+    CoordinatorRestore(TransferListener listener, StoredBackup stored, ClusterServers cluster, RestoreOptions options)
+            throws IOException {
+        this.listener = listener;
+        this.backup = Objects.requireNonNull(stored.coordinator());
         this.cluster = cluster;
-        this.replaces = replaces;
+        this.options = options;
         Capacity capacity = Capacity.of(cluster);
         if (!Feature.TRANSFERS.isIn(capacity.level())) {
             throw refusal("restoring them " + capacity.needsLevel());
-        } else if (!backup.users().isEmpty() && "".equals(cluster.setting("peerKey"))) {
-            throw refusal("users need a cluster with a peer key");
         }
         this.coordinator = new Uploader(cluster.coordinator());
         try {
-            CoordinatorBackup.of(coordinator);
+            users = new UserRestore(
+                    listener,
+                    cluster,
+                    coordinator,
+                    stored,
+                    CoordinatorBackup.of(coordinator).users(),
+                    options);
+            if (users.writes() && "".equals(cluster.setting("peerKey"))) {
+                throw new IOException("users need a cluster with a peer key");
+            }
         } catch (IOException e) {
             coordinator.close();
             throw refusal(String.valueOf(e.getMessage()));
@@ -60,15 +71,22 @@ final class CoordinatorRestore implements AutoCloseable {
                 "the backup has " + backup + ", and " + why + ". Nothing was changed; --keys-only leaves them out");
     }
 
-    /** Restores the eviction policies. They come before the keys, because they decide which keys a full cluster keeps. */
-    void restorePolicies(Map<String, String> saved) throws IOException {
-        Map<String, String> present = CoordinatorBackup.of(coordinator).settings();
-        policies = missing("setting ", select(saved, true), present);
-        if (!replaces && !policies.isEmpty() && present.keySet().stream().anyMatch(CoordinatorRestore::isPolicy)) {
-            kept.add("the eviction policies");
-            policies = Map.of();
+    /** Precedes the keys. It restores the eviction policies, because they decide which keys a full cluster keeps. */
+    void begin(Map<String, String> saved) throws IOException {
+        users.begin();
+        if (options.hasSettings()) {
+            policies = missingPolicies(saved, CoordinatorBackup.of(coordinator).settings());
+            restoreSettings(policies);
         }
-        restoreSettings(policies);
+    }
+
+    private Map<String, String> missingPolicies(Map<String, String> saved, Map<String, String> present) {
+        Map<String, String> missing = missing("setting ", select(saved, true), present);
+        if (options.replaces() || missing.isEmpty() || select(present, true).isEmpty()) {
+            return missing;
+        }
+        kept.add("the eviction policies");
+        return Map.of();
     }
 
     /** Returns the policies, or the other settings. */
@@ -78,8 +96,39 @@ final class CoordinatorRestore implements AutoCloseable {
         return settings;
     }
 
-    /** Restores all the rest, and reads it again. Returns one line about the result. */
-    String run() throws IOException {
+    /** Reports what {@link #begin} and {@link #run} would change. */
+    void preview(Map<String, String> saved) throws IOException {
+        if (options.hasSettings()) {
+            CoordinatorBackup present = CoordinatorBackup.of(coordinator);
+            Map<String, String> settings = new TreeMap<>(missingPolicies(saved, present.settings()));
+            settings.putAll(missing("setting ", select(saved, false), present.settings()));
+            int slots = 0;
+            for (String service : backup.services().keySet()) {
+                slots += missingSlots(service, slotsOf(present, service)).size();
+            }
+            listener.result(String.format(
+                    Locale.ROOT,
+                    "coordinator: would write %,d slots of services and %,d settings%s%s",
+                    slots,
+                    settings.size(),
+                    settings.isEmpty() ? "" : ": " + String.join(", ", settings.keySet()),
+                    describeKept("would keep")));
+        }
+        users.report(false);
+    }
+
+    /** Restores all the rest, and reports the result. */
+    void run() throws IOException {
+        if (options.hasSettings()) {
+            restoreSettingsAndServices();
+            listener.result("coordinator: restored " + backup.withoutUsers() + describeKept("kept"));
+        }
+        users.run();
+        users.report(true);
+    }
+
+    /** Writes them, and reads them again. */
+    private void restoreSettingsAndServices() throws IOException {
         CoordinatorBackup before = CoordinatorBackup.of(coordinator);
         raiseCounters();
         Map<String, Map<Integer, CoordinatorBackup.Slot>> slots = new TreeMap<>();
@@ -98,15 +147,17 @@ final class CoordinatorRestore implements AutoCloseable {
                             .containsAll(service.getValue().entrySet()),
                     "the slots of service " + service.getKey());
         }
-        restoreUsers(missing("user ", backup.users(), before.users()));
-        return "restored " + backup
-                + (kept.isEmpty()
-                        ? ""
-                        : String.format(
-                                Locale.ROOT,
-                                "; kept %,d that differ, such as %s (--replace replaces them)",
-                                kept.size(),
-                                kept.get(0)));
+    }
+
+    private String describeKept(String verb) {
+        return kept.isEmpty()
+                ? ""
+                : String.format(
+                        Locale.ROOT,
+                        "; %s %,d that differ, such as %s (--replace replaces them)",
+                        verb,
+                        kept.size(),
+                        kept.get(0));
     }
 
     /** A mix of two clusters' policies could evict the keys of a database that each of them protects. */
@@ -125,7 +176,7 @@ final class CoordinatorRestore implements AutoCloseable {
         Map<K, V> missing = new LinkedHashMap<>();
         wanted.forEach((name, value) -> {
             if (!value.equals(present.get(name))) {
-                if (replaces || !present.containsKey(name)) {
+                if (options.replaces() || !present.containsKey(name)) {
                     missing.put(name, value);
                 } else {
                     kept.add(kind + name);
@@ -148,8 +199,8 @@ final class CoordinatorRestore implements AutoCloseable {
                 .slots();
     }
 
-    /** Returns the slots that were written. */
-    private Map<Integer, CoordinatorBackup.Slot> restoreSlots(
+    /** Returns the slots that have to be written. */
+    private Map<Integer, CoordinatorBackup.Slot> missingSlots(
             String service, Map<Integer, CoordinatorBackup.Slot> present) throws IOException {
         Map<Integer, CoordinatorBackup.Slot> slots =
                 missing("service " + service + ", slot ", slotsOf(backup, service), present);
@@ -162,6 +213,13 @@ final class CoordinatorRestore implements AutoCloseable {
             }
         }
         slots.replaceAll((index, slot) -> withHigherFence(slot, present.get(index)));
+        return slots;
+    }
+
+    /** Returns the slots that were written. */
+    private Map<Integer, CoordinatorBackup.Slot> restoreSlots(
+            String service, Map<Integer, CoordinatorBackup.Slot> present) throws IOException {
+        Map<Integer, CoordinatorBackup.Slot> slots = missingSlots(service, present);
         for (Map.Entry<Integer, CoordinatorBackup.Slot> slot : slots.entrySet()) {
             List<byte[]> command = new ArrayList<>(List.of(
                     word("SETSLOT"),
@@ -192,19 +250,6 @@ final class CoordinatorRestore implements AutoCloseable {
             List<String> command = new ArrayList<>(List.of("CONFIG", "SET"));
             settings.forEach((name, value) -> command.addAll(List.of(name, value)));
             cluster.ask(server -> server.call(command.toArray(String[]::new)));
-        }
-    }
-
-    /** The user of this command is the last one, because it may lose its password or its rights. */
-    private void restoreUsers(Map<String, String> users) throws IOException {
-        String own = cluster.user();
-        for (String name : users.keySet().stream()
-                .sorted(Comparator.comparing(own::equals))
-                .toList()) {
-            List<String> words = List.of(Objects.requireNonNull(users.get(name)).split(" "));
-            List<String> command = new ArrayList<>(List.of("ACL", "SETUSER", name, "reset"));
-            command.addAll(words.subList(2, words.size()));
-            coordinator.call(0, command.toArray(String[]::new));
         }
     }
 

@@ -2,6 +2,7 @@ package io.raftkv.transfer.backup;
 
 import io.raftkv.transfer.TransferListener;
 import io.raftkv.transfer.archive.Catalog;
+import io.raftkv.transfer.text.FailureText;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -26,5 +27,23 @@ public record Restorable(String kind, long fromMs, long toMs, long bytes, String
         });
         rows.sort(Comparator.comparingLong(Restorable::fromMs));
         return rows;
+    }
+
+    /** Names the archives beside a backup that have later writes. A restore of the backup does not need them, so no failure ends it. */
+    public static void warnOfNewerArchives(BackupStore named, Manifest backup, TransferListener listener) {
+        try {
+            for (ArchiveFolder archive : ArchiveFolder.in(named)) {
+                long lastMs = archive.catalog().lastCoveredMs();
+                if (lastMs > backup.created().toEpochMilli()) {
+                    Moments moments = Moments.now();
+                    listener.message("WARNING: this backup is of "
+                            + moments.text(backup.created().toEpochMilli()) + ", and the archive "
+                            + archive.location("") + " has the writes until " + moments.text(lastMs)
+                            + ". To restore those, add --at latest");
+                }
+            }
+        } catch (IOException e) {
+            listener.message("WARNING: the folder may have a newer archive: " + FailureText.of(e));
+        }
     }
 }

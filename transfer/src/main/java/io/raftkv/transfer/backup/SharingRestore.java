@@ -9,6 +9,7 @@ import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.SharedPolicy;
 import io.raftkv.transfer.ClusterServers;
 import io.raftkv.transfer.Comparison;
+import io.raftkv.transfer.Keyspace;
 import io.raftkv.transfer.ServerLink;
 import io.raftkv.transfer.TransferListener;
 import io.raftkv.transfer.TransferProgress;
@@ -26,18 +27,29 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threads: one.
  */
-record SharingRestore(StoredBackup backup, ClusterServers cluster, TransferListener listener) {
+record SharingRestore(StoredBackup backup, KeySelection selection, ClusterServers cluster, TransferListener listener) {
     /**
      * Shares the database that the backup names. Throws if applications would not find their keys after the restore.
      *
-     * @param databases those that have keys in the backup
+     * @param databases those that have keys in the content
+     * @param isDry whether only to check
      */
-    void prepare(Set<Integer> databases) throws IOException {
+    void prepare(RestoredContent content, Set<Integer> databases, boolean isDry) throws IOException {
         int present = cluster.sharedDatabase();
-        if (backup.manifest().hasSharedDatabase()) {
-            shareAgain(backup.manifest().shared(), present);
-        } else if (databases.contains(present)) {
-            requireNoConflict(present);
+        int saved = backup.manifest().shared();
+        if (!backup.manifest().hasSharedDatabase()) {
+            if (databases.contains(present)) {
+                requireNoConflict(content, present);
+            }
+        } else if (present != saved && selection.isWhole()) {
+            shareAgain(saved, isDry);
+        } else if (present != saved
+                && selection.names(saved)
+                && !backup.manifest().leftOut().contains(saved)) {
+            // The sharing would change what clients find outside the selection, and cannot be taken back.
+            throw new IOException("the backup has the shared database " + saved
+                    + ", and the cluster does not share it. Nothing was changed; first run: raftkv ctl database share "
+                    + saved + ", or restore these keys for cluster clients with --database cluster");
         }
     }
 
@@ -45,7 +57,7 @@ record SharingRestore(StoredBackup backup, ClusterServers cluster, TransferListe
     Map<String, String> settings() throws IOException {
         Map<String, String> settings = new TreeMap<>(backup.settings());
         CoordinatorBackup state = backup.coordinator();
-        if (state == null || !settings.containsKey(OVERRIDES)) {
+        if (state == null || !selection.isWhole() || !settings.containsKey(OVERRIDES)) {
             return settings;
         }
         int database = backup.manifest().hasSharedDatabase() ? backup.manifest().shared() : cluster.sharedDatabase();
@@ -62,13 +74,10 @@ record SharingRestore(StoredBackup backup, ClusterServers cluster, TransferListe
         return settings;
     }
 
-    private void shareAgain(int database, int present) throws IOException {
-        if (present == database) {
-            return;
-        }
-        String obstacle = share(database);
+    private void shareAgain(int database, boolean isDry) throws IOException {
+        String obstacle = share(database, isDry);
         if (obstacle == null) {
-            listener.result("shared database " + database);
+            listener.result((isDry ? "would share database " : "shared database ") + database);
         } else if (backup.manifest().leftOut().contains(database)) {
             listener.message("WARNING: database " + database + " is not shared again, because " + obstacle);
         } else {
@@ -78,27 +87,30 @@ record SharingRestore(StoredBackup backup, ClusterServers cluster, TransferListe
     }
 
     /** Returns why the database is not shared afterwards, or null. */
-    private @Nullable String share(int database) throws IOException {
+    private @Nullable String share(int database, boolean isDry) throws IOException {
         int level = cluster.level();
         if (!Feature.ONE_KEYSPACE.isIn(level)) {
             return "sharing it " + Feature.ONE_KEYSPACE.missingAt(level);
         }
-        SharingState state = SharingState.after(cluster, database, SharingState.Step.SHARE, 0);
+        SharingState state =
+                isDry ? SharingState.of(cluster) : SharingState.after(cluster, database, SharingState.Step.SHARE, 0);
         int named = state.database();
         if (named != database && named != ClusterServers.NONE_SHARED) {
             return "the cluster shares database " + named + "; restore into another cluster";
         }
-        return state.phase() == SharingState.Phase.SHARED
+        boolean wouldShare =
+                isDry && state.phase() == SharingState.Phase.WHOLE && !new Keyspace(cluster, true, database).hasKeys();
+        return wouldShare || state.phase() == SharingState.Phase.SHARED
                 ? null
                 : "this database has keys in the cluster, or is being shared; first run: raftkv ctl database share "
                         + database;
     }
 
     /** The keys of the database and those of cluster clients get one place. */
-    private void requireNoConflict(int database) throws IOException {
+    private void requireNoConflict(RestoredContent content, int database) throws IOException {
         Comparison.Result common;
         try (TransferProgress progress = new TransferProgress(listener, "checking the shared database")) {
-            common = Comparison.ofCommonKeys(backup.source(true), database, backup.source(false), progress);
+            common = Comparison.ofCommonKeys(content.source(true), database, content.source(false), progress);
         }
         if (common.different() > 0) {
             throw new IOException("the cluster shares database " + database
