@@ -7,6 +7,7 @@ import io.raftkv.protocol.Migration;
 import io.raftkv.protocol.ShardMap;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.protocol.SlotRange;
+import io.raftkv.protocol.StopText;
 import io.raftkv.protocol.WriteStop;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -256,7 +257,7 @@ public record ClusterView(
     /** Returns a sentence for each write stop, and one more if an interrupted command has left some shards without any. */
     public List<String> writeStopLines() {
         List<String> lines =
-                new ArrayList<>(writeStops().stream().map(WriteStop::text).toList());
+                new ArrayList<>(writeStops().stream().map(StopText::of).toList());
         String open = shards().stream()
                 .filter(shard -> shard.serves()
                         && !shard.ranges().isEmpty()

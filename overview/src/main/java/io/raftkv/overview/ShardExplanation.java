@@ -2,6 +2,7 @@ package io.raftkv.overview;
 
 import io.raftkv.protocol.Migration;
 import io.raftkv.protocol.SlotLayout;
+import io.raftkv.protocol.StopText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -56,7 +57,7 @@ public final class ShardExplanation {
         }
         addClock(shard, leader.clockLeadMs() / 1_000, lines);
         addLocks(view, shard, leader.locks(), lines);
-        leader.writeStops().forEach(stop -> lines.add("Its " + stop.text() + "."));
+        leader.writeStops().forEach(stop -> lines.add("Its " + StopText.of(stop) + "."));
         if (leader.frozenDatabase() >= 0) {
             lines.add("Database " + leader.frozenDatabase()
                     + " is frozen, and its writes wait: it is being shared. If that command was interrupted, repeat it: ctl database share "

@@ -2,6 +2,7 @@ package io.raftkv.cli.ctl;
 
 import io.raftkv.cli.console.ExitCode;
 import io.raftkv.overview.ClusterView;
+import io.raftkv.protocol.StopText;
 import io.raftkv.protocol.WriteStop;
 import io.raftkv.transfer.ClusterServers;
 import java.io.IOException;
@@ -54,8 +55,7 @@ final class WritesCommand implements Callable<Integer> {
 
     private int change(String... command) throws IOException {
         try (ClusterServers cluster = new ClusterServers(session.config())) {
-            return print(cluster.ask(link -> link.call(command))
-                    .asList(stop -> WriteStop.of(stop).text()));
+            return print(cluster.ask(link -> link.call(command)).asList(stop -> StopText.of(WriteStop.of(stop))));
         }
     }
 

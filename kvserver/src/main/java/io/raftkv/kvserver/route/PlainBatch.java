@@ -14,7 +14,7 @@ import io.raftkv.kvserver.plain.ShardClient;
 import io.raftkv.kvserver.pubsub.PlainCache;
 import io.raftkv.protocol.ErrorCode;
 import io.raftkv.protocol.ScriptError;
-import io.raftkv.protocol.WriteStop;
+import io.raftkv.protocol.StopText;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
@@ -184,7 +184,7 @@ final class PlainBatch {
         } else if (ScriptDigests.isMissing(result)) {
             repeatWithScripts(count);
             return;
-        } else if (count > 1 && (result.equals(Errors.NO_MEMORY_REPLY) || WriteStop.isRefusal(result))) {
+        } else if (count > 1 && (result.equals(Errors.NO_MEMORY_REPLY) || StopText.isRefusal(result))) {
             narrow(count, 1); // Some of the commands may need no memory, or only read.
         } else if (count > 1 && shared.contains(commands.get(ended).database()) && isRefusal(result)) {
             narrow(count, count / 2); // One command has ended the whole transaction.

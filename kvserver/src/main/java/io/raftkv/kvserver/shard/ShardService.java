@@ -20,6 +20,7 @@ import io.raftkv.kvserver.shard.state.ShardIds;
 import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.kvserver.shard.upkeep.KeyEviction;
 import io.raftkv.protocol.ScriptError;
+import io.raftkv.protocol.StopText;
 import io.raftkv.protocol.WriteStop;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.Completion;
@@ -324,7 +325,7 @@ public final class ShardService {
             public void succeeded(@Nullable Object result) {
                 if ((result instanceof SessionReply inSession ? inSession.result() : result) == WriteStops.PAUSED) {
                     // Also if the stop has ended meanwhile. Another attempt would follow later writes of the client.
-                    takeBack(request, lasting.refusal());
+                    takeBack(request, StopText.refusal(lasting));
                 } else {
                     applied(request, result);
                 }

@@ -2,8 +2,6 @@ package io.raftkv.protocol;
 
 import io.raftkv.config.Internal;
 import io.raftkv.resp.RespValue;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -23,8 +21,6 @@ import java.util.Map;
 public record WriteStop(String owner, long sinceMs, boolean isLasting) {
     public static final int MAX_OWNER_CHARS = 400;
 
-    private static final String REFUSED = "READONLY the command was not executed, because ";
-
     /** Returns whether a stop can have this owner. */
     public static boolean isOwner(String text) {
         return !text.isEmpty()
@@ -43,27 +39,6 @@ public record WriteStop(String owner, long sinceMs, boolean isLasting) {
                         (first, later) ->
                                 new WriteStop(first.owner, first.sinceMs, first.isLasting || later.isLasting)));
         return List.copyOf(byOwner.values());
-    }
-
-    /** Returns since when, and by whom. */
-    public String origin() {
-        return "since " + Instant.ofEpochMilli(sinceMs).truncatedTo(ChronoUnit.SECONDS) + " by " + owner;
-    }
-
-    /** Returns a sentence that also says how the stop ends. */
-    public String text() {
-        return isLasting
-                ? "writes have been stopped " + origin() + "; to end that, run: raftkv ctl writes resume"
-                : "writes have been paused " + origin() + "; they continue soon after that program has ended";
-    }
-
-    /** Returns the reply to a write during a lasting stop. Clients of Redis know its code from a master that was demoted. */
-    public RespValue refusal() {
-        return RespValue.error(REFUSED + text());
-    }
-
-    public static boolean isRefusal(RespValue reply) {
-        return reply instanceof RespValue.Error error && error.message().startsWith(REFUSED);
     }
 
     public RespValue toReply() {

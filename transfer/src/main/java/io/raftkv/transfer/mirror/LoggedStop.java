@@ -2,6 +2,7 @@ package io.raftkv.transfer.mirror;
 
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.config.HostPort;
+import io.raftkv.protocol.StopText;
 import io.raftkv.protocol.WriteStop;
 import io.raftkv.transfer.ClusterServers;
 import io.raftkv.transfer.ServerLink;
@@ -92,7 +93,7 @@ final class LoggedStop implements Standstill {
         renews = false;
         try {
             if (!remains) {
-                await("RKV.WRITES", "RESUME", owner).forEach(other -> listener.message("but " + other.text()));
+                await("RKV.WRITES", "RESUME", owner).forEach(other -> listener.message("but " + StopText.of(other)));
             }
         } catch (IOException e) {
             listener.message("the writes may still be stopped; see: raftkv ctl writes");

@@ -6,6 +6,7 @@ import io.raftkv.kvserver.apply.WriteStops;
 import io.raftkv.kvserver.resources.ServerMemory;
 import io.raftkv.kvserver.shard.loop.Unobserved;
 import io.raftkv.kvserver.shard.state.ShardStateMachine;
+import io.raftkv.protocol.StopText;
 import io.raftkv.protocol.WriteStop;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.RaftGroup;
@@ -60,7 +61,7 @@ public final class StoppedWrites {
     public void add(Request request) {
         WriteStop lasting = stops().lasting();
         if (lasting != null) {
-            request.replyWith(lasting.refusal());
+            request.replyWith(StopText.refusal(lasting));
         } else if (request.isRepeatedBySender()) {
             request.replyWith(WriteStops.PAUSED);
         } else if (!leads || stops().isEmpty() && waiting.isEmpty()) {

@@ -29,7 +29,7 @@ public final class WriteStops {
     public static final long LASTING = 0;
 
     /**
-     * The result of a write that has met a stop. Sessions do not keep it. The leader replaces it by {@link WriteStop#refusal}, lets the write
+     * The result of a write that has met a stop. Sessions do not keep it. The leader replaces it by a refusal, lets the write
      * wait, or passes it to the server of the client, which then repeats the write.
      */
     public static final RespValue PAUSED =
