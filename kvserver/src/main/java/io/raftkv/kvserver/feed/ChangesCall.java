@@ -59,7 +59,7 @@ final class ChangesCall {
         }
         FeedCursor cursor = request.cursor();
         if (cursor != null) {
-            read(cursor);
+            FeedStart.resume(leaders, cursor, this::read, this::finish);
         } else {
             FeedStart.find(leaders, request.isPresent(), this::begin, this::finish);
         }

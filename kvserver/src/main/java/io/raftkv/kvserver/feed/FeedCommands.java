@@ -33,6 +33,7 @@ import java.util.function.Consumer;
  * <pre>
  * RKV.CHANGES cursor ...                   see {@link ChangesRequest}
  * RKV.FEED ON ... | OFF | STATUS           see {@link FeedOptions}. Each returns the status
+ * RKV.FEED HISTORY cursor                  see {@link HistoryCheck}
  * RKV.BOOKMARK SET shard name index time   returns the index and the cluster time of its own entry
  * RKV.BOOKMARK DEL shard name              the same
  * RKV.BOOKMARK LIST shard
@@ -127,13 +128,15 @@ public final class FeedCommands {
                     reply,
                     end -> FeedSurvey.take(
                             leaders, survey -> end.accept(survey.status().toReply()), end));
+        } else if (subcommand.equals("history") && args.length == 3) {
+            inOrder(reply, end -> HistoryCheck.run(leaders, args[2], end));
         } else if (subcommand.equals("on") || subcommand.equals("off") && args.length == 2) {
             FeedOptions options = subcommand.equals("on") ? FeedOptions.parse(args) : null;
             inOrder(reply, end -> new FeedSetup(leaders, table.serverId() + connection.id(), end)
                     .change(options, sharedDatabase()));
         } else {
             throw new CommandException("ERR use RKV.FEED ON [DB list] [PREFIX prefix]... [MAXBYTES bytes] [MAXAGE ms]"
-                    + " [RESTART], RKV.FEED OFF, or RKV.FEED STATUS");
+                    + " [RESTART], RKV.FEED OFF, RKV.FEED STATUS, or RKV.FEED HISTORY cursor");
         }
     }
 

@@ -16,9 +16,11 @@ import java.util.zip.CRC32C;
  * The place of a reader in the feeds of all shards. Clients store its text, so later releases must read it.
  *
  * <pre>
- * cursor = base64url of: u8 1 | i64 id of the feed | position* | u32 CRC32C of all bytes before
- * position = u8 length | the number of a record in so many bytes | u32 check, unless the number is 0
+ * cursor = base64url of: u8 version | i64 id of the feed | position* | u32 CRC32C of all bytes before
+ * position = u8 length | the number of a record in so many bytes | unless that is 0: u32 check, and in version 2 i64 era
  * </pre>
+ *
+ * <p>A cursor without eras has version 1, which release 0.4 reads.
  *
  * <p>Threads: immutable.
  *
@@ -26,14 +28,33 @@ import java.util.zip.CRC32C;
  */
 record FeedCursor(long feed, List<FeedPosition> positions) {
 
-    private static final int VERSION = 1;
+    private static final int WITHOUT_ERAS = 1;
+    private static final int WITH_ERAS = 2;
     private static final int HEAD_BYTES = 1 + Long.BYTES;
-    private static final int POSITION_BYTES = 1 + Long.BYTES + Integer.BYTES;
+    private static final int POSITION_BYTES = 1 + Long.BYTES + Integer.BYTES + Long.BYTES;
+
+    FeedPosition position(int shard) {
+        return shard < positions.size() ? positions.get(shard) : FeedPosition.START;
+    }
+
+    boolean hasEras() {
+        return positions.stream().anyMatch(position -> position.era() != 0);
+    }
+
+    /** Returns the highest shard in which the reader has passed a record, or -1. */
+    int lastReadShard() {
+        int shard = positions.size() - 1;
+        while (shard >= 0 && positions.get(shard).number() == 0) {
+            shard--;
+        }
+        return shard;
+    }
 
     /** Begins with the letter A, so that no shell takes it for an option. */
     String text() {
         ByteBuffer out = ByteBuffer.allocate(HEAD_BYTES + POSITION_BYTES * positions.size() + Integer.BYTES);
-        out.put((byte) VERSION).putLong(feed);
+        boolean hasEras = hasEras();
+        out.put((byte) (hasEras ? WITH_ERAS : WITHOUT_ERAS)).putLong(feed);
         for (FeedPosition position : positions) {
             int length = Long.BYTES - Long.numberOfLeadingZeros(position.number()) / Byte.SIZE;
             out.put((byte) length);
@@ -42,6 +63,9 @@ record FeedCursor(long feed, List<FeedPosition> positions) {
             }
             if (length > 0) {
                 out.putInt(position.check());
+                if (hasEras) {
+                    out.putLong(position.era());
+                }
             }
         }
         out.putInt(checksum(out.array(), out.position()));
@@ -61,13 +85,14 @@ record FeedCursor(long feed, List<FeedPosition> positions) {
                 throw damaged();
             }
             ByteBuffer in = ByteBuffer.wrap(bytes, 0, end);
-            if (in.get() != VERSION) {
+            int version = in.get();
+            if (version != WITHOUT_ERAS && version != WITH_ERAS) {
                 throw new CommandException("ERR the cursor is of a newer release; upgrade this server");
             }
             long feed = in.getLong();
             List<FeedPosition> positions = new ArrayList<>();
             while (in.hasRemaining() && positions.size() < KeySlot.SLOTS) {
-                positions.add(position(in));
+                positions.add(read(in, version == WITH_ERAS));
             }
             if (feed <= 0 || in.hasRemaining()) {
                 throw damaged();
@@ -78,17 +103,18 @@ record FeedCursor(long feed, List<FeedPosition> positions) {
         }
     }
 
-    private static FeedPosition position(ByteBuffer in) throws CommandException {
+    private static FeedPosition read(ByteBuffer in, boolean hasEra) throws CommandException {
         int length = in.get();
         long number = 0;
         for (int i = 0; i < length; i++) {
             number = number << Byte.SIZE | Byte.toUnsignedInt(in.get());
         }
         int check = length == 0 ? 0 : in.getInt();
-        if (length < 0 || length > Long.BYTES || number < 0 || check < 0) {
+        long era = length == 0 || !hasEra ? 0 : in.getLong();
+        if (length < 0 || length > Long.BYTES || number < 0 || check < 0 || era < 0) {
             throw damaged();
         }
-        return new FeedPosition(number, check);
+        return new FeedPosition(number, check, era);
     }
 
     private static int checksum(byte[] bytes, int length) {

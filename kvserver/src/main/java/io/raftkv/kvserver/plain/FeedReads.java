@@ -11,6 +11,7 @@ import io.raftkv.kvserver.command.feed.FeedSlice;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.protocol.Change;
 import io.raftkv.protocol.ChangePage;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeedSettings;
 import io.raftkv.protocol.FeedStatus;
 import io.raftkv.resp.RespValue;
@@ -34,6 +35,8 @@ public final class FeedReads {
             long count = end.last() - log.trimmed();
             FeedStatus.Shard kept = new FeedStatus.Shard(slots.shard(), count, log.bytes(), log.sinceMs());
             return new FeedWork.Description(end, readers, kept, records.timeMs(), heapShare).toReply();
+        } else if (work instanceof FeedWork.Prove prove) {
+            return log.contains(prove.position()).toReply();
         } else if (end.feed() == FeedEnd.UNUSED) {
             FeedSlice nothing = new FeedSlice(List.of(), 0, FeedPosition.START, records.timeMs(), List.of());
             return new FeedWork.Found(end, nothing).toReply();
@@ -48,6 +51,14 @@ public final class FeedReads {
             }
         }
         return new FeedWork.Found(end, null).toReply();
+    }
+
+    /** Returns whether {@link io.raftkv.kvserver.apply.ReaderEntries#keepHistory} must come first, so that the cursor of a reader has a proof. */
+    public static boolean needsHistory(FeedWork work, Readers readers, FeedLog log, int level) {
+        return (work instanceof FeedWork.Changes || work instanceof FeedWork.Locate)
+                && readers.feed().settings() != null
+                && !log.history().isKept()
+                && Feature.FEED_HISTORY.isIn(level);
     }
 
     /** The other shards do not learn that a database was shared. So they would not record its keys. */

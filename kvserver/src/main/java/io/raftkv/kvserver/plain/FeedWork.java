@@ -27,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * CHANGES feed number check passes count bytes dump databases shared+1 user [pattern]   returns the next changes
+ * CONTINUE era feed number ...                              the same, for a position with an era
+ * PROVE number check era                                    returns whether the eras of the shard contain a position
  * LOCATE number                                             returns where a new reader begins
  * AWAIT feed+1 last shards                                  returns the end of the feed when it differs, or after a second
  * READERS                                                   describes the feed and the bookmarks
@@ -80,7 +82,12 @@ public sealed interface FeedWork extends ShardWork {
         public void writeTo(WorkWriter out) {
             FeedFilter filter = query.filter();
             User user = filter.user();
-            out.text("CHANGES").number(feed);
+            if (query.from().era() == 0) {
+                out.text("CHANGES");
+            } else {
+                out.text("CONTINUE").number(query.from().era());
+            }
+            out.number(feed);
             out.number(query.from().number()).number(query.from().check()).flag(query.passes());
             out.number(query.count()).number(query.maxBytes()).flag(query.asDump());
             out.number(filter.databases().bits()).number(filter.shared() + 1L);
@@ -90,9 +97,9 @@ public sealed interface FeedWork extends ShardWork {
             }
         }
 
-        private static Changes read(WorkReader in) throws CommandException {
+        private static Changes read(WorkReader in, long era) throws CommandException {
             long feed = in.number(Long.MAX_VALUE);
-            FeedPosition from = new FeedPosition(in.number(Long.MAX_VALUE), (int) in.number(Integer.MAX_VALUE));
+            FeedPosition from = new FeedPosition(in.number(Long.MAX_VALUE), (int) in.number(Integer.MAX_VALUE), era);
             boolean passes = in.flag();
             int count = (int) in.number(Integer.MAX_VALUE);
             long maxBytes = in.number(MAX_BYTES);
@@ -111,6 +118,14 @@ public sealed interface FeedWork extends ShardWork {
         @Override
         public void writeTo(WorkWriter out) {
             out.text("LOCATE").number(number);
+        }
+    }
+
+    /** The result is a {@link io.raftkv.protocol.Containment}. */
+    record Prove(FeedPosition position) implements FeedWork {
+        @Override
+        public void writeTo(WorkWriter out) {
+            out.text("PROVE").number(position.number()).number(position.check()).number(position.era());
         }
     }
 
@@ -214,7 +229,11 @@ public sealed interface FeedWork extends ShardWork {
         FeedWork work;
         try {
             work = switch (CommandSpec.lowerCase(in.next())) {
-                case "changes" -> Changes.read(in);
+                case "changes" -> Changes.read(in, 0);
+                case "continue" -> Changes.read(in, in.number(Long.MAX_VALUE));
+                case "prove" ->
+                    new Prove(new FeedPosition(
+                            in.number(Long.MAX_VALUE), (int) in.number(Integer.MAX_VALUE), in.number(Long.MAX_VALUE)));
                 case "locate" -> new Locate(in.number(Long.MAX_VALUE));
                 case "await" ->
                     new Await(new FeedEnd(

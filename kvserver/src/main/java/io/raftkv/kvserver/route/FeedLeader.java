@@ -9,6 +9,7 @@ import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.plain.FeedReads;
 import io.raftkv.kvserver.plain.FeedWork;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.kvserver.shard.loop.Unobserved;
 import io.raftkv.kvserver.shard.request.ShardRead;
 import io.raftkv.kvserver.shard.request.ShardTask;
 import io.raftkv.protocol.Feature;
@@ -24,6 +25,8 @@ import io.raftkv.resp.RespValue;
 final class FeedLeader {
 
     private static final RespValue REOPENED = RespValue.error("TRYAGAIN the replica was closed or opened meanwhile");
+    private static final RespValue NO_HISTORY =
+            RespValue.error("TRYAGAIN the shard is starting the history of its feed");
 
     private final LocalShards shards;
 
@@ -89,10 +92,15 @@ final class FeedLeader {
 
         @Override
         public RespValue read(View view) {
-            return shards.table.group(group.shard()) == group
-                    ? FeedReads.execute(
-                            work, readers, slots, log, view, work instanceof FeedWork.Describe ? heapShare() : 0)
-                    : REOPENED;
+            if (shards.table.group(group.shard()) != group) {
+                return REOPENED;
+            } else if (FeedReads.needsHistory(work, readers, log, shards.levels.level())) {
+                // After a failure, the repeated work proposes it again.
+                group.group().loop().execute(() -> group.propose(ReaderEntries.keepHistory(), Unobserved.INSTANCE));
+                return NO_HISTORY;
+            }
+            return FeedReads.execute(
+                    work, readers, slots, log, view, work instanceof FeedWork.Describe ? heapShare() : 0);
         }
     }
 }

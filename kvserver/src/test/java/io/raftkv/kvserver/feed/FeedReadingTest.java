@@ -193,10 +193,7 @@ class FeedReadingTest {
     }
 
     private RespValue feed(String options) throws CommandException {
-        List<RespValue> reply = new ArrayList<>();
-        new FeedSetup(shards, 0, reply::add)
-                .change(options.equals("off") ? null : FeedOptions.parse(FeedShards.words("rkv.feed " + options)), -1);
-        return reply.get(0);
+        return shards.feed(options);
     }
 
     @Test
@@ -261,7 +258,10 @@ class FeedReadingTest {
         Random random = new Random(1);
         for (int run = 0; run < 2_000; run++) {
             List<FeedPosition> positions = Stream.generate(() -> (random.nextLong() >>> 1) >>> random.nextInt(64))
-                    .map(number -> number == 0 ? FeedPosition.START : new FeedPosition(number, random.nextInt() >>> 1))
+                    .map(number -> number == 0
+                            ? FeedPosition.START
+                            : new FeedPosition(
+                                    number, random.nextInt() >>> 1, random.nextInt(2) * (random.nextLong() >>> 1)))
                     .limit(random.nextInt(20))
                     .toList();
             FeedCursor cursor = new FeedCursor(1 + (random.nextLong() >>> 2), positions);

@@ -113,10 +113,11 @@ final class FeedShards implements Leaders {
             InputStream in = new ByteArrayInputStream(snapshot);
             log.read(in).run();
             engine = PageEngine.read(in, level);
+            log.feed().endEra(); // As the election after each start does.
         }
     }
 
-    private final int level;
+    int level;
 
     FeedShards(int shards) {
         this(shards, FeatureLevel.NEWEST);
@@ -183,6 +184,10 @@ final class FeedShards implements Leaders {
         RespValue reply;
         try {
             FeedWork received = (FeedWork) FeedWork.parse(work.toArgs(number), LIMITS);
+            if (FeedReads.needsHistory(
+                    received, shard.log.feed().readers(), shard.log.feed().freeze(), level)) {
+                shard.apply(ReaderEntries.keepHistory());
+            }
             reply = received instanceof FeedWork.Configure configure
                     ? shard.apply(ReaderEntries.feed(configure.feed()))
                     : FeedReads.execute(
@@ -209,12 +214,26 @@ final class FeedShards implements Leaders {
             page.fill(FeedWork.MAX_BYTES, () -> reply.add(page.toReply()), reply::add);
         };
         if (request.cursor() != null) {
-            read.accept(request.cursor());
+            FeedStart.resume(this, request.cursor(), read, reply::add);
         } else if (request.isPresent()) {
             FeedStart.find(this, true, (cursor, nowMs) -> reply.add(cursor.toPage(List.of(), nowMs)), reply::add);
         } else {
             FeedStart.find(this, false, (cursor, nowMs) -> read.accept(cursor), reply::add);
         }
+        return reply.get(0);
+    }
+
+    /** Executes RKV.FEED ON or OFF. */
+    RespValue feed(String options) throws CommandException {
+        List<RespValue> reply = new ArrayList<>();
+        new FeedSetup(this, 0, reply::add)
+                .change(options.equals("off") ? null : FeedOptions.parse(words("rkv.feed " + options)), -1);
+        return reply.get(0);
+    }
+
+    RespValue history(String cursor) {
+        List<RespValue> reply = new ArrayList<>();
+        HistoryCheck.run(this, cursor.getBytes(ISO_8859_1), reply::add);
         return reply.get(0);
     }
 

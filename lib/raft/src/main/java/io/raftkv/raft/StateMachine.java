@@ -103,6 +103,12 @@ public interface StateMachine {
     default void featuresChanged(Set<String> enabled) {}
 
     /**
+     * Announces that the later commands are those of a new term: at the same place in the log on each replica, and on the thread of
+     * {@link #apply}. So it may change the state. A log that has lost its end always continues with this call.
+     */
+    default void termBegins() {}
+
+    /**
      * Freezes the present state for a snapshot. Must be quick, because commands wait meanwhile. Later commands are
      * applied while the frozen state is written, and must not change it. At most one frozen state exists at a time.
      *

@@ -273,6 +273,11 @@ public final class ShardStateMachine implements StateMachine {
     }
 
     @Override
+    public void termBegins() {
+        log.feed().endEra();
+    }
+
+    @Override
     public void lookAhead(List<Bytes> commands) {
         if (stored == null) {
             log.lookAhead(commands, engine);

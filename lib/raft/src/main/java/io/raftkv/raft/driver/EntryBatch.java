@@ -63,17 +63,19 @@ final class EntryBatch {
     boolean applyTo(StateMachine machine, boolean mayMove, Consumer<Entry> observer) {
         while (applied < parts.size()) {
             Part part = parts.get(applied);
-            if (part.entry().type() == Entry.Type.COMMANDS) {
-                try {
+            try {
+                if (part.entry().type() == Entry.Type.COMMANDS) {
                     apply(part, machine);
-                } catch (Throwable e) {
-                    Throwable thrown = e instanceof UserCode.Threw user ? user.thrown() : e;
-                    if (mayMove && thrown instanceof ApplyElsewhere move) {
-                        throw move;
-                    }
-                    cause = thrown;
-                    return false;
+                } else if (part.entry().type() == Entry.Type.NO_OP) {
+                    UserCode.run(machine::termBegins);
                 }
+            } catch (Throwable e) {
+                Throwable thrown = e instanceof UserCode.Threw user ? user.thrown() : e;
+                if (mayMove && thrown instanceof ApplyElsewhere move) {
+                    throw move;
+                }
+                cause = thrown;
+                return false;
             }
             applied++;
             commands = 0;

@@ -95,6 +95,11 @@ final class FormatGuard implements StateMachine {
     }
 
     @Override
+    public void termBegins() {
+        machine.termBegins();
+    }
+
+    @Override
     public void lookAhead(List<Bytes> commands) {
         // The state machine knows neither the command for a feature, nor the format of the commands behind it.
         int end = 0;

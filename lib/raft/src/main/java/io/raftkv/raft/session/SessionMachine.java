@@ -200,6 +200,11 @@ public final class SessionMachine implements StateMachine {
     }
 
     @Override
+    public void termBegins() {
+        inner.termBegins();
+    }
+
+    @Override
     public boolean canApply(Bytes command) {
         int kind = SessionCommand.kindOf(command);
         return switch (kind) {

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.apply;
 
+import io.raftkv.kvserver.command.feed.FeedHistory;
 import io.raftkv.kvserver.command.feed.FeedLog;
 import io.raftkv.kvserver.script.Scripts;
 import java.io.DataInputStream;
@@ -12,7 +13,7 @@ import java.io.InputStream;
  * only when it is in use.
  *
  * <pre>
- * checksum | [i32 -6 | stops] | [i32 -5 | readers | feed] | [i32 -4 | sharing | transactions] | [i32 -3 | ownership] | [i32 -2 | i64 micros | i64 added] | scripts
+ * checksum | [i32 -6 | stops] | [i32 -5 | readers | feed | [i32 -7 | history]] | [i32 -4 | sharing | transactions] | [i32 -3 | ownership] | [i32 -2 | i64 micros | i64 added] | scripts
  * </pre>
  *
  * <p>The scripts begin with their number, which is not negative.
@@ -34,6 +35,7 @@ record LogState(
     private static final int WITH_TRANSACTIONS = -4;
     private static final int WITH_READERS = -5;
     private static final int WITH_STOPS = -6;
+    private static final int WITH_HISTORY = -7;
 
     /** Returns the state of a shard with an empty log. */
     static LogState empty(Ownership first) {
@@ -66,6 +68,10 @@ record LogState(
                 out.writeInt(WITH_READERS);
                 readers.writeTo(out);
                 records.writeTo(out);
+                if (records.history().isKept()) {
+                    out.writeInt(WITH_HISTORY);
+                    records.history().writeTo(out);
+                }
             }
             if (open != null) {
                 out.writeInt(WITH_TRANSACTIONS);
@@ -103,6 +109,10 @@ record LogState(
         if (part == WITH_READERS) {
             readers = Readers.read(in);
             records = FeedLog.read(in);
+            part = in.readInt();
+        }
+        if (part == WITH_HISTORY) {
+            records.setHistory(FeedHistory.read(in));
             part = in.readInt();
         }
         Sharing shared = Sharing.NONE;

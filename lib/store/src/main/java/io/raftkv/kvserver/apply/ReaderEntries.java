@@ -18,6 +18,7 @@ import java.io.IOException;
  * FEED feed           sets the settings of the feed, unless the shard has newer ones
  * BOOKMARK bookmark   stores a bookmark
  * FORGET name         removes one
+ * HISTORY             lets the feed keep its history from now on
  * </pre>
  *
  * <p>The result is the index and the cluster time of the entry.
@@ -29,6 +30,7 @@ public final class ReaderEntries {
     private static final int FEED = 0;
     private static final int BOOKMARK = 1;
     private static final int FORGET = 2;
+    private static final int HISTORY = 3;
 
     private ReaderEntries() {}
 
@@ -44,10 +46,18 @@ public final class ReaderEntries {
         return encode(FORGET, out -> out.writeUTF(name));
     }
 
+    public static Bytes keepHistory() {
+        return encode(Feature.FEED_HISTORY, HISTORY, out -> {});
+    }
+
     private static Bytes encode(int step, EntryFields fields) {
+        return encode(Feature.CHANGE_FEED, step, fields);
+    }
+
+    private static Bytes encode(Feature needed, int step, EntryFields fields) {
         byte[][] args = {{}, fields.toBytes()};
-        return SessionCommand.plainAround(LoggedCommand.encode(
-                Feature.CHANGE_FEED.level(), LoggedCommand.READERS, step, args, SessionCommand.ROOM_BYTES));
+        return SessionCommand.plainAround(
+                LoggedCommand.encode(needed.level(), LoggedCommand.READERS, step, args, SessionCommand.ROOM_BYTES));
     }
 
     static RespValue apply(int step, byte[][] args, EntryInfo entry, ShardFeed shard) {
@@ -64,6 +74,7 @@ public final class ReaderEntries {
                     shard.set(next);
                 }
                 case FORGET -> shard.set(shard.readers().without(in.readUTF()));
+                case HISTORY -> shard.keepHistory();
                 default -> throw new IOException("it has step " + step);
             }
         } catch (IOException e) {

@@ -4,6 +4,7 @@ import io.raftkv.kvserver.command.Command;
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.PlainDatabases;
 import io.raftkv.kvserver.command.feed.FeedArrivals;
+import io.raftkv.kvserver.command.feed.FeedHistory;
 import io.raftkv.kvserver.command.feed.FeedLog;
 import io.raftkv.kvserver.command.feed.FeedRecord;
 import io.raftkv.kvserver.engine.Engine;
@@ -178,10 +179,12 @@ public final class ShardFeed implements CommandLog.Observer {
             boolean hasServed = end().feed() != FeedEnd.UNUSED;
             long timeMs = applied().entry.clusterTimeMs();
             unobserved(() -> tx().clear());
+            FeedHistory history = log.history().end(log.last());
             log = new FeedLog(next.settings() == null ? 0 : timeMs);
+            log.setHistory(history);
             if (hasServed && next.settings() != null) {
                 // A cursor from the time when this shard was unused stands at 0, and lacks the writes since then.
-                unobserved(() -> log.breakOff(tx(), timeMs));
+                breakOff();
             }
             hasChanged = true;
         }
@@ -203,8 +206,37 @@ public final class ShardFeed implements CommandLog.Observer {
     /** Keys of a database have left or returned without a record. So all readers must begin again. */
     void breakOff(int database) {
         if (selects(database)) {
-            unobserved(() -> log.breakOff(tx(), applied().entry.clusterTimeMs()));
-            hasChanged = true;
+            breakOff();
+        }
+    }
+
+    private void breakOff() {
+        continueEra();
+        unobserved(() -> log.breakOff(tx(), applied().entry.clusterTimeMs()));
+        hasChanged = true;
+    }
+
+    /** The log has lost a move of slots. So keys may be gone whose records another shard still has, and no cursor may count as contained. */
+    void lostMove() {
+        breakOff(0);
+        log.setHistory(log.history().forget(applied().entry, log.last()));
+    }
+
+    /** Keeps eras from now on. The first one has all records until now. */
+    void keepHistory() {
+        if (!log.history().isKept()) {
+            log.setHistory(log.history().begin(applied().entry, 0));
+        }
+    }
+
+    /** Lets the next record begin an era. Must be called between the entries of two terms. */
+    public void endEra() {
+        log.setHistory(log.history().end(log.last()));
+    }
+
+    private void continueEra() {
+        if (log.history().needsEra()) {
+            log.setHistory(log.history().begin(applied().entry, log.last() + 1));
         }
     }
 
@@ -304,6 +336,7 @@ public final class ShardFeed implements CommandLog.Observer {
 
     private void append(byte[] record) {
         FeedSettings limits = Objects.requireNonNull(settings);
+        continueEra();
         log.append(records, record, Math.min(limits.maxBytes(), affordableBytes()), limits.maxAgeMs() / AGE_SLACK);
         steps += record.length / BYTES_PER_STEP;
         hasChanged = true;

@@ -171,7 +171,7 @@ final class SlotChanges {
                 .toList();
         run(engine.size(0), () -> changed.forEach(this::remove));
         if (hasLostMove) {
-            feed.breakOff(0);
+            feed.lostMove();
         }
         return before.withOwners(merged);
     }

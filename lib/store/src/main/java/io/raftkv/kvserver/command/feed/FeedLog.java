@@ -6,6 +6,7 @@ import io.raftkv.kvserver.engine.Rows;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.Type;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Containment;
 import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
@@ -47,6 +48,8 @@ public final class FeedLog {
 
     private int tailBytes;
 
+    private FeedHistory history = FeedHistory.NONE;
+
     /** Creates a feed without records, which has all changes after a time. */
     public FeedLog(long sinceMs) {
         this.sinceMs = sinceMs;
@@ -61,9 +64,11 @@ public final class FeedLog {
         copy.chunkBytes = chunkBytes;
         copy.tail = tail;
         copy.tailBytes = tailBytes;
+        copy.history = history;
         return copy;
     }
 
+    /** Writes all but the history. */
     public void writeTo(DataOutput out) throws IOException {
         for (long field : new long[] {trimmed, sinceMs, last, lastMs, chunkBytes}) {
             out.writeLong(field);
@@ -105,6 +110,19 @@ public final class FeedLog {
 
     public long bytes() {
         return chunkBytes + tailBytes;
+    }
+
+    public FeedHistory history() {
+        return history;
+    }
+
+    public void setHistory(FeedHistory next) {
+        history = next;
+    }
+
+    /** Returns whether the eras prove a position, which may be one of an earlier feed. */
+    public Containment contains(FeedPosition position) {
+        return history.contains(position, last);
     }
 
     /** Removes all records and skips a number, so that no reader can continue. For changes that records cannot describe. */
@@ -224,7 +242,7 @@ public final class FeedLog {
 
         /** Returns the position behind the last record that was read. */
         FeedPosition position() {
-            return FeedPosition.of(number, timeMs);
+            return FeedPosition.of(number, timeMs, history.eraOf(number));
         }
 
         /** Returns null at the end. */

@@ -3,6 +3,7 @@ package io.raftkv.kvserver.command.feed;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.engine.View;
 import io.raftkv.protocol.ChangePage;
+import io.raftkv.protocol.Containment;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +36,7 @@ public record FeedQuery(
     /** Ends only between two writes, or before a change for the reader. So it is known whether the last change ends its write. */
     public FeedSlice run(FeedLog log, View feed, int shard) throws CommandException {
         FeedLog.Reader records = open(log, feed, shard);
-        Page page = new Page(shard);
+        Page page = new Page(shard, records.position());
         long steps = 0;
         for (FeedRecord record = records.next(); record != null; record = records.next()) {
             if (record.begins()) {
@@ -61,13 +62,15 @@ public record FeedQuery(
     }
 
     private FeedLog.Reader open(FeedLog log, View feed, int shard) throws CommandException {
-        if (from.number() < log.trimmed()) {
+        if (log.contains(from) == Containment.LOST) {
+            throw lost(shard);
+        } else if (from.number() < log.trimmed()) {
             long seconds = Math.max(0, feed.timeMs() - log.sinceMs()) / 1_000;
             throw compacted(
                     "shard " + shard + " has only the changes of the last " + seconds + " s, and the cursor is older");
         }
         FeedLog.Reader records = log.behind(feed, Math.min(from.number(), log.last()));
-        if (!records.position().equals(from)) {
+        if (!records.position().isAtSameRecord(from)) {
             throw lost(shard);
         }
         return records;
@@ -75,7 +78,8 @@ public record FeedQuery(
 
     /** Returns the error for a reader that depends on records which a shard does not have. */
     public static CommandException lost(int shard) {
-        return compacted("shard " + shard + " has lost changes in a manual recovery");
+        return compacted(
+                "shard " + shard + " has lost changes, by a manual recovery or an older copy of a data folder");
     }
 
     /** Returns the error for a reader that cannot continue. */
@@ -89,13 +93,14 @@ public record FeedQuery(
         private final int shard;
         private final List<RespValue> changes = new ArrayList<>();
         private long bytes;
-        private FeedPosition next = from;
+        private FeedPosition next;
 
         /** The newest change, until it is known whether it is the last one of its write. */
         private @Nullable FeedRecord open;
 
-        Page(int shard) {
+        Page(int shard, FeedPosition start) {
             this.shard = shard;
+            this.next = start;
         }
 
         boolean isFull() {

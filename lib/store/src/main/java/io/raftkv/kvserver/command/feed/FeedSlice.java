@@ -27,15 +27,17 @@ public record FeedSlice(List<RespValue> changes, long bytes, FeedPosition next, 
                 RespValue.array(sources.stream()
                         .map(source ->
                                 RespValue.array(RespValue.integer(source.shard()), RespValue.integer(source.number())))
-                        .toList()));
+                        .toList()),
+                RespValue.integer(next.era()));
     }
 
     public static FeedSlice of(RespValue reply) {
         List<RespValue> row = reply.asRow(6);
+        long era = row.size() > 6 ? row.get(6).asLong() : 0; // Release 0.4 sends none.
         return new FeedSlice(
                 row.get(0).asList(),
                 row.get(1).asLong(),
-                new FeedPosition(row.get(2).asLong(), row.get(3).asInt()),
+                new FeedPosition(row.get(2).asLong(), row.get(3).asInt(), era),
                 row.get(4).asLong(),
                 row.get(5)
                         .asList(pair -> new Source(
