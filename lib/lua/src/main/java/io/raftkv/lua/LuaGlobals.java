@@ -22,13 +22,32 @@ public final class LuaGlobals {
     private final LuaTable table = new LuaTable(budget);
     private final LuaTable strings = new LuaTable(budget);
 
+    private final boolean hasLibraries;
+
     /** The protected {@link #table} with room for the variables of a run. */
     private @Nullable LuaTable roomy;
 
     /** Creates globals with the libraries. */
     public LuaGlobals() {
-        BaseLibrary.addTo(this);
+        this(true);
+    }
+
+    /** Returns globals with only what the host adds, not even {@code _G}. Strings still have their methods. */
+    public static LuaGlobals empty() {
+        return new LuaGlobals(false);
+    }
+
+    private LuaGlobals(boolean hasLibraries) {
+        this.hasLibraries = hasLibraries;
         LuaTable string = StringLibrary.create(this);
+        strings.set(Operations.INDEX, string);
+        if (hasLibraries) {
+            addLibraries(string);
+        }
+    }
+
+    private void addLibraries(LuaTable string) {
+        BaseLibrary.addTo(this);
         set("coroutine", CoroutineLibrary.create(this));
         set("string", string);
         set("table", TableLibrary.create(this));
@@ -37,7 +56,6 @@ public final class LuaGlobals {
         set("struct", StructLibrary.create(this));
         set("cjson", JsonLibrary.create(this));
         set("cmsgpack", MessagePackLibrary.create(this));
-        strings.set(Operations.INDEX, string);
     }
 
     /** Creates an empty table for these globals. */
@@ -90,7 +108,9 @@ public final class LuaGlobals {
     LuaTable copy(Budget owner) {
         // Runs with fixed prices have paid for the growth of this table, and must do so again.
         LuaTable copy = (roomy == null || owner.isFixed() ? table : roomy).copy(owner);
-        copy.set(G, copy);
+        if (hasLibraries) {
+            copy.set(G, copy);
+        }
         if (table.readOnly()) {
             copy.freeze();
         }

@@ -59,7 +59,8 @@ public enum Feature {
     DISABLED_COMMANDS(6, "A disabled command is unknown in scripts, and no longer only forbidden."),
     SCRIPT_SAVES(6, "Scripts know the names of the commands SAVE, SHUTDOWN and RKV.CUT."),
     SCRIPT_MARKS(6, "Scripts know the name of the command RKV.MARK."),
-    FEED_HISTORY(6, "Shards prove that their history contains a cursor of the feed, also after its record is gone.");
+    FEED_HISTORY(6, "Shards prove that their history contains a cursor of the feed, also after its record is gone."),
+    LOAD_GLOBALS(6, "`FUNCTION LOAD` refuses a library that uses more outside its functions than Redis offers there.");
 
     /** The level of the last row. */
     static final int NEWEST_LEVEL = 6;

@@ -63,17 +63,22 @@ public final class Library {
                     "ERR Library names can only contain letters, numbers, or underscores(_) and must be at least one character long");
         }
         LuaScript script = Script.compile(shebang.code(text), "@user_function", "ERR Error compiling function: ");
+        if (isChecked && Feature.LOAD_GLOBALS.isIn(level)) {
+            // Only a trial: calls and snapshots cannot tell this library from an earlier one, and run both with all
+            // globals.
+            new ScriptRun(null).register(script, RedisLibrary.FOR_LOADING, true);
+        }
         ScriptRun run = new ScriptRun(null);
         Map<String, Function> functions;
         try { // A snapshot has no level for a library. So each library that an early entry accepts must have the same
             // functions at all levels.
-            functions = run.register(script, Feature.REDIS_7.level(), isChecked);
+            functions = run.register(script, RedisLibrary.forFunctions(Feature.REDIS_7.level()), isChecked);
         } catch (ScriptException e) {
             if (!Feature.REDIS_8.isIn(level)) {
                 throw e;
             }
             run = new ScriptRun(null);
-            functions = run.register(script, Feature.REDIS_8.level(), isChecked);
+            functions = run.register(script, RedisLibrary.forFunctions(Feature.REDIS_8.level()), isChecked);
         }
         if (functions.isEmpty()) {
             throw new ScriptException("ERR No functions registered");

@@ -52,6 +52,9 @@ final class RedisLibrary {
     private static final LuaGlobals FOR_EARLY_SCRIPTS = globals(false, true);
     private static final LuaGlobals FOR_EARLY_FUNCTIONS = globals(true, true);
 
+    /** All that Redis or Valkey offers a library outside its functions. */
+    static final LuaGlobals FOR_LOADING = loadingGlobals();
+
     private RedisLibrary() {}
 
     static LuaGlobals forScripts(int level) {
@@ -78,14 +81,11 @@ final class RedisLibrary {
         set(redis, "status_reply", RedisLibrary::statusReply);
         set(redis, "sha1hex", RedisLibrary::sha1);
         set(redis, "log", RedisLibrary::log);
-        List<String> levels = List.of("LOG_DEBUG", "LOG_VERBOSE", "LOG_NOTICE", "LOG_WARNING");
-        levels.forEach(level -> redis.set(LuaString.of(level), (double) levels.indexOf(level)));
+        setLogLevels(redis);
         List<String> targets = List.of("REPL_NONE", "REPL_AOF", "REPL_SLAVE", "REPL_ALL");
         targets.forEach(target -> redis.set(LuaString.of(target), (double) targets.indexOf(target)));
         redis.set(LuaString.of("REPL_REPLICA"), 2.0);
-        redis.set(LuaString.of("REDIS_VERSION"), LuaString.of(isRedis7 ? EarlyScripts.VERSION : RedisVersion.TEXT));
-        redis.set(LuaString.of("REDIS_VERSION_NUM"), (double)
-                (isRedis7 ? EarlyScripts.VERSION_NUMBER : RedisVersion.NUMBER));
+        setVersion(redis, isRedis7);
         if (forFunctions) {
             set(redis, "register_function", RedisLibrary::registerFunction);
             LuaTable metatable = globals.table();
@@ -100,6 +100,31 @@ final class RedisLibrary {
         return globals.set("redis", redis)
                 .set("pcall", LuaFunction.of(RedisLibrary::protectedCall))
                 .protect();
+    }
+
+    private static LuaGlobals loadingGlobals() {
+        LuaGlobals globals = LuaGlobals.empty();
+        LuaTable redis = globals.table();
+        set(redis, "register_function", RedisLibrary::registerFunction);
+        set(redis, "log", call -> NOTHING); // The run with all globals follows, and writes the line.
+        setLogLevels(redis);
+        setVersion(redis, false);
+        LuaTable commands = globals.table();
+        LuaTable metatable = globals.table();
+        set(metatable, "__index", call -> function(commands, call));
+        redis.setMetatable(metatable);
+        return globals.set("server", redis).set("redis", redis).protect();
+    }
+
+    private static void setLogLevels(LuaTable redis) {
+        List<String> levels = List.of("LOG_DEBUG", "LOG_VERBOSE", "LOG_NOTICE", "LOG_WARNING");
+        levels.forEach(level -> redis.set(LuaString.of(level), (double) levels.indexOf(level)));
+    }
+
+    private static void setVersion(LuaTable redis, boolean isRedis7) {
+        redis.set(LuaString.of("REDIS_VERSION"), LuaString.of(isRedis7 ? EarlyScripts.VERSION : RedisVersion.TEXT));
+        redis.set(LuaString.of("REDIS_VERSION_NUM"), (double)
+                (isRedis7 ? EarlyScripts.VERSION_NUMBER : RedisVersion.NUMBER));
     }
 
     private static void set(LuaTable table, String name, LuaFunction.Body body) {

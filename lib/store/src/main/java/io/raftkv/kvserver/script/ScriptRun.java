@@ -146,10 +146,11 @@ public final class ScriptRun {
     }
 
     /** Runs the text of a library, and returns the functions that it has registered. */
-    Map<String, Library.Function> register(LuaScript library, int level, boolean checks) throws ScriptException {
+    Map<String, Library.Function> register(LuaScript library, LuaGlobals globals, boolean checks)
+            throws ScriptException {
         checkedNames = checks ? new TreeSet<>() : null;
         registers = true;
-        LuaRun run = new LuaRun(RedisLibrary.forFunctions(level), MAX_STEPS, MAX_BYTES, this);
+        LuaRun run = new LuaRun(globals, MAX_STEPS, MAX_BYTES, this);
         try {
             run.call(library);
         } catch (LuaError e) {

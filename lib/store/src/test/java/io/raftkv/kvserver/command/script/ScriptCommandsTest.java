@@ -8,6 +8,7 @@ import io.raftkv.kvserver.apply.DataCommands;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
 import io.raftkv.kvserver.engine.PageEngine;
+import io.raftkv.kvserver.script.LibraryDump;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.session.SessionCommand;
@@ -128,6 +129,36 @@ class ScriptCommandsTest {
 
     private static String registering(String function) {
         return "redis.register_function('" + function + "', function() return '" + function + "' end) ";
+    }
+
+    /** The texts are those of Redis 8.8 and Valkey 9.1. */
+    @Test
+    void aLoadOffersOnlyTheGlobalsOfRedisFromLevel6() throws Exception {
+        String missing = "_G ipairs pcall tostring string math cjson os redis.call redis.sha1hex redis.REPL_ALL";
+        for (String global : missing.split(" ")) {
+            assertThat(loadAt(6, "l", "local x = " + global + " " + registering("f"))
+                            .errorMessage())
+                    .isEqualTo("ERR Error registering functions: ERR user_function:2: Script attempted to access"
+                            + " nonexistent global variable '" + global.replace("redis.", "") + "'");
+        }
+        String allowed = "server.log(redis.LOG_DEBUG, ('v'):upper() .. redis.REDIS_VERSION .. redis.REDIS_VERSION_NUM)"
+                + " redis.register_function('f', function() return math.max(1, 2) end)";
+        assertThat(loadAt(6, "l", allowed)).isEqualTo(RespValue.bulk("l"));
+    }
+
+    @Test
+    void aStoredLibraryWithOtherGlobalsPassesSnapshotsAndDumps() throws Exception {
+        assertThat(loadAt(5, "old", "for _, v in ipairs({1}) do end " + registering("f")))
+                .isEqualTo(RespValue.bulk("old"));
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        first.log.freeze().writeTo(out);
+        second.log.read(new ByteArrayInputStream(out.toByteArray())).run();
+        assertThat(run("FCALL", "f", "0")).isEqualTo(RespValue.bulk("f"));
+
+        byte[][] restore = args("FUNCTION", "RESTORE", "", "FLUSH");
+        restore[2] = LibraryDump.write(first.log.scripts().libraries());
+        assertThat(apply(CommandEncoder.scripts(6, restore, LIMITS))).isEqualTo(RespValue.ok());
+        assertThat(run("FCALL", "f", "0")).isEqualTo(RespValue.bulk("f"));
     }
 
     @Test
