@@ -28,6 +28,7 @@ import io.raftkv.kvserver.cluster.ServerReporter;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.cluster.Topology;
 import io.raftkv.kvserver.command.Limits;
+import io.raftkv.kvserver.feed.FeedLimits;
 import io.raftkv.kvserver.firstformat.OldKvServer;
 import io.raftkv.kvserver.migration.Migrator;
 import io.raftkv.kvserver.resources.ServerDisk;
@@ -272,6 +273,7 @@ public final class KvServer implements AutoCloseable {
                 table.groups().size());
         link.start();
         handler.startRecovery(loops.next());
+        FeedLimits.start(table, shards.memory.heapBytes(), loops.next());
         handler.sentinel().start(loops.next());
     }
 

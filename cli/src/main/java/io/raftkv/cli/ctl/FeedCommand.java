@@ -64,7 +64,8 @@ final class FeedCommand implements Callable<Integer> {
         @Option(
                 names = "--max-bytes",
                 paramLabel = "SIZE",
-                description = "How much each shard keeps. Default: 64mb, or less to stay within an eighth of the heap.")
+                description =
+                        "How much each shard keeps, or default: up to 64mb, while all share an eighth of the heap.")
         private @Nullable String maxBytes;
 
         @Option(names = "--max-age", paramLabel = "TIME", description = "How long a change is kept. Default: 7d.")
@@ -88,7 +89,8 @@ final class FeedCommand implements Callable<Integer> {
             }
             prefixes.forEach(prefix -> args.addAll(List.of("PREFIX", prefix)));
             if (maxBytes != null) {
-                args.addAll(List.of("MAXBYTES", Long.toString(Sizes.parse(maxBytes))));
+                args.addAll(List.of(
+                        "MAXBYTES", maxBytes.equals("default") ? maxBytes : Long.toString(Sizes.parse(maxBytes))));
             }
             if (maxAge != null) {
                 long ms = ClusterOptions.duration("--max-age", maxAge, Duration.ofMillis(1), LONGEST_AGE)

@@ -28,12 +28,13 @@ record FeedReport(FeedStatus status) {
             lines.add("NOT all shards have this setting; repeat: raftkv ctl feed " + (settings == null ? "off" : "on"));
         }
         if (settings != null) {
-            Table shards = new Table("shard", "records", "size", "reaches back");
+            Table shards = new Table("shard", "records", "size", "limit", "reaches back");
             status.shards()
                     .forEach(shard -> shards.row(
                             shard.shard(),
                             Units.count(shard.records()),
                             Units.bytes(shard.bytes()),
+                            shard.maxBytes() == 0 ? "-" : Units.bytes(shard.maxBytes()),
                             shard.sinceMs() == 0 ? "-" : Units.age(secondsSince(shard.sinceMs()))));
             lines.addAll(shards.lines(console));
         }
@@ -53,7 +54,8 @@ record FeedReport(FeedStatus status) {
                         .collect(Collectors.joining(", ", "the keys that begin with ", ""));
         return "the change feed is on for " + keys
                 + (settings.databases().equals(DatabaseSet.ALL) ? "" : " in the databases " + settings.databases())
-                + "; each shard keeps up to " + Sizes.text(settings.maxBytes()) + " for "
+                + (settings.isElastic() ? "; the shards share their memory, and each" : "; each shard")
+                + " keeps up to " + Sizes.text(settings.maxBytes()) + " for "
                 + Units.age(settings.maxAgeMs() / 1_000.0);
     }
 
@@ -94,6 +96,8 @@ record FeedReport(FeedStatus status) {
                 shard.records(),
                 "bytes",
                 shard.bytes(),
+                "maxBytes",
+                shard.maxBytes(),
                 "sinceMs",
                 shard.sinceMs()));
     }

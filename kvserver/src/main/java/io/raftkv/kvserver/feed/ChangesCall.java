@@ -59,7 +59,7 @@ final class ChangesCall {
         }
         FeedCursor cursor = request.cursor();
         if (cursor != null) {
-            FeedStart.resume(leaders, cursor, this::read, this::finish);
+            new UnknownShards(leaders, cursor, this::read, this::finish).check();
         } else {
             FeedStart.find(leaders, request.isPresent(), this::begin, this::finish);
         }

@@ -132,7 +132,7 @@ public final class FeedCommands {
             inOrder(reply, end -> HistoryCheck.run(leaders, args[2], end));
         } else if (subcommand.equals("on") || subcommand.equals("off") && args.length == 2) {
             FeedOptions options = subcommand.equals("on") ? FeedOptions.parse(args) : null;
-            inOrder(reply, end -> new FeedSetup(leaders, table.serverId() + connection.id(), end)
+            inOrder(reply, end -> new FeedSetup(leaders, table.serverId() + connection.id(), shards.levels.level(), end)
                     .change(options, sharedDatabase()));
         } else {
             throw new CommandException("ERR use RKV.FEED ON [DB list] [PREFIX prefix]... [MAXBYTES bytes] [MAXAGE ms]"

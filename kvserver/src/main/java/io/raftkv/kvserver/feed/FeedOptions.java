@@ -6,6 +6,7 @@ import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Decimal;
 import io.raftkv.kvserver.command.Errors;
 import io.raftkv.protocol.Change;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeedSettings;
 import io.raftkv.resp.CommandSpec;
 import java.util.ArrayList;
@@ -15,13 +16,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The arguments of {@code RKV.FEED ON [DB list] [PREFIX prefix]... [MAXBYTES bytes] [MAXAGE ms] [RESTART]}. What they do not name stays as
- * it is in a running feed.
+ * The arguments of {@code RKV.FEED ON [DB list] [PREFIX prefix]... [MAXBYTES bytes | DEFAULT] [MAXAGE ms] [RESTART]}. What they do not
+ * name stays as it is in a running feed.
  */
 record FeedOptions(
         @Nullable DatabaseSet databases,
         List<byte[]> prefixes,
         @Nullable Long maxBytes,
+        boolean resetsSize,
         @Nullable Long maxAgeMs,
         boolean restarts) {
 
@@ -30,7 +32,7 @@ record FeedOptions(
     private static final long DEFAULT_AGE_MS = TimeUnit.DAYS.toMillis(7);
 
     /** The part of the heap that the feeds of a server take by default, and at most. */
-    private static final int DEFAULT_PART = 8;
+    static final int DEFAULT_PART = 8;
 
     private static final int LARGEST_PART = 2;
 
@@ -41,10 +43,18 @@ record FeedOptions(
         return Math.max(1, bytes / unit) * unit;
     }
 
+    private static FeedSettings defaults(long id, long heapShare, int level) {
+        long evenBytes = Math.min(DEFAULT_BYTES, bytesAt(DEFAULT_PART, heapShare));
+        return evenBytes < DEFAULT_BYTES && Feature.FEED_BUDGET.isIn(level)
+                ? new FeedSettings(id, DatabaseSet.ALL, List.of(), DEFAULT_BYTES, DEFAULT_AGE_MS, evenBytes)
+                : new FeedSettings(id, DatabaseSet.ALL, List.of(), evenBytes, DEFAULT_AGE_MS);
+    }
+
     static FeedOptions parse(byte[][] args) throws CommandException {
         DatabaseSet databases = null;
         List<byte[]> prefixes = new ArrayList<>();
         Long maxBytes = null;
+        boolean resetsSize = false;
         Long maxAgeMs = null;
         boolean restarts = false;
         for (int at = 2; at < args.length; ) {
@@ -59,12 +69,15 @@ record FeedOptions(
             switch (option) {
                 case "db" -> databases = ChangesRequest.databases(value);
                 case "prefix" -> prefixes.add(value);
-                case "maxbytes" -> maxBytes = Decimal.parse(value);
+                case "maxbytes" -> {
+                    resetsSize = CommandSpec.lowerCase(value).equals("default");
+                    maxBytes = resetsSize ? null : Long.valueOf(Decimal.parse(value));
+                }
                 case "maxage" -> maxAgeMs = Decimal.parse(value);
                 default -> throw new CommandException(Errors.SYNTAX);
             }
         }
-        return new FeedOptions(databases, prefixes, maxBytes, maxAgeMs, restarts);
+        return new FeedOptions(databases, prefixes, maxBytes, resetsSize, maxAgeMs, restarts);
     }
 
     /**
@@ -74,24 +87,24 @@ record FeedOptions(
      * @param heapShare see {@link FeedSurvey#heapShare}
      * @param shared the number of the shared database, or -1
      */
-    FeedSettings applyTo(@Nullable FeedSettings running, long newId, long heapShare, int shared)
+    FeedSettings applyTo(@Nullable FeedSettings running, long newId, long heapShare, int shared, int level)
             throws CommandException {
         if (maxBytes != null && maxBytes <= FeedSettings.MAX_BYTES && maxBytes > bytesAt(LARGEST_PART, heapShare)) {
             throw new CommandException("ERR the feeds of a server would take more than half of its heap; allowed are "
                     + Sizes.text(bytesAt(LARGEST_PART, heapShare)) + " for each shard, or raise -Xmx");
         }
         try {
-            long defaultBytes = Math.min(DEFAULT_BYTES, bytesAt(DEFAULT_PART, heapShare));
-            FeedSettings before = running != null
-                    ? running
-                    : new FeedSettings(newId, DatabaseSet.ALL, List.of(), defaultBytes, DEFAULT_AGE_MS);
+            FeedSettings defaults = defaults(newId, heapShare, level);
+            FeedSettings before = running != null ? running : defaults;
+            FeedSettings sized = resetsSize ? defaults : before;
             DatabaseSet selected = Objects.requireNonNullElse(databases, before.databases());
             FeedSettings next = new FeedSettings(
                     restarts ? newId : before.id(),
                     shared >= 0 && selected.contains(shared) ? selected.with(Change.CLUSTER) : selected,
                     prefixes.isEmpty() ? before.prefixes() : prefixes,
-                    Objects.requireNonNullElse(maxBytes, before.maxBytes()),
-                    Objects.requireNonNullElse(maxAgeMs, before.maxAgeMs()));
+                    Objects.requireNonNullElse(maxBytes, sized.maxBytes()),
+                    Objects.requireNonNullElse(maxAgeMs, before.maxAgeMs()),
+                    maxBytes == null ? sized.evenBytes() : 0);
             if (running != null && !restarts && !next.selectsAs(running)) {
                 throw new CommandException("ERR the running feed has other keys. A new selection needs RESTART"
                         + " (ctl: --restart), after which all readers get COMPACTED");

@@ -19,14 +19,17 @@ final class FeedSetup {
 
     private final Leaders leaders;
     private final long caller;
+    private final int level;
     private final Consumer<RespValue> result;
 
     /**
      * @param caller differs between the connections of all servers
+     * @param level the feature level of the cluster
      * @param result receives the status afterwards, or an error
      */
-    FeedSetup(Leaders leaders, long caller, Consumer<RespValue> result) {
+    FeedSetup(Leaders leaders, long caller, int level, Consumer<RespValue> result) {
         this.caller = caller;
+        this.level = level;
         this.leaders = leaders;
         this.result = result;
     }
@@ -49,7 +52,8 @@ final class FeedSetup {
                 spread(
                         survey,
                         new Readers.Feed(
-                                version, options.applyTo(present.settings(), version, survey.heapShare(), shared)));
+                                version,
+                                options.applyTo(present.settings(), version, survey.heapShare(), shared, level)));
             } else {
                 spread(survey, present.settings() == null ? present : new Readers.Feed(version, null));
             }

@@ -2,7 +2,6 @@ package io.raftkv.kvserver.feed;
 
 import io.raftkv.kvserver.apply.FeedEnd;
 import io.raftkv.kvserver.command.feed.FeedPosition;
-import io.raftkv.kvserver.command.feed.FeedQuery;
 import io.raftkv.kvserver.command.feed.FeedRecord;
 import io.raftkv.kvserver.command.feed.FeedSlice;
 import io.raftkv.kvserver.plain.FeedWork;
@@ -55,27 +54,6 @@ final class FeedStart {
         Map<Integer, Long> wanted = new TreeMap<>();
         start.addShards(leaders.shards(), wanted);
         start.ask(wanted);
-    }
-
-    /** Passes a stored cursor on, without the shards that the cluster does not have. After a loss of a split, they would never reply. */
-    static void resume(Leaders leaders, FeedCursor cursor, Consumer<FeedCursor> result, Consumer<RespValue> failure) {
-        if (cursor.positions().size() <= leaders.shards()) {
-            result.accept(cursor);
-            return;
-        }
-        FeedSurvey.take(
-                leaders,
-                survey -> {
-                    int shards =
-                            Math.min(survey.shards().size(), cursor.positions().size());
-                    if (cursor.lastReadShard() >= shards) {
-                        failure.accept(FeedQuery.lost(cursor.lastReadShard()).reply());
-                    } else {
-                        result.accept(
-                                new FeedCursor(cursor.feed(), cursor.positions().subList(0, shards)));
-                    }
-                },
-                failure);
     }
 
     private void addShards(int count, Map<Integer, Long> wanted) {

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 final class PageAssembly {
 
     /** How long a round waits for a shard. The time doubles while a shard is silent and the page is empty. */
-    private static final int FIRST_TIMEOUT_MS = 2_000;
+    static final int FIRST_TIMEOUT_MS = 2_000;
 
     /** Each shard may return one change above its share of the bytes. */
     private static final int SHARDS_AT_ONCE = 32;

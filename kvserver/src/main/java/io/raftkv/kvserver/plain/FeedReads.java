@@ -4,6 +4,7 @@ import io.raftkv.kvserver.apply.FeedEnd;
 import io.raftkv.kvserver.apply.Ownership;
 import io.raftkv.kvserver.apply.Readers;
 import io.raftkv.kvserver.command.CommandException;
+import io.raftkv.kvserver.command.feed.FeedArrivals;
 import io.raftkv.kvserver.command.feed.FeedLog;
 import io.raftkv.kvserver.command.feed.FeedPosition;
 import io.raftkv.kvserver.command.feed.FeedQuery;
@@ -33,8 +34,10 @@ public final class FeedReads {
         FeedSettings settings = readers.feed().settings();
         if (work instanceof FeedWork.Describe) {
             long count = end.last() - log.trimmed();
-            FeedStatus.Shard kept = new FeedStatus.Shard(slots.shard(), count, log.bytes(), log.sinceMs());
-            return new FeedWork.Description(end, readers, kept, records.timeMs(), heapShare).toReply();
+            FeedStatus.Shard kept =
+                    new FeedStatus.Shard(slots.shard(), count, log.bytes(), log.sinceMs(), readers.feedBytes());
+            FeedEnd known = new FeedEnd(end.feed(), end.last(), Math.max(end.shards(), FeedArrivals.shards(records)));
+            return new FeedWork.Description(known, readers, kept, records.timeMs(), heapShare).toReply();
         } else if (work instanceof FeedWork.Prove prove) {
             return log.contains(prove.position()).toReply();
         } else if (end.feed() == FeedEnd.UNUSED) {

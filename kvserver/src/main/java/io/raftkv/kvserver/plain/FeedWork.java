@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * AWAIT feed+1 last shards                                  returns the end of the feed when it differs, or after a second
  * READERS                                                   describes the feed and the bookmarks
  * CONFIGURE version [id databases bytes age prefix*]        sets the settings of the feed
+ * ELASTIC even version id ...                               the same, with an even share
  * BOOKMARK name index time                                  stores a bookmark
  * UNMARK name                                               removes one
  * </pre>
@@ -168,10 +169,11 @@ public sealed interface FeedWork extends ShardWork {
             List<RespValue> row = reply.asRow(7);
             Readers.Feed feed =
                     new Readers.Feed(row.get(1).asLong(), row.get(2).isNull() ? null : FeedSettings.of(row.get(2)));
+            FeedStatus.Shard records = FeedStatus.Shard.of(row.get(4));
             return new Description(
                     FeedEnd.of(row.get(0)),
-                    new Readers(feed, row.get(3).asList(Bookmark::of)),
-                    FeedStatus.Shard.of(row.get(4)),
+                    new Readers(feed, row.get(3).asList(Bookmark::of), records.maxBytes()),
+                    records,
                     row.get(5).asLong(),
                     row.get(6).asLong());
         }
@@ -181,7 +183,12 @@ public sealed interface FeedWork extends ShardWork {
         @Override
         public void writeTo(WorkWriter out) {
             FeedSettings settings = feed.settings();
-            out.text("CONFIGURE").number(feed.version());
+            if (settings != null && settings.isElastic()) {
+                out.text("ELASTIC").number(settings.evenBytes());
+            } else {
+                out.text("CONFIGURE");
+            }
+            out.number(feed.version());
             if (settings != null) {
                 out.number(settings.id()).number(settings.databases().bits());
                 out.number(settings.maxBytes()).number(settings.maxAgeMs());
@@ -189,7 +196,7 @@ public sealed interface FeedWork extends ShardWork {
             }
         }
 
-        private static Configure read(WorkReader in) throws CommandException {
+        private static Configure read(WorkReader in, long evenBytes) throws CommandException {
             long version = in.number(Long.MAX_VALUE / 2);
             if (in.isAtEnd()) {
                 return new Configure(new Readers.Feed(version, null));
@@ -202,8 +209,8 @@ public sealed interface FeedWork extends ShardWork {
             while (!in.isAtEnd()) {
                 prefixes.add(in.next());
             }
-            return new Configure(
-                    new Readers.Feed(version, new FeedSettings(id, databases, prefixes, maxBytes, maxAgeMs)));
+            return new Configure(new Readers.Feed(
+                    version, new FeedSettings(id, databases, prefixes, maxBytes, maxAgeMs, evenBytes)));
         }
     }
 
@@ -239,7 +246,8 @@ public sealed interface FeedWork extends ShardWork {
                     new Await(new FeedEnd(
                             in.number(Long.MAX_VALUE) - 1, in.number(Long.MAX_VALUE), (int) in.number(KeySlot.SLOTS)));
                 case "readers" -> new Describe();
-                case "configure" -> Configure.read(in);
+                case "configure" -> Configure.read(in, 0);
+                case "elastic" -> Configure.read(in, in.number(Long.MAX_VALUE));
                 case "bookmark" ->
                     new Mark(new Bookmark(text(in), in.number(Long.MAX_VALUE), in.number(Long.MAX_VALUE)));
                 case "unmark" -> new Unmark(new Bookmark(text(in), 0, 0));

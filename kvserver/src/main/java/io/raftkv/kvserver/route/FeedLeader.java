@@ -36,7 +36,9 @@ final class FeedLeader {
 
     void execute(int shard, FeedWork work, Reply reply) throws CommandException {
         ShardGroup group = shards.table.group(shard);
-        if (!Feature.CHANGE_FEED.isIn(shards.levels.level())) {
+        Feature needed =
+                work instanceof FeedWork.Configure change ? change.feed().feature() : Feature.CHANGE_FEED;
+        if (!needed.isIn(shards.levels.level())) {
             throw new CommandException("TRYAGAIN this server has not learned of the upgrade yet");
         } else if (group == null) {
             reply.send(shards.table.redirect(shard, 0));

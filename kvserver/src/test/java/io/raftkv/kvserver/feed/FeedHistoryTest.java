@@ -50,6 +50,8 @@ class FeedHistoryTest {
         shards.move("k", 0, 1);
         cursors.add(write(1, 3));
         shards.move("k", 1, 0);
+        assertThat(cursors).map(this::history).containsOnly(CONTAINED);
+        shards.move("other", 0, 1);
         shards.shard(0).run(3, "set shared v");
         cursors.add(write(0, 1));
         for (Sharing.Step step : List.of(Sharing.Step.FREEZE, Sharing.Step.COPY, Sharing.Step.SWITCH)) {

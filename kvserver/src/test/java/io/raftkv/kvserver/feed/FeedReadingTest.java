@@ -213,7 +213,7 @@ class FeedReadingTest {
         assertThat(FeedStatus.of(feed("off")).settings()).isNull();
         assertThat(shards.reply("$").errorMessage()).startsWith("NOFEED the change feed is off");
         assertThat(shards.shard(1).engine.size()).as("only the key").isEqualTo(1);
-        assertThat(FeedStatus.of(feed("on")).settings().maxBytes()).isEqualTo(8 << 20);
+        assertThat(FeedStatus.of(feed("on")).settings().evenBytes()).isEqualTo(8 << 20);
     }
 
     @Test

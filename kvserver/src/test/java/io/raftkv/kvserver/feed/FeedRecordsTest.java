@@ -38,6 +38,7 @@ class FeedRecordsTest {
     @Test
     void eachTypeHasTheValueOfItsCommands() throws CommandException {
         shard.run("set s text px 5000", "hset h f 1", "sadd set m", "zadd z 1.5 m", "rpush l a b", "xadd x 1 f v");
+        long writtenMs = shards.timeMs;
 
         assertThat(all())
                 .extracting(Change::type, Change::value)
@@ -48,7 +49,7 @@ class FeedRecordsTest {
                         tuple("zset", RespValue.map(RespValue.bulk("m"), new RespValue.DoubleValue(1.5))),
                         tuple("list", RespValue.array(RespValue.bulk("a"), RespValue.bulk("b"))),
                         tuple("stream", RespValue.nil()));
-        assertThat(all().get(0).deadlineMs()).isEqualTo(shards.timeMs + 5000);
+        assertThat(all().get(0).deadlineMs()).isEqualTo(writtenMs + 5000);
         assertThat(all().get(1).deadlineMs()).isEqualTo(-1);
     }
 

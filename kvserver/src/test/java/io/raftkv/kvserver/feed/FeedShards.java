@@ -214,7 +214,7 @@ final class FeedShards implements Leaders {
             page.fill(FeedWork.MAX_BYTES, () -> reply.add(page.toReply()), reply::add);
         };
         if (request.cursor() != null) {
-            FeedStart.resume(this, request.cursor(), read, reply::add);
+            new UnknownShards(this, request.cursor(), read, reply::add).check();
         } else if (request.isPresent()) {
             FeedStart.find(this, true, (cursor, nowMs) -> reply.add(cursor.toPage(List.of(), nowMs)), reply::add);
         } else {
@@ -226,7 +226,7 @@ final class FeedShards implements Leaders {
     /** Executes RKV.FEED ON or OFF. */
     RespValue feed(String options) throws CommandException {
         List<RespValue> reply = new ArrayList<>();
-        new FeedSetup(this, 0, reply::add)
+        new FeedSetup(this, 0, level, reply::add)
                 .change(options.equals("off") ? null : FeedOptions.parse(words("rkv.feed " + options)), -1);
         return reply.get(0);
     }

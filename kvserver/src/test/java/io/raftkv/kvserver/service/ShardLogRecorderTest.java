@@ -354,10 +354,13 @@ class ShardLogRecorderTest {
                         new FeedSettings(
                                 2, DatabaseSet.ALL, List.of(), FeedSettings.MIN_BYTES, FeedSettings.MAX_AGE_MS);
                     case 3 -> new FeedSettings(2, DatabaseSet.ALL, List.of(), 1 << 20, FeedSettings.MIN_AGE_MS);
-                    default -> new FeedSettings(2, DatabaseSet.ALL, List.of(), 8 << 20, FeedSettings.MAX_AGE_MS);
+                    default ->
+                        new FeedSettings(2, DatabaseSet.ALL, List.of(), 8 << 20, FeedSettings.MAX_AGE_MS, 1 << 20);
                 };
         add("settings of the feed", ReaderEntries.feed(new Readers.Feed(phase + 1, settings)));
         add("late settings of the feed", ReaderEntries.feed(new Readers.Feed(phase, null)));
+        add("the history of the feed", ReaderEntries.keepHistory());
+        add("a limit of the feed", ReaderEntries.limit(4 << 20));
         add("a bookmark", ReaderEntries.bookmark(new Bookmark("mirror:" + phase, steps.size(), timeMs)));
         add("the end of a bookmark", ReaderEntries.forget("mirror:" + (phase - 2)));
     }

@@ -60,7 +60,8 @@ public enum Feature {
     SCRIPT_SAVES(6, "Scripts know the names of the commands SAVE, SHUTDOWN and RKV.CUT."),
     SCRIPT_MARKS(6, "Scripts know the name of the command RKV.MARK."),
     FEED_HISTORY(6, "Shards prove that their history contains a cursor of the feed, also after its record is gone."),
-    LOAD_GLOBALS(6, "`FUNCTION LOAD` refuses a library that uses more outside its functions than Redis offers there.");
+    LOAD_GLOBALS(6, "`FUNCTION LOAD` refuses a library that uses more outside its functions than Redis offers there."),
+    FEED_BUDGET(6, "The default memory of the feed goes to the shards that are in use.");
 
     /** The level of the last row. */
     static final int NEWEST_LEVEL = 6;

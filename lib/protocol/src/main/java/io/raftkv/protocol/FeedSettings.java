@@ -16,9 +16,11 @@ import java.util.TreeSet;
  * @param id differs for each start of a feed, and so for each selection of keys. Cursors contain it
  * @param prefixes empty for all keys; otherwise sorted
  * @param maxBytes of the records of one shard
+ * @param evenBytes 0 if each shard may keep {@code maxBytes}. Otherwise each begins with this limit, and may then get those of others
  */
 @Internal
-public record FeedSettings(long id, DatabaseSet databases, List<byte[]> prefixes, long maxBytes, long maxAgeMs) {
+public record FeedSettings(
+        long id, DatabaseSet databases, List<byte[]> prefixes, long maxBytes, long maxAgeMs, long evenBytes) {
 
     /** A feed of this size has room for the longest key. */
     public static final long MIN_BYTES = 256 << 10;
@@ -46,7 +48,19 @@ public record FeedSettings(long id, DatabaseSet databases, List<byte[]> prefixes
             throw new IllegalArgumentException("the size of a feed is from 256kb to 1024gb, not " + maxBytes);
         } else if (maxAgeMs < MIN_AGE_MS || maxAgeMs > MAX_AGE_MS) {
             throw new IllegalArgumentException("the age of a feed is from 1 s to 100 years, not " + maxAgeMs + " ms");
+        } else if (evenBytes != 0 && (evenBytes < MIN_BYTES || evenBytes > maxBytes)) {
+            throw new IllegalArgumentException("the even share of a feed is from 256kb to its size, not " + evenBytes);
         }
+    }
+
+    /** Creates the settings for a fixed size. */
+    public FeedSettings(long id, DatabaseSet databases, List<byte[]> prefixes, long maxBytes, long maxAgeMs) {
+        this(id, databases, prefixes, maxBytes, maxAgeMs, 0);
+    }
+
+    /** Returns whether the shards of a server share their memory for records. */
+    public boolean isElastic() {
+        return evenBytes != 0;
     }
 
     /** Returns whether the feed has the changes of a key. */
@@ -75,6 +89,7 @@ public record FeedSettings(long id, DatabaseSet databases, List<byte[]> prefixes
                 .add("prefixes", prefixes, RespValue::bulk)
                 .add("maxbytes", maxBytes)
                 .add("maxage", maxAgeMs)
+                .add("evenbytes", evenBytes)
                 .toReply();
     }
 
@@ -85,6 +100,7 @@ public record FeedSettings(long id, DatabaseSet databases, List<byte[]> prefixes
                 DatabaseSet.parse(fields.get("databases").asText()),
                 fields.list("prefixes", prefix -> ((RespValue.Bulk) prefix).bytes()),
                 fields.number("maxbytes"),
-                fields.number("maxage"));
+                fields.number("maxage"),
+                fields.number("evenbytes"));
     }
 }

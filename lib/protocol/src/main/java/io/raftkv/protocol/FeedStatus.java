@@ -28,8 +28,9 @@ public record FeedStatus(
      * The records that one shard keeps.
      *
      * @param sinceMs the shard has all its changes after this cluster time; 0 without a feed
+     * @param maxBytes its present limit; 0 without a feed, and from release 0.4
      */
-    public record Shard(int shard, long records, long bytes, long sinceMs) {
+    public record Shard(int shard, long records, long bytes, long sinceMs, long maxBytes) {
 
         public RespValue toReply() {
             return new Fields()
@@ -37,6 +38,7 @@ public record FeedStatus(
                     .add("records", records)
                     .add("bytes", bytes)
                     .add("since", sinceMs)
+                    .add("maxbytes", maxBytes)
                     .toReply();
         }
 
@@ -46,7 +48,8 @@ public record FeedStatus(
                     (int) fields.number("shard"),
                     fields.number("records"),
                     fields.number("bytes"),
-                    fields.number("since"));
+                    fields.number("since"),
+                    fields.number("maxbytes"));
         }
     }
 

@@ -19,6 +19,7 @@ import java.io.IOException;
  * BOOKMARK bookmark   stores a bookmark
  * FORGET name         removes one
  * HISTORY             lets the feed keep its history from now on
+ * LIMIT bytes         sets the size that a feed with an even share may reach
  * </pre>
  *
  * <p>The result is the index and the cluster time of the entry.
@@ -31,11 +32,16 @@ public final class ReaderEntries {
     private static final int BOOKMARK = 1;
     private static final int FORGET = 2;
     private static final int HISTORY = 3;
+    private static final int LIMIT = 4;
 
     private ReaderEntries() {}
 
     public static Bytes feed(Readers.Feed feed) {
-        return encode(FEED, feed::writeTo);
+        return encode(feed.feature(), FEED, feed::writeTo);
+    }
+
+    public static Bytes limit(long bytes) {
+        return encode(Feature.FEED_BUDGET, LIMIT, out -> out.writeLong(bytes));
     }
 
     public static Bytes bookmark(Bookmark bookmark) {
@@ -75,6 +81,7 @@ public final class ReaderEntries {
                 }
                 case FORGET -> shard.set(shard.readers().without(in.readUTF()));
                 case HISTORY -> shard.keepHistory();
+                case LIMIT -> shard.set(shard.readers().withLimit(in.readLong()));
                 default -> throw new IOException("it has step " + step);
             }
         } catch (IOException e) {

@@ -53,6 +53,9 @@ public final class ShardFeed implements CommandLog.Observer {
     /** The settings in {@link #readers}, without a volatile read. */
     private @Nullable FeedSettings settings;
 
+    /** The same for its limit. */
+    private long maxBytes;
+
     /** Empty while the feed is off. */
     private FeedLog log = new FeedLog(0);
 
@@ -100,6 +103,7 @@ public final class ShardFeed implements CommandLog.Observer {
     void set(Readers next) {
         readers = next;
         settings = next.feed().settings();
+        maxBytes = next.feedBytes();
         onReaders.run();
     }
 
@@ -128,6 +132,7 @@ public final class ShardFeed implements CommandLog.Observer {
         };
     }
 
+    /** Threads: any, for an approximate number. */
     public long bytes() {
         return log.bytes();
     }
@@ -188,7 +193,7 @@ public final class ShardFeed implements CommandLog.Observer {
             }
             hasChanged = true;
         }
-        set(new Readers(next, readers.bookmarks()));
+        set(readers.with(next));
     }
 
     /** Slots have arrived from a shard with these settings. A new shard gets its first settings this way, before its first write. */
@@ -246,7 +251,7 @@ public final class ShardFeed implements CommandLog.Observer {
             return false;
         }
         long dueMs = nowMs - settings.maxAgeMs() - settings.maxAgeMs() / AGE_SLACK;
-        return log.bytes() > settings.maxBytes() || log.oldestMs(engine.readAll(FeedLog.DATABASE, nowMs)) < dueMs;
+        return log.bytes() > maxBytes || log.oldestMs(engine.readAll(FeedLog.DATABASE, nowMs)) < dueMs;
     }
 
     /** Removes records that are too old, or above the size. */
@@ -254,7 +259,7 @@ public final class ShardFeed implements CommandLog.Observer {
         FeedSettings limits = settings;
         if (limits != null) {
             long beforeMs = applied().entry.clusterTimeMs() - limits.maxAgeMs();
-            unobserved(() -> log.trim(tx(), log.bytes() - limits.maxBytes(), beforeMs, MAX_TRIMMED));
+            unobserved(() -> log.trim(tx(), log.bytes() - maxBytes, beforeMs, MAX_TRIMMED));
         }
     }
 
@@ -337,7 +342,7 @@ public final class ShardFeed implements CommandLog.Observer {
     private void append(byte[] record) {
         FeedSettings limits = Objects.requireNonNull(settings);
         continueEra();
-        log.append(records, record, Math.min(limits.maxBytes(), affordableBytes()), limits.maxAgeMs() / AGE_SLACK);
+        log.append(records, record, Math.min(maxBytes, affordableBytes()), limits.maxAgeMs() / AGE_SLACK);
         steps += record.length / BYTES_PER_STEP;
         hasChanged = true;
     }

@@ -47,6 +47,14 @@ public final class FeedArrivals {
                 .array();
     }
 
+    /** Returns a number above all sources. After a merge, nothing else in a shard may name its source. */
+    public static int shards(View feed) {
+        return upTo(feed, Long.MAX_VALUE).stream()
+                .mapToInt(source -> source.shard() + 1)
+                .max()
+                .orElse(0);
+    }
+
     /** Returns the records of other shards that come before the records of this one up to a number. */
     static List<Source> upTo(View feed, long number) {
         SortedMap<Integer, Source> latest = new TreeMap<>();

@@ -153,12 +153,12 @@ class ScriptCommandsTest {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         first.log.freeze().writeTo(out);
         second.log.read(new ByteArrayInputStream(out.toByteArray())).run();
-        assertThat(run("FCALL", "f", "0")).isEqualTo(RespValue.bulk("f"));
+        assertThat(run("fcall", "f", "0")).isEqualTo(RespValue.bulk("f"));
 
         byte[][] restore = args("FUNCTION", "RESTORE", "", "FLUSH");
         restore[2] = LibraryDump.write(first.log.scripts().libraries());
         assertThat(apply(CommandEncoder.scripts(6, restore, LIMITS))).isEqualTo(RespValue.ok());
-        assertThat(run("FCALL", "f", "0")).isEqualTo(RespValue.bulk("f"));
+        assertThat(run("fcall", "f", "0")).isEqualTo(RespValue.bulk("f"));
     }
 
     @Test
