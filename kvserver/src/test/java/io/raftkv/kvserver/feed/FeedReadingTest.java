@@ -14,6 +14,7 @@ import io.raftkv.kvserver.command.feed.FeedFilter;
 import io.raftkv.kvserver.command.feed.FeedPosition;
 import io.raftkv.protocol.Change;
 import io.raftkv.protocol.ChangePage;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeedSettings;
 import io.raftkv.protocol.FeedStatus;
 import io.raftkv.resp.RespValue;
@@ -101,6 +102,7 @@ class FeedReadingTest {
 
     @Test
     void aCursorFromBeforeALossOfEntriesIsRefused() throws CommandException, IOException {
+        shards.level = Feature.CHANGE_FEED.level(); // Without eras, which FeedHistoryTest covers.
         set(0, "kept");
         String kept = shards.now();
         byte[] before = shards.shard(0).snapshot();
