@@ -113,7 +113,8 @@ public final class SlotEntries {
     /** Like the method before, for a source that may have a feed. */
     public static Bytes part(
             Ownership.Batch batch, KeyParts.Part part, Scripts.@Nullable Output scripts, @Nullable SourceFeed feed) {
-        return part(feed == null ? Feature.SPLITS : feed.settings.feature(), batch, part, scripts, feed, WriteStops.NONE);
+        return part(
+                feed == null ? Feature.SPLITS : feed.settings.feature(), batch, part, scripts, feed, WriteStops.NONE);
     }
 
     /** Returns a part of the last batch of a source. A target with slots adds the scripts of EVAL to its own. */
