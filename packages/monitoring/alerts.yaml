@@ -153,8 +153,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "An archive lacks the writes of the last {{ $value | humanizeDuration }}"
-          description: "raftkv ctl feed status names it. Start raftkv backup --follow again, or run raftkv ctl feed forget."
+          summary: "An archive has been behind or damaged for {{ $value | humanizeDuration }}"
+          description: "raftkv ctl feed status names it. If the name ends with :damaged, run raftkv backup verify. Otherwise start raftkv backup --follow again. raftkv ctl feed forget ends the alert."
 
       - alert: RaftKVMirrorLags
         expr: max by (job) (raftkv_mirror_lag_seconds) > 60

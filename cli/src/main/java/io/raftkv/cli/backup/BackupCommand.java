@@ -7,14 +7,12 @@ import io.raftkv.cli.options.ClusterOptions;
 import io.raftkv.cli.options.FormatOption;
 import io.raftkv.config.DatabaseSet;
 import io.raftkv.transfer.ClusterServers;
-import io.raftkv.transfer.Inspection;
 import io.raftkv.transfer.backup.BackupRun;
 import io.raftkv.transfer.backup.BackupSeries;
 import io.raftkv.transfer.backup.BackupStore;
 import io.raftkv.transfer.backup.FollowRun;
 import io.raftkv.transfer.backup.Manifest;
-import io.raftkv.transfer.backup.StoredBackup;
-import io.raftkv.transfer.text.Units;
+import io.raftkv.transfer.backup.Verification;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -22,7 +20,7 @@ import java.time.Clock;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -104,31 +102,36 @@ public final class BackupCommand implements Callable<Integer> {
 
     @Command(
             name = "verify",
-            description = "Read a whole backup as restore does, without a cluster: all checksums, and each value.",
-            footer = {"", "Example: raftkv backup verify /backups/monday"})
+            description = {
+                "Read the newest backup and all archives in a folder as restore does, without a cluster.",
+                "Of a backup, it checks all checksums, and each value. Of an archive, it names the missing and damaged objects, and the times"
+                        + " that can be restored. Fails if anything is damaged."
+            },
+            footer = {
+                "",
+                "Examples: raftkv backup verify /backups/monday",
+                "          raftkv backup verify --replay s3://bucket/raftkv"
+            })
     int verify(
             @Mixin StoreOptions access,
+            @Option(names = "--replay", description = "Also replay all writes of the archives, and check each value.")
+                    boolean replays,
+            @Option(
+                            names = "--spool",
+                            paramLabel = "FOLDER",
+                            description =
+                                    "With --replay: the place for temporary files. Default: the temporary folder of the system.")
+                    @Nullable
+                    Path scratch,
             @Parameters(paramLabel = "FOLDER", description = StoreOptions.FOLDER) String named)
             throws IOException {
-        try (BackupStore folder = access.open(named, console)) {
-            StoredBackup backup = StoredBackup.open(folder, console);
-            long keys =
-                    Inspection.check(backup.source(false), console) + Inspection.check(backup.source(true), console);
-            Manifest manifest = backup.manifest();
-            console.out()
-                    .println(String.format(
-                            Locale.ROOT,
-                            "sound: %,d keys in %d files (%s)%s, begun at %s; %s",
-                            keys,
-                            manifest.files().size(),
-                            Units.bytes(manifest.bytes()),
-                            manifest.omission(),
-                            manifest.created(),
-                            backup.coordinator() == null
-                                    ? "without users, settings and services"
-                                    : backup.coordinator()));
+        if (scratch != null && !replays) {
+            throw new IllegalArgumentException("--spool needs --replay");
         }
-        return ExitCode.OK;
+        Path temporary = Objects.requireNonNullElse(scratch, Path.of(System.getProperty("java.io.tmpdir")));
+        try (BackupStore folder = access.open(named, console)) {
+            return ExitCode.of(new Verification(console, replays ? temporary : null).run(folder));
+        }
     }
 
     @Command(
@@ -209,9 +212,10 @@ public final class BackupCommand implements Callable<Integer> {
         return Signals.interrupting(() -> {
             try (BackupStore ofRounds = store.open(absolute, spool.resolve("log"), console);
                     BackupStore ofSnapshots = store.open(absolute, spool.resolve("snapshots"), console);
+                    BackupStore ofChecks = store.open(absolute, spool.resolve("checks"), console);
                     ClusterServers cluster = new ClusterServers(options.resolve(console))) {
                 warnOfMissingRights(ofRounds, true);
-                new FollowRun(console, cluster, schedule, hasOnlyKeys).run(ofRounds, ofSnapshots);
+                new FollowRun(console, cluster, schedule, hasOnlyKeys).run(ofRounds, ofSnapshots, ofChecks);
                 return ExitCode.OK;
             } catch (IOException e) {
                 throw new UncheckedIOException(e);

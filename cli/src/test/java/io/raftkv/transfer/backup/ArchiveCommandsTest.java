@@ -29,6 +29,9 @@ class ArchiveCommandsTest {
             backup --follow --keep 3           | 2 | use --retain
             backup --follow --database 0       | 2 | cannot leave out databases
             backup list                        | 1 | no archive that covers a time
+            backup verify                      | 1 | has no backup
+            backup verify --replay             | 2 | has no archive
+            backup verify --spool there        | 2 | --spool needs --replay
             restore --at noon                  | 2 | --at 'noon': this is no time
             restore --at -10m                  | 1 | has no archive
             restore --save there               | 2 | --save needs --at
@@ -69,13 +72,14 @@ class ArchiveCommandsTest {
         }
     }
 
-    /** Sends no request to the store. */
+    /** Sends no request to the store, because the files are too small for an upload in parts. */
     private static Stream<String> leftOf(BackupStore store, String... names) throws IOException {
         for (String name : names) {
-            Files.createFile(store.draft(name));
+            Files.writeString(store.draft(name), "small");
         }
         Path drafts = store.draft("any").getParent();
         new ArchiveFolder(store).deleteDrafts();
+        new ArchiveFolder(store).abortFailedUploads();
         return Stream.of(names).filter(name -> Files.exists(drafts.resolve(name)));
     }
 }

@@ -8,6 +8,7 @@ import io.raftkv.system.harness.Processes;
 import io.raftkv.system.harness.Run;
 import io.raftkv.testkit.FreePorts;
 import io.raftkv.testkit.Peer;
+import io.raftkv.transfer.file.Folders;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -40,6 +42,7 @@ import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.MultipartUpload;
 
 /** Makes backups in a real S3 server, through a relay that can stall, cut and refuse requests. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
@@ -255,6 +258,51 @@ class S3BackupIT {
         }
     }
 
+    @Test
+    @Tag("soak")
+    void anArchiverAbortsItsFailedUploadsAndThoseOfAKilledOne() throws Exception {
+        try (Processes cluster = new Processes(folder, 1, 1, 1).startAll();
+                Keys keys = new Keys(cluster.serverPorts().get(0));
+                S3Client client = client()) {
+            Processes.patiently().until(() -> client.createBucket(create -> create.bucket("backups")) != null);
+            Callable<List<MultipartUpload>> uploads = () ->
+                    client.listMultipartUploads(list -> list.bucket("backups")).uploads();
+            String[] follow =
+                    cluster.withCoordinators("backup", "--follow", "--interval=300ms", "--s3-timeout=1s", LOCATION);
+            Process archiver = start("secret", follow);
+            try {
+                awaitOutput("restore --at works");
+                stallALargeRound(keys);
+                Processes.patiently().until(uploads, open -> !open.isEmpty());
+                awaitOutput("WARNING: failed uploads of writes stay open");
+                uploadLimit = Long.MAX_VALUE;
+                awaitOutput("resolved: failed uploads");
+                assertThat(uploads.call()).isEmpty();
+
+                stallALargeRound(keys);
+                Processes.patiently().until(uploads, open -> !open.isEmpty());
+                archiver.destroyForcibly().waitFor();
+                Folders.delete(folder.resolve("raftkv-backup")); // As in a new pod.
+                uploadLimit = Long.MAX_VALUE;
+                archiver = start("secret", follow);
+                awaitOutput("archiving to");
+                assertThat(uploads.call()).isEmpty();
+            } finally {
+                archiver.destroyForcibly().waitFor();
+            }
+            assertThat(run("reader", "backup", "verify", "--replay", LOCATION).succeeded())
+                    .contains("replayed: 1 keys");
+        }
+    }
+
+    /** The next round needs an upload in parts, and the relay stalls within the first part. */
+    private void stallALargeRound(Keys keys) {
+        uploadLimit = uploaded.get() + (4 << 20);
+        byte[] value = new byte[8 << 20];
+        new Random(1).nextBytes(value);
+        keys.call("SET", "large", value);
+    }
+
     private void awaitOutput(String text) {
         Processes.patiently()
                 .untilAsserted(
@@ -290,6 +338,7 @@ class S3BackupIT {
             assertThat(folder.resolve("raftkv-backup")).doesNotExist();
 
             keys.call("FLUSHALL");
+            downloaded.set(0);
             breaksDownload.set(true);
             assertThat(run("secret", cluster.withCoordinators("restore", LOCATION))
                             .succeeded())

@@ -57,6 +57,7 @@ class ReleasedNodeIT {
     void theNodeEndsItsTransactionsAndItsFollowersContinue(String commit) throws Exception {
         Path state = Zip.unpack(Releases.file(commit, FILE), folder.resolve("state"));
         try (FollowedNode node = new FollowedNode(Build.PRESENT, state)) {
+            assertThat(run("backup", "verify", node.archive.toString())).startsWith("sound: the archive");
             node.startNodes();
             node.startFollowers();
             try (Connection source = node.connect(node.source.plainPort);
@@ -76,6 +77,9 @@ class ReleasedNodeIT {
                 assertThat((List<?>) Json.parse(run("backup", "list", "--output=json", node.archive.toString())))
                         .as("the spans of an archive without a gap")
                         .hasSize(1);
+                assertThat(run("backup", "verify", "--replay", node.archive.toString()))
+                        .contains("replayed: " + ALL.size() + " keys");
+                assertThat(node.log("backup")).content().doesNotContain("backup verify");
                 assertRestores(node, source, Long.parseLong(Files.readString(state.resolve(MOMENT))), FOLLOWED);
                 assertRestores(node, source, nowMs, ALL);
                 source.call("AUTH app later"); // The unchanged option --user has not replaced the user.

@@ -8,6 +8,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,8 @@ public final class Archiver {
 
     private long nextNumber;
     private int uncheckedRounds;
+    /** The names of objects that count as missing. */
+    private Set<String> damaged = Set.of();
     /** The number of the last round that this archiver has written without a previous one. */
     private long chainStart;
     /** The newest bases that {@link #last} continues, or null. */
@@ -107,14 +110,25 @@ public final class Archiver {
         }
     }
 
-    /** Notices objects that another program has deleted. Further rounds would be useless without them. */
+    /** Takes the names of all damaged objects. After a change, the next round checks whether the present needs one of them. */
+    public void distrust(Set<String> names) {
+        if (!damaged.equals(names)) {
+            damaged = Set.copyOf(names);
+            uncheckedRounds = ROUNDS_PER_CHECK;
+        }
+    }
+
+    /** Notices lost objects. Further rounds would be useless without them, unless older bases replace them. The age of these then counts. */
     private void checkObjects(Round previous) throws IOException {
         long timeMs = previous.earliestMs() - 1;
         if (++uncheckedRounds >= ROUNDS_PER_CHECK && set != null && set.fromMs() <= timeMs) {
+            Catalog sound = new Catalog(store.objects()).without(damaged);
+            BaseSet whole = sound.wholeSetFor(timeMs, store);
             uncheckedRounds = 0;
-            if (!new Catalog(store.objects()).hasObjectsFor(timeMs, store)) {
+            if (whole == null) {
                 throw new NewEntries.Gap("objects in " + store.location("") + " are missing or damaged");
             }
+            set = whole.fromMs() < set.fromMs() ? whole : set;
         }
     }
 

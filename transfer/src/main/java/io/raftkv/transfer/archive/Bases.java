@@ -3,6 +3,7 @@ package io.raftkv.transfer.archive;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * A snapshot of each shard, each in an object of its own. A replay begins there.
@@ -12,6 +13,10 @@ import java.util.List;
  * @param shards those that the round before {@code firstRound} has. Later ones are replayed from their first entry
  */
 record Bases(long firstRound, int founders, List<Base> shards) {
+    Stream<String> names() {
+        return shards.stream().map(Base::name);
+    }
+
     /** @param index of the last entry that the snapshot contains */
     record Base(String name, long index) {
         void copyTo(ArchiveStore store, OutputStream out) throws IOException {

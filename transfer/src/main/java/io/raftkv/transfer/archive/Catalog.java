@@ -12,8 +12,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SortedMap;
-import java.util.function.Predicate;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +48,32 @@ public final class Catalog {
      * @param before the rounds whose entries all take effect
      * @param window the rounds in which the replay of each shard ends, see {@link Cuts}
      */
-    record Plan(BaseSet set, List<Round> before, List<Round> window) {}
+    record Plan(BaseSet set, List<Round> before, List<Round> window) {
+        /** Returns the names of the snapshots, then those of the rounds. */
+        List<String> names(Bases bases) {
+            return Stream.concat(
+                            bases.names(),
+                            Stream.concat(before.stream(), window.stream()).map(Round::name))
+                    .toList();
+        }
+    }
+
+    /**
+     * The deletion of the objects before a round.
+     *
+     * @param oldest rebuilds the first time that must remain
+     */
+    record Expiry(long firstKept, Plan oldest) {
+        boolean includes(String name) {
+            return isObject(name) && numberOf(name) < firstKept;
+        }
+
+        void run(ArchiveStore store) throws IOException {
+            // First the lists, so that no time looks covered without its bases.
+            store.delete(name -> includes(name) && BaseSet.parse(name) != null);
+            store.delete(this::includes);
+        }
+    }
 
     public Catalog(SortedMap<String, Long> objects) {
         this.objects = objects;
@@ -64,6 +91,12 @@ public final class Catalog {
                         !pathTo(rounds.get(set.anchor()), set.firstRound()).isEmpty())
                 .sorted(Comparator.comparingLong(BaseSet::fromMs))
                 .forEach(sets::add);
+    }
+
+    Catalog without(Set<String> names) {
+        SortedMap<String, Long> rest = new TreeMap<>(objects);
+        rest.keySet().removeIf(names::contains);
+        return new Catalog(rest);
     }
 
     private static Round later(Round one, Round other) {
@@ -116,16 +149,29 @@ public final class Catalog {
         return spans().stream().mapToLong(Span::toMs).max().orElse(0);
     }
 
+    /** Returns the last time that a restore rebuilds from each set of bases. The replays of these times apply all writes that the archive covers. */
+    public List<Long> lastTimesOfBases() {
+        List<Long> times = new ArrayList<>();
+        for (int i = 0; i < sets.size(); i++) {
+            Span span = spanOf(sets.get(i));
+            long lastMs =
+                    i + 1 < sets.size() ? Math.min(span.toMs, sets.get(i + 1).fromMs() - 1) : span.toMs;
+            if (span.fromMs <= lastMs) {
+                times.add(lastMs);
+            }
+        }
+        return times;
+    }
+
     public boolean covers(long timeMs) {
         return setFor(timeMs) != null;
     }
 
     private @Nullable BaseSet setFor(long timeMs) {
-        return setsFor(timeMs).reduce((older, newer) -> newer).orElse(null);
-    }
-
-    private Stream<BaseSet> setsFor(long timeMs) {
-        return sets.stream().filter(set -> set.fromMs() <= timeMs && timeMs <= spanOf(set).toMs);
+        return sets.stream()
+                .filter(set -> set.fromMs() <= timeMs && timeMs <= spanOf(set).toMs)
+                .reduce((older, newer) -> newer)
+                .orElse(null);
     }
 
     /** @throws IllegalArgumentException if the time is not covered */
@@ -147,17 +193,25 @@ public final class Catalog {
         return objects.containsKey(name);
     }
 
+    boolean hasRound(String id) {
+        return rounds.containsKey(id);
+    }
+
+    /** Returns the number of the first round that a list of snapshots needs. */
+    OptionalLong firstRound() {
+        return objects.keySet().stream()
+                .flatMap(name -> Stream.ofNullable(BaseSet.parse(name)))
+                .mapToLong(BaseSet::firstRound)
+                .min();
+    }
+
     long bytesOf(String name) {
         return objects.getOrDefault(name, 0L);
     }
 
     /** Returns the beginnings of the names of rounds that are missing between others. Of several in a row, it returns the last. */
     public List<String> missing() {
-        long first = objects.keySet().stream()
-                .flatMap(name -> Stream.ofNullable(BaseSet.parse(name)))
-                .mapToLong(BaseSet::firstRound)
-                .min()
-                .orElse(Long.MAX_VALUE);
+        long first = firstRound().orElse(Long.MAX_VALUE);
         return rounds.values().stream()
                 .filter(round ->
                         round.number() > first && !round.previous().equals(Round.NONE) && previousOf(round) == null)
@@ -186,15 +240,13 @@ public final class Catalog {
         }
     }
 
-    /** Returns whether a time is covered, and has all its snapshots. Does not read the snapshots and the rounds. */
-    boolean hasObjectsFor(long timeMs, ArchiveStore store) throws IOException {
+    /** Returns the newest bases for a time that have all their snapshots, or null. Does not read the snapshots and the rounds. */
+    @Nullable
+    BaseSet wholeSetFor(long timeMs, ArchiveStore store) throws IOException {
         BaseSet set = setFor(timeMs);
-        return set != null && faultsOf(set, store).isEmpty();
-    }
-
-    /** Returns whether other bases than these cover a time. */
-    boolean coversWithout(BaseSet lost, long timeMs) {
-        return setsFor(timeMs).anyMatch(set -> !set.equals(lost));
+        return set == null || faultsOf(set, store).isEmpty()
+                ? set
+                : without(Set.of(set.name())).wholeSetFor(timeMs, store);
     }
 
     public long bytes() {
@@ -229,7 +281,7 @@ public final class Catalog {
     }
 
     /** Returns -1 for a file that is no object of an archive. */
-    private static long numberOf(String name) {
+    static long numberOf(String name) {
         return isObject(name) ? Long.parseLong(name.split("-", 3)[1]) : -1;
     }
 
@@ -241,28 +293,26 @@ public final class Catalog {
     }
 
     /**
-     * Deletes the objects that only times more than {@code retainedMs} before the newest covered one need. Returns whether there were any.
+     * Returns the deletion of the objects that only times more than {@code retainedMs} before the newest covered one need; null if there are none.
      * It counts from that time, not from the present, so the archive of a lost cluster never expires.
      */
-    public boolean expire(ArchiveStore store, long retainedMs) throws IOException {
+    @Nullable
+    Expiry expiry(long retainedMs) {
         long oldestMs = lastCoveredMs() - retainedMs;
         long keptFromMs = sets.stream()
                 .filter(set -> set.fromMs() <= Math.min(oldestMs, spanOf(set).toMs))
                 .mapToLong(BaseSet::fromMs)
                 .max()
                 .orElse(0);
+        if (keptFromMs == 0) {
+            return null;
+        }
         long firstKept = sets.stream()
                 .filter(set -> set.fromMs() >= keptFromMs)
                 .mapToLong(BaseSet::firstRound)
                 .min()
-                .orElse(0);
-        Predicate<String> isExpired = name -> numberOf(name) >= 0 && numberOf(name) < firstKept;
-        if (keptFromMs == 0 || objects.keySet().stream().noneMatch(isExpired)) {
-            return false;
-        }
-        // First the lists, so that no time looks covered without its bases.
-        store.delete(name -> isExpired.test(name) && BaseSet.parse(name) != null);
-        store.delete(isExpired);
-        return true;
+                .orElseThrow();
+        Expiry expiry = new Expiry(firstKept, plan(keptFromMs));
+        return objects.keySet().stream().anyMatch(expiry::includes) ? expiry : null;
     }
 }

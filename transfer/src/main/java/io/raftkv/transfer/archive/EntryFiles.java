@@ -28,6 +28,8 @@ final class EntryFiles implements Closeable {
     private @Nullable DataOutputStream out;
     /** The shard of {@link #out}. */
     private int open = -1;
+    /** Above each shard that has a file. */
+    private int shards;
 
     @FunctionalInterface
     interface Visitor {
@@ -49,6 +51,7 @@ final class EntryFiles implements Closeable {
             out = new DataOutputStream(new BufferedOutputStream(
                     Files.newOutputStream(fileOf(shard), StandardOpenOption.CREATE, StandardOpenOption.APPEND)));
             open = shard;
+            shards = Math.max(shards, shard + 1);
         }
         ArchiveStreams.writeEntry(out, entry);
     }
@@ -73,6 +76,13 @@ final class EntryFiles implements Closeable {
 
     void delete(int shard) throws IOException {
         Files.deleteIfExists(fileOf(shard));
+    }
+
+    void clear() throws IOException {
+        close();
+        for (int shard = 0; shard < shards; shard++) {
+            delete(shard);
+        }
     }
 
     /** Ends the file that is being written. */

@@ -46,12 +46,15 @@ final class Envelope {
         T read(DataInputStream body) throws IOException;
     }
 
-    /** An object is not what its name says. */
+    /** An object is missing, or is not what its name says. */
     static final class Damaged extends IOException {
         private static final long serialVersionUID = 1L;
 
-        Damaged(String location) {
-            super(location + " is damaged: its checksum is wrong");
+        final String name;
+
+        Damaged(ArchiveStore store, String name, String how) {
+            super(store.location(name) + " " + how);
+            this.name = name;
         }
     }
 
@@ -112,7 +115,7 @@ final class Envelope {
     private static void check(DigestInputStream stored, ArchiveStore store, String name) throws IOException {
         stored.transferTo(OutputStream.nullOutputStream());
         if (!name.endsWith(idOf(stored.getMessageDigest()))) {
-            throw new Damaged(store.location(name));
+            throw new Damaged(store, name, "is damaged: its checksum is wrong");
         }
     }
 

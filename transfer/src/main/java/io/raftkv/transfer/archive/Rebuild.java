@@ -20,7 +20,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Set;
 
 /**
  * Rebuilds the data of a cluster at one time from its archive, in three passes. It has one shard in memory at a time.
@@ -40,6 +40,9 @@ public final class Rebuild {
         /** @param part of the pass, from 0 to 1 */
         default void progress(String pass, double part, long bytes) {}
 
+        /** Receives a sentence about a lost object that other objects replace. */
+        default void replaced(String loss) {}
+
         void piece(Piece piece) throws IOException;
     }
 
@@ -57,11 +60,13 @@ public final class Rebuild {
     private final long timeMs;
     private final Path folder;
     private final Listener listener;
-    private final Catalog catalog;
-    private final Catalog.Plan plan;
-    private final Bases bases;
     private final EntryFiles before;
     private final EntryFiles window;
+
+    /** Without the objects that were found lost. */
+    private Catalog catalog;
+
+    private Bases bases = new Bases(0, 0, List.of());
 
     /** The state of each shard at the beginning of the window. */
     private record Start(long index, SlotOwners owners) {}
@@ -78,19 +83,12 @@ public final class Rebuild {
      * @param timeMs a cluster time that the catalog covers
      * @param folder an empty one for temporary files, which the caller deletes
      */
-    public Rebuild(ArchiveStore store, Catalog catalog, long timeMs, Path folder, Listener listener)
-            throws IOException {
+    public Rebuild(ArchiveStore store, Catalog catalog, long timeMs, Path folder, Listener listener) {
         this.store = store;
         this.timeMs = timeMs;
         this.folder = folder;
         this.listener = listener;
         this.catalog = catalog;
-        this.plan = catalog.plan(timeMs);
-        try {
-            this.bases = plan.set().read(store);
-        } catch (Envelope.Damaged e) {
-            throw withRemedy(e);
-        }
         this.before = new EntryFiles(folder, "before");
         this.window = new EntryFiles(folder, "window");
     }
@@ -124,38 +122,46 @@ public final class Rebuild {
         return folder.resolve("saved-" + shard);
     }
 
+    /** Older snapshots, or the rounds of a second archiver, may replace a lost object. */
     private void download() throws IOException {
-        List<String> names = new ArrayList<>();
-        bases.shards().forEach(base -> names.add(base.name()));
-        Stream.concat(plan.before().stream(), plan.window().stream()).forEach(round -> names.add(round.name()));
+        while (true) {
+            Catalog.Plan plan = catalog.plan(timeMs);
+            try {
+                download(plan);
+                return;
+            } catch (Envelope.Damaged e) {
+                catalog = catalog.without(
+                        Set.of(Round.parse(e.name) == null ? plan.set().name() : e.name));
+                if (!catalog.covers(timeMs)) {
+                    throw e;
+                }
+                listener.replaced(String.valueOf(e.getMessage()));
+                before.clear();
+                window.clear();
+                coordinator = Bytes.EMPTY;
+                doneBytes = 0;
+            }
+        }
+    }
+
+    private void download(Catalog.Plan plan) throws IOException {
+        bases = plan.set().read(store);
+        List<String> names = plan.names(bases);
         long total = 0;
         for (String name : names) {
             if (!catalog.has(name)) {
-                throw withRemedy(new IOException(store.location(name) + " is missing"));
+                throw new Envelope.Damaged(store, name, "is missing");
             }
             total += catalog.bytesOf(name);
         }
         for (int shard = 0; shard < bases.shards().size(); shard++) {
             try (OutputStream out = Files.newOutputStream(base(shard))) {
                 bases.shards().get(shard).copyTo(store, out);
-            } catch (Envelope.Damaged e) {
-                throw withRemedy(e);
             }
             advance("checking the archive", catalog.bytesOf(names.get(shard)), total);
         }
         download(plan.before(), before, total);
         download(plan.window(), window, total);
-    }
-
-    /** Adds the way around lost snapshots to their error, if there is one. */
-    private IOException withRemedy(IOException loss) {
-        if (!catalog.coversWithout(plan.set(), timeMs)) {
-            return loss;
-        }
-        return new IOException(
-                loss.getMessage() + ". Older snapshots cover this time too. To use them, move "
-                        + store.location(plan.set().name()) + " to another folder",
-                loss);
     }
 
     private void download(List<Round> rounds, EntryFiles files, long total) throws IOException {

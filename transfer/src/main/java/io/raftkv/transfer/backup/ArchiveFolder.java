@@ -80,21 +80,25 @@ record ArchiveFolder(BackupStore folder) implements ArchiveStore {
         } finally {
             Files.deleteIfExists(temporary);
         }
-        try {
-            folder.put(name);
-        } catch (IOException e) {
-            Files.deleteIfExists(folder.draft(name)); // The next attempt has other bytes.
-            throw e;
-        }
+        folder.put(name);
         return name;
+    }
+
+    /** Aborts the uploads that have failed in {@link #add}, also in an earlier process. The next attempt has other bytes, and another name. */
+    void abortFailedUploads() throws IOException {
+        folder.abandonDrafts(Catalog::isObject);
+    }
+
+    /** Also aborts the uploads of other machines. An archiver that still runs there repeats its work. */
+    void abortAllUploads() throws IOException {
+        abortFailedUploads();
+        folder.abortUploads(Catalog::isObject);
     }
 
     /** Deletes the unfinished files of a killed archiver. Another one that still runs repeats its work. */
     void deleteDrafts() throws IOException {
-        LocalStore drafts =
-                new LocalStore(Objects.requireNonNull(folder.draft(DRAFT).getParent()));
-        boolean isSpool = !drafts.equals(folder); // It also has objects whose upload was interrupted.
-        drafts.delete(name -> name.matches(DRAFT + "[0-9a-f-]{36}") || isSpool && Catalog.isObject(name));
+        new LocalStore(Objects.requireNonNull(folder.draft(DRAFT).getParent()))
+                .delete(name -> name.matches(DRAFT + "[0-9a-f-]{36}"));
     }
 
     @Override

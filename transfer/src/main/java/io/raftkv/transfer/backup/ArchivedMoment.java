@@ -193,6 +193,12 @@ public record ArchivedMoment(ArchiveFolder archive, Catalog catalog, long timeMs
         }
 
         @Override
+        public void replaced(String loss) {
+            close();
+            listener.message("WARNING: " + loss + ". Other objects cover this time too, and are used");
+        }
+
+        @Override
         public void piece(Piece piece) throws IOException {
             String databases = piece.isPlain() ? ShardCopy.DATABASES : ShardCopy.KEYS;
             String name = manifest.newName(piece.shard(), databases);

@@ -107,30 +107,65 @@ public final class BackupSeries {
      * Deletes all but the newest complete backups of a cluster. Those of other clusters stay: otherwise the timer of a new, empty cluster would
      * delete the backups of the lost one. The newest backup with users and services stays too, and so does the newest one of each database.
      *
+     * <p>A damaged backup does not count. Each of the newest ones above is read before an older one is deleted. Of the others, only the lengths
+     * of the files are checked.
+     *
      * @param made the backup of this run, which always stays
+     * @throws IOException also if that backup is damaged. Then nothing is deleted
      */
     public void keep(int count, String cluster, BackupStore made) throws IOException {
+        try {
+            StoredBackup.open(made, listener).checkSums();
+        } catch (IOException e) {
+            throw new IOException(
+                    "the new backup has failed its check, so no older one was deleted: " + FailureText.of(e), e);
+        }
         int kept = 0;
         boolean keepsCoordinator = false;
         DatabaseSet unsaved = DatabaseSet.ALL;
         for (Member member : ofCluster(cluster)) {
-            boolean hasCoordinator = member.manifest.isComplete() && member.manifest.coordinator() != null;
+            boolean isMade = member.folder.location("").equals(made.location(""));
+            boolean hasCoordinator = member.manifest.coordinator() != null;
             DatabaseSet stillUnsaved = unsaved.intersection(member.manifest.leftOut());
-            if (member.manifest.isComplete() && (kept < count || !stillUnsaved.equals(unsaved))
-                    || hasCoordinator && !keepsCoordinator
-                    || member.folder.location("").equals(made.location(""))) {
-                kept++;
-                unsaved = stillUnsaved;
-                keepsCoordinator |= hasCoordinator;
+            boolean isNewestCopy = !stillUnsaved.equals(unsaved) || hasCoordinator && !keepsCoordinator;
+            if (isMade || member.manifest.isComplete() && (kept < count || isNewestCopy)) {
+                if (isMade || isSound(member, isNewestCopy || kept == 0)) {
+                    kept++;
+                    unsaved = stillUnsaved;
+                    keepsCoordinator |= hasCoordinator;
+                }
             } else if (kept > 0) {
-                // So it never looks complete while files are missing, and a later run finds the rest.
-                member.folder.delete(Manifest.FINAL_NAME::equals);
-                member.manifest.withFiles(List.of()).write(member.folder);
-                member.folder.delete(Manifest::isData);
-                member.folder.delete(Manifest.NAME::equals);
-                listener.message("deleted " + member.folder.location(""));
+                delete(member);
             }
         }
+    }
+
+    private boolean isSound(Member member, boolean readsAll) {
+        try {
+            StoredBackup backup = StoredBackup.open(member.folder, listener);
+            backup.checkLengths();
+            if (readsAll) {
+                backup.checkSums();
+            }
+            return true;
+        } catch (IOException e) {
+            listener.message("WARNING: a damaged backup does not count for --keep: " + FailureText.of(e));
+            return false;
+        }
+    }
+
+    /** The backup never looks complete while files are missing, and a later run finds the rest. */
+    private void delete(Member member) throws IOException {
+        member.folder.delete(Manifest.FINAL_NAME::equals);
+        member.manifest.withFiles(List.of()).write(member.folder);
+        member.folder.delete(Manifest::isData);
+        member.folder.delete(Manifest.NAME::equals);
+        listener.message("deleted " + member.folder.location(""));
+    }
+
+    /** Returns whether the series has no complete backup, and none that cannot be read. */
+    boolean isEmpty() throws IOException {
+        return members().stream().noneMatch(member -> member.manifest.isComplete()) && unreadable.isEmpty();
     }
 
     /** Returns the complete backups by their locations, also if the folder is a single one. */

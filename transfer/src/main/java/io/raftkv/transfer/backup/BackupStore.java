@@ -38,6 +38,12 @@ public interface BackupStore extends AutoCloseable {
     /** Deletes the files with such names, their drafts and their parts. Then the folder is gone if it has no others. */
     void delete(Predicate<String> names) throws IOException;
 
+    /** Aborts the unfinished uploads of files with such names, also those of other processes. */
+    default void abortUploads(Predicate<String> names) throws IOException {}
+
+    /** Gives up the drafts with such names that {@link #put} has not stored, and aborts their uploads. May be repeated after a failure. */
+    default void abandonDrafts(Predicate<String> names) throws IOException {}
+
     /** Returns the missing rights among those that only large files or the deletion of old backups need. Changes no file. */
     default List<String> missingRights(boolean deletes) throws IOException {
         return List.of();

@@ -8,6 +8,7 @@ import io.raftkv.transfer.Poll;
 import io.raftkv.transfer.ShardLogs;
 import io.raftkv.transfer.TransferListener;
 import io.raftkv.transfer.Uploader;
+import io.raftkv.transfer.archive.ArchiveCheck;
 import io.raftkv.transfer.archive.Archiver;
 import io.raftkv.transfer.archive.BaseRun;
 import io.raftkv.transfer.text.FailureText;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs an {@link Archiver} until its thread is interrupted. A failure ends the command only before the first round. Later it is repeated.
  *
- * <p>Threads: the caller makes the rounds. A second thread saves snapshots and deletes old objects, so that the rounds go on meanwhile.
+ * <p>Threads: the caller makes the rounds. A second thread saves snapshots, and a third one checks objects and deletes old ones.
  */
 public final class FollowRun {
     private static final Duration LONGEST_RETRY = Duration.ofSeconds(2);
@@ -34,6 +35,8 @@ public final class FollowRun {
     private static final Duration SNAPSHOT_RETRY = Duration.ofSeconds(10);
 
     private static final Duration LONGEST_SNAPSHOT_RETRY = Duration.ofMinutes(10);
+    private static final int ROUNDS_PER_CHECK = 60;
+    private static final Duration LONGEST_CHECK_PAUSE = Duration.ofMinutes(10);
     /** A failure that lasts is reported so often. */
     private static final long REMINDER_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -44,10 +47,16 @@ public final class FollowRun {
     private final Moments moments = Moments.now();
     /** Gets a permit when snapshots are complete, which a round should follow at once. */
     private final Semaphore wake = new Semaphore(0);
+    /** Gets a permit when snapshots are complete, after which old objects may expire. */
+    private final Semaphore expires = new Semaphore(0);
 
     private final Trouble rounds = new Trouble("the archive falls behind");
     private final Trouble snapshots = new Trouble("no new snapshots are saved");
     private final Trouble expiry = new Trouble("old objects stay until the next snapshots");
+    private final Trouble checks = new Trouble("the objects are not checked");
+    private final Trouble alert = new Trouble("the servers may lack the alert for damage");
+    private final Trouble roundUploads = new Trouble("failed uploads of writes stay open");
+    private final Trouble snapshotUploads = new Trouble("failed uploads of snapshots stay open");
     private final Trouble coordinator = new Trouble("the archive lacks the present users, settings and services");
 
     private @Nullable BaseRun bases;
@@ -55,6 +64,8 @@ public final class FollowRun {
     private CompletableFuture<Boolean> saved = CompletableFuture.completedFuture(false);
 
     private Future<?> background = saved;
+    /** Completes only by an unexpected failure, which ends the command. */
+    private CompletableFuture<Void> checking = new CompletableFuture<>();
 
     /** How often the new writes and all data are stored, and how long they are kept. */
     public record Schedule(Duration interval, Duration snapshotEvery, Duration retain) {}
@@ -66,8 +77,9 @@ public final class FollowRun {
         this.hasOnlyKeys = hasOnlyKeys;
     }
 
-    /** Takes two ways to the same folder, one for each thread. */
-    public void run(BackupStore ofRounds, BackupStore ofSnapshots) throws IOException, InterruptedException {
+    /** Takes three ways to the same folder, one for each thread. */
+    public void run(BackupStore ofRounds, BackupStore ofSnapshots, BackupStore ofChecks)
+            throws IOException, InterruptedException {
         int level = cluster.level();
         if (!Feature.ARCHIVES.isIn(level)) {
             throw new IOException("--follow " + Feature.ARCHIVES.missingAt(level));
@@ -81,20 +93,32 @@ public final class FollowRun {
         folder.deleteDrafts();
         second.deleteDrafts();
         String bookmark = Bookmark.ARCHIVE + ofRounds.location("");
+        DamageAlarm alarm = new DamageAlarm(cluster, bookmark);
+        ArchiveCheck check = new ArchiveCheck(ArchiveFolder.of(ofChecks, id), fault -> reportDamage(fault, alarm));
         ExecutorService thread = Executors.newSingleThreadExecutor(new DefaultThreadFactory("raftkv-archive", true));
+        ExecutorService checker = Executors.newSingleThreadExecutor(new DefaultThreadFactory("raftkv-check", true));
         try (ShardLogs logs = new ShardLogs(cluster, id, bookmark, this::readCoordinator)) {
             Archiver archiver = new Archiver(logs, folder, System.currentTimeMillis(), this::reportGap);
             logs.checkRights();
+            roundUploads.attempt(folder::abortAllUploads);
+            snapshotUploads.attempt(second::abortFailedUploads);
             String end = "when you stop for good: raftkv ctl feed forget " + bookmark;
             try {
                 archiver.round();
             } catch (IOException e) {
+                roundUploads.attempt(folder::abortFailedUploads);
                 say("the servers may keep their logs for this archive; " + end);
                 throw e;
             }
             say("archiving to " + folder.location("") + "; " + end);
-            follow(archiver, (run, done) -> thread.submit(() -> saveSnapshots(run, done, id, bookmark, second)));
+            checking = CompletableFuture.runAsync(() -> checkObjects(check, alarm), checker);
+            follow(
+                    archiver,
+                    folder,
+                    check,
+                    (run, done) -> thread.submit(() -> saveSnapshots(run, done, id, bookmark, second)));
         } finally {
+            checker.shutdownNow();
             thread.shutdownNow();
             boolean wasInterrupted = Thread.interrupted();
             thread.awaitTermination(LONGEST_RETRY.toMillis(), TimeUnit.MILLISECONDS); // It deletes its draft.
@@ -104,7 +128,8 @@ public final class FollowRun {
         }
     }
 
-    private void follow(Archiver archiver, Starter starter) throws InterruptedException {
+    private void follow(Archiver archiver, ArchiveFolder folder, ArchiveCheck check, Starter starter)
+            throws InterruptedException {
         boolean hasCovered = false;
         for (long beganNanos = System.nanoTime(); ; ) {
             if (archiver.covers() && !hasCovered) {
@@ -121,8 +146,13 @@ public final class FollowRun {
                 archiver.finish(bases);
                 bases = null;
             }
+            if (checking.isDone()) {
+                checking.join();
+            }
             beganNanos = System.nanoTime();
+            archiver.distrust(check.damaged());
             rounds.attempt(archiver::round);
+            roundUploads.attempt(folder::abortFailedUploads);
         }
     }
 
@@ -154,6 +184,7 @@ public final class FollowRun {
                         run.step(logs, folder);
                     }
                 });
+                snapshotUploads.attempt(folder::abortFailedUploads);
                 if (snapshots.isPresent()) {
                     Poll.pause(pause);
                     pause = shorter(pause.multipliedBy(2), LONGEST_SNAPSHOT_RETRY);
@@ -164,11 +195,7 @@ public final class FollowRun {
             say("saved a snapshot of each shard");
             done.complete(true);
             wake.release();
-            expiry.attempt(() -> {
-                if (folder.catalog().expire(folder, schedule.retain().toMillis())) {
-                    say("deleted what is older than --retain");
-                }
-            });
+            expires.release();
         } catch (InterruptedException cancelled) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException | Error e) {
@@ -176,6 +203,35 @@ public final class FollowRun {
             wake.release();
             throw e;
         }
+    }
+
+    /** Runs on the third thread. */
+    private void checkObjects(ArchiveCheck check, DamageAlarm alarm) {
+        Duration pause = shorter(schedule.interval().multipliedBy(ROUNDS_PER_CHECK), LONGEST_CHECK_PAUSE);
+        try {
+            for (boolean hasNewSnapshots = false; ; ) {
+                checks.attempt(check::step);
+                if (hasNewSnapshots) {
+                    expires.drainPermits();
+                    expiry.attempt(() -> {
+                        if (check.expire(schedule.retain().toMillis())) {
+                            say("deleted what is older than --retain");
+                        }
+                    });
+                }
+                alert.attempt(alarm::publish);
+                hasNewSnapshots = expires.tryAcquire(pause.toNanos(), TimeUnit.NANOSECONDS);
+            }
+        } catch (InterruptedException ended) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void reportDamage(String fault, DamageAlarm alarm) {
+        alarm.raise();
+        say("WARNING: " + fault
+                + ". raftkv backup verify shows the times that remain. To end the alert: raftkv ctl feed forget "
+                + alarm.name());
     }
 
     private byte[] readCoordinator() {

@@ -356,11 +356,34 @@ public final class S3Store implements BackupStore {
     }
 
     @Override
-    public void delete(Predicate<String> names) throws IOException {
+    public void abortUploads(Predicate<String> names) throws IOException {
         abortUploads(prefix, names);
-        for (String draft : new LocalStore(drafts()).files().keySet()) {
-            abortUploads(prefix + draft, names);
+    }
+
+    /** A draft with parts is emptied first. It then takes no space while S3 is down, and still shows which upload to abort. */
+    @Override
+    public void abandonDrafts(Predicate<String> names) throws IOException {
+        List<String> inParts = new ArrayList<>();
+        SortedMap<String, Long> abandoned = new LocalStore(drafts()).files();
+        abandoned.keySet().removeIf(names.negate());
+        for (Map.Entry<String, Long> draft : abandoned.entrySet()) {
+            if (draft.getValue() == 0 || draft.getValue() > PART_BYTES) {
+                Files.write(drafts().resolve(draft.getKey()), new byte[0]);
+                inParts.add(draft.getKey());
+            } else {
+                Files.delete(drafts().resolve(draft.getKey()));
+            }
         }
+        for (String name : inParts) {
+            abortUploads(prefix + name, name::equals);
+            Files.delete(drafts().resolve(name));
+        }
+    }
+
+    @Override
+    public void delete(Predicate<String> names) throws IOException {
+        abortUploads(names);
+        abandonDrafts(names);
         for (String name : files().keySet()) {
             if (names.test(name)) {
                 call(

@@ -8,6 +8,7 @@ import io.raftkv.transfer.ShardCopy;
 import io.raftkv.transfer.TransferListener;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 import java.util.Map;
@@ -68,6 +69,26 @@ public record StoredBackup(
             return CoordinatorBackup.parse(new String(in.readAllBytes(), StandardCharsets.UTF_8));
         } catch (JsonProcessingException | IllegalArgumentException e) {
             throw new IOException(folder.location(CoordinatorBackup.NAME) + " is damaged: " + e.getMessage(), e);
+        }
+    }
+
+    /** Throws if a file was cut or extended. Reads none. */
+    void checkLengths() throws IOException {
+        Map<String, Long> lengths = folder.files();
+        for (Manifest.Part file : manifest.files()) {
+            if (!Objects.equals(lengths.get(file.name()), file.bytes())) {
+                throw new IOException(
+                        folder.location(file.name()) + " has changed since the backup; its length is wrong");
+            }
+        }
+    }
+
+    /** Reads all files, and throws if one has changed. */
+    void checkSums() throws IOException {
+        for (Manifest.Part file : manifest.files()) {
+            try (InputStream in = new CheckedFile(folder, file.name(), file.sha256())) {
+                in.transferTo(OutputStream.nullOutputStream());
+            }
         }
     }
 

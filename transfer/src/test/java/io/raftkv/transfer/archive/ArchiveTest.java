@@ -49,6 +49,7 @@ class ArchiveTest {
     private final ScriptedCluster cluster = new ScriptedCluster();
     private final MemoryStore store = new MemoryStore();
     private final List<String> gaps = new ArrayList<>();
+    private final ArchiveCheck check = new ArchiveCheck(store, Assertions::fail);
 
     /** Returns an archiver that has made a round, and that has bases. */
     private Archiver start() throws IOException {
@@ -175,21 +176,22 @@ class ArchiveTest {
     }
 
     @Test
-    void aRefusalNamesTheWayAroundLostSnapshots() throws IOException {
+    void olderSnapshotsReplaceLostOnes() throws IOException {
         Archiver archiver = start();
         archiver.round();
         takeBases(archiver, 0);
         long timeMs = cluster.write(0, "set b 1");
         archiver.round();
         String base = names("base").get(3);
-        String set = names("set").get(1);
         store.files.get(base)[20] ^= 1;
-        assertThatThrownBy(() -> at(timeMs)).hasMessageContainingAll(base + " is damaged", "move memory/" + set);
-        store.files.remove(base);
-        assertThatThrownBy(() -> at(timeMs)).hasMessageContainingAll(base + " is missing", "move memory/" + set);
-        assertThat(store.catalog().faultsOfBases(store)).containsExactly("memory/" + base + " is missing");
-        store.files.remove(set);
+        assertThat(Rebuilt.at(store, timeMs, folder, HEAP_BYTES).losses)
+                .containsExactly("memory/" + base + " is damaged: its checksum is wrong");
         assertThat(at(timeMs)).isEqualTo(Map.of("b", "1"));
+        store.files.remove(base);
+        assertThat(store.catalog().faultsOfBases(store)).containsExactly("memory/" + base + " is missing");
+        assertThat(at(timeMs)).isEqualTo(Map.of("b", "1"));
+        store.files.remove(names("base").get(0));
+        assertThatThrownBy(() -> at(timeMs)).hasMessageEndingWith(" is missing");
     }
 
     @Test
@@ -350,7 +352,8 @@ class ArchiveTest {
                 archivers[one] = random.nextInt(10) == 0 ? start() : archivers[one];
                 archivers[one].round();
                 takeBases(archivers[one], 1_500);
-                store.catalog().expire(store, retainedMs);
+                check.step();
+                check.expire(retainedMs);
             } catch (IOException e) {
                 assertThat(e).hasMessageContaining("has failed");
             }
@@ -378,10 +381,10 @@ class ArchiveTest {
         cluster.nowMs += 1_000_000;
         archiver.round();
         takeBases(archiver, 0);
-        store.catalog().expire(store, 1);
+        check.expire(1);
         assertThat(at(old)).as("while the new bases cover no time").isEqualTo(Map.of("b", "1"));
         archiver.round();
-        assertThat(store.catalog().expire(store, 1)).isTrue();
+        assertThat(check.expire(1)).isTrue();
         assertThat(store.catalog().covers(old)).isFalse();
         assertThat(store.files).containsKeys(foreign);
         assertThat(names("base")).hasSize(3);

@@ -5,6 +5,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.NoSuchFileException;
+import java.util.HashSet;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -22,6 +23,12 @@ public final class MemoryStore implements ArchiveStore {
 
     public final SortedMap<String, byte[]> files = new TreeMap<>();
     public Supplier<Fate> fates = () -> Fate.STORED;
+    /** Runs before each listing, download, upload, and deletion of one object, and may throw. */
+    public Guard guard = (operation, name) -> {};
+
+    public interface Guard {
+        void before(String operation, String name) throws IOException;
+    }
 
     @Override
     public String location(String name) {
@@ -29,18 +36,24 @@ public final class MemoryStore implements ArchiveStore {
     }
 
     @Override
-    public SortedMap<String, Long> objects() {
+    public SortedMap<String, Long> objects() throws IOException {
+        guard.before("list", "");
+        return lengths();
+    }
+
+    private SortedMap<String, Long> lengths() {
         SortedMap<String, Long> lengths = new TreeMap<>();
         files.forEach((name, bytes) -> lengths.put(name, (long) bytes.length));
         return lengths;
     }
 
     public Catalog catalog() {
-        return new Catalog(objects());
+        return new Catalog(lengths());
     }
 
     @Override
     public InputStream open(String name) throws IOException {
+        guard.before("open", name);
         if (!files.containsKey(name)) {
             throw new NoSuchFileException(location(name));
         }
@@ -51,6 +64,7 @@ public final class MemoryStore implements ArchiveStore {
     public String add(Content content) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         String name = content.writeTo(bytes);
+        guard.before("add", name);
         Fate fate = fates.get();
         if (fate != Fate.LOST) {
             files.put(name, bytes.toByteArray());
@@ -62,7 +76,13 @@ public final class MemoryStore implements ArchiveStore {
     }
 
     @Override
-    public void delete(Predicate<String> names) {
-        files.keySet().removeIf(names);
+    public void delete(Predicate<String> names) throws IOException {
+        // A folder on a disk has no order.
+        for (String name : new HashSet<>(files.keySet())) {
+            if (names.test(name)) {
+                guard.before("delete", name);
+                files.remove(name);
+            }
+        }
     }
 }

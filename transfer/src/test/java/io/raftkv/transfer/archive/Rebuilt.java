@@ -12,6 +12,8 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -20,6 +22,7 @@ public final class Rebuilt implements Rebuild.Listener {
     /** The keys of the plain port begin with the number of their database and a slash. */
     public final SortedMap<String, String> values = new TreeMap<>();
 
+    public final List<String> losses = new ArrayList<>();
     public Rebuild.Result result;
 
     public static Rebuilt at(MemoryStore store, long timeMs, Path parent, long heapBytes) throws IOException {
@@ -27,6 +30,11 @@ public final class Rebuilt implements Rebuild.Listener {
         rebuilt.result = new Rebuild(store, store.catalog(), timeMs, Files.createTempDirectory(parent, ""), rebuilt)
                 .run(heapBytes);
         return rebuilt;
+    }
+
+    @Override
+    public void replaced(String loss) {
+        losses.add(loss);
     }
 
     @Override
