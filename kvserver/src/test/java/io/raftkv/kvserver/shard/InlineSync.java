@@ -63,6 +63,11 @@ final class InlineSync implements StateMachine, DurableState {
     }
 
     @Override
+    public void termBegins() {
+        state.termBegins();
+    }
+
+    @Override
     public Executor executor() {
         return state.executor();
     }

@@ -126,6 +126,12 @@ public final class CheckedStateMachine implements StateMachine {
     }
 
     @Override
+    public void termBegins() {
+        onThread("termBegins");
+        machine.termBegins();
+    }
+
+    @Override
     public Executor executor() {
         return machine.executor();
     }
