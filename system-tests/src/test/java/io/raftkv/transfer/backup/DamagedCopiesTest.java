@@ -9,6 +9,7 @@ import io.raftkv.system.harness.Run;
 import io.raftkv.system.tools.OneServerCluster;
 import io.raftkv.transfer.ClusterServers;
 import io.raftkv.transfer.TransferListener;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -50,12 +51,14 @@ class DamagedCopiesTest {
         cluster.close();
     }
 
-    private List<Path> files(String start) throws IOException {
-        try (Stream<Path> files = Files.walk(folder)) {
-            return files.filter(file -> file.getFileName().toString().startsWith(start))
-                    .sorted()
-                    .toList();
-        }
+    /** Reads only names, because an archiver renames its drafts meanwhile. */
+    private List<Path> files(String start) {
+        return Stream.of(folder.toFile().listFiles())
+                .flatMap(copy -> Stream.ofNullable(copy.listFiles()).flatMap(Stream::of))
+                .filter(file -> file.getName().startsWith(start))
+                .map(File::toPath)
+                .sorted()
+                .toList();
     }
 
     private static void change(Path file) throws IOException {
