@@ -9,6 +9,7 @@ import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
 import io.raftkv.testkit.Patience;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
@@ -64,7 +65,13 @@ public final class RoutingClient implements AutoCloseable {
 
     /** Sends a command to the leader. Begins with the server {@code first}, which names the leader. */
     public RespValue call(HostPort first, String... args) throws Exception {
-        HostPort target = first;
+        return callAny(List.of(first), args);
+    }
+
+    /** As {@link #call}. After each failure it begins with the next server, so some of them may stop. */
+    public RespValue callAny(List<HostPort> servers, String... args) throws Exception {
+        HostPort target = servers.get(0);
+        int failures = 0;
         long end = System.nanoTime() + PATIENCE_NANOS;
         while (true) {
             RespValue reply = tryAsk(target, args);
@@ -73,7 +80,7 @@ public final class RoutingClient implements AutoCloseable {
                 String text = reply.errorMessage();
                 target = HostPort.parse(text.substring(text.lastIndexOf(' ') + 1));
             } else if (NOT_EXECUTED.contains(code) || OUTCOME_UNKNOWN.contains(code) && !ONLY_ONCE.contains(args[0])) {
-                target = first;
+                target = servers.get(++failures % servers.size());
                 TimeUnit.MILLISECONDS.sleep(10);
             } else {
                 return reply;

@@ -78,15 +78,8 @@ class ThreeServersTest {
             awaitWritable(client, cluster.address(0));
             for (int round = 0; round < 2; round++) {
                 int leader = cluster.leader(client, "jobs");
-                CompletableFuture<RespValue> popped = CompletableFuture.supplyAsync(
-                        () -> {
-                            try {
-                                return worker.call(cluster.address(leader), "BLPOP", "jobs", "0");
-                            } catch (Exception e) {
-                                throw new IllegalStateException(e);
-                            }
-                        },
-                        OwnThread::start);
+                CompletableFuture<RespValue> popped =
+                        CompletableFuture.supplyAsync(() -> pop(worker, cluster), OwnThread::start);
                 awaitWaitingWorker(client, cluster);
                 cluster.stop(leader);
                 HostPort left = cluster.address((leader + 1) % 3);
@@ -98,6 +91,20 @@ class ThreeServersTest {
                 awaitWritable(client, cluster.address(0));
             }
             assertThat(client.call(cluster.address(0), "LLEN", "jobs")).isEqualTo(RespValue.integer(0));
+        }
+    }
+
+    /** A leader without a successor closes the connection when it stops. A worker then waits again. */
+    private static RespValue pop(RoutingClient worker, TestCluster cluster) {
+        try {
+            while (true) {
+                RespValue reply = worker.callAny(cluster.addresses(), "BLPOP", "jobs", "0");
+                if (!(reply instanceof RespValue.Error error && error.code().equals("LOST"))) {
+                    return reply;
+                }
+            }
+        } catch (Exception e) {
+            throw new IllegalStateException(e);
         }
     }
 
