@@ -1,5 +1,6 @@
 package io.raftkv.transfer;
 
+import io.raftkv.config.DatabaseLayout;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.SlotSets;
 import java.io.IOException;
@@ -8,6 +9,7 @@ import java.util.Base64;
 import java.util.BitSet;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +35,16 @@ public record NamedKeys(ClusterServers cluster, int partBytes, ShardCopy.Listene
         for (List<byte[]> some : requests(keys)) {
             ShardCopy.Facts facts = read(shard, Integer.toString(database), null, some, receiver);
             receiver.ended(some, shard, facts.index());
+        }
+    }
+
+    /** Reads keys of a whole database from each shard that can have it. The receiver gets the end of a key once for each. */
+    public void ofDatabase(int database, List<byte[]> keys, Receiver receiver) throws IOException {
+        int founders = cluster.routing().map().founders();
+        for (int shard : IntStream.of(DatabaseLayout.SPREAD.shardOf(database, founders), 0)
+                .distinct()
+                .toArray()) {
+            ofDatabase(database, shard, keys, receiver);
         }
     }
 

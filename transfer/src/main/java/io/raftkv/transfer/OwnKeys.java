@@ -2,6 +2,7 @@ package io.raftkv.transfer;
 
 import io.raftkv.protocol.KeySlot;
 import java.nio.charset.StandardCharsets;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Pattern;
 
@@ -56,6 +57,13 @@ public final class OwnKeys {
     /** Returns the key under which a mirror collects the parts of a value of this hash slot. */
     public static byte[] forMirroredParts(String clusterId, int slot) {
         return ServerLink.word(ofMirror(clusterId) + ":{" + TAGS[slot] + "}");
+    }
+
+    /** Returns the id of the cluster if a mirror stores its state in this key. */
+    public static Optional<String> clusterOfMirror(byte[] key) {
+        return isOfMirror(key)
+                ? Optional.of(new String(key, StandardCharsets.ISO_8859_1).substring(MIRROR.length()))
+                : Optional.empty();
     }
 
     /** Returns whether a mirror of any cluster stores its state in this key. */

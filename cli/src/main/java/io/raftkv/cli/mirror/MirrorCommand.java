@@ -8,6 +8,7 @@ import io.raftkv.cli.options.ClusterOptions;
 import io.raftkv.transfer.ClusterServers;
 import io.raftkv.transfer.mirror.Mirror;
 import io.raftkv.transfer.mirror.Pairing;
+import io.raftkv.transfer.mirror.Standby;
 import io.raftkv.transfer.mirror.Switch;
 import java.io.IOException;
 import java.util.concurrent.Callable;
@@ -33,7 +34,9 @@ public final class MirrorCommand implements Callable<Integer> {
     @Mixin
     private final MirrorOptions options = new MirrorOptions();
 
-    @Option(names = "--replace", description = "Delete the keys of a target that is no mirror of this cluster yet.")
+    @Option(
+            names = "--replace",
+            description = "Overwrite or delete the keys of a target that is no mirror of this cluster yet.")
     private boolean replaces;
 
     public MirrorCommand(Console console) {
@@ -88,5 +91,34 @@ public final class MirrorCommand implements Callable<Integer> {
                 return ExitCode.UNKNOWN;
             }
         });
+    }
+
+    @Command(
+            name = "status",
+            description = {
+                "Show how far the target has come, and what it refuses. Needs neither the cluster nor the mirror.",
+                "The exit code is 1 if something is stuck."
+            },
+            footer = {"", "Example: raftkv mirror status --to redis://10.0.0.9:6379"})
+    int status(@Mixin StandbyOptions target) throws IOException {
+        try (Standby standby = target.standby(console)) {
+            return ExitCode.of(standby.printStatus());
+        }
+    }
+
+    @Command(
+            name = "promote",
+            description = {
+                "Mark the target as live when the cluster is lost. No mirror changes it afterwards. It lacks the last writes.",
+                "The exit code is 3 if the connections of a running mirror cannot be closed."
+            },
+            footer = {"", "Example: raftkv mirror promote --to redis://10.0.0.9:6379"})
+    int promote(
+            @Mixin StandbyOptions target,
+            @Option(names = "--force", description = "Also if the first copy has not ended.") boolean isForced)
+            throws IOException {
+        try (Standby standby = target.standby(console)) {
+            return standby.promote(isForced) ? ExitCode.OK : ExitCode.UNKNOWN;
+        }
     }
 }

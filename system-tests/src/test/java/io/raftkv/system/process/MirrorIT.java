@@ -39,6 +39,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Mirrors a cluster of three servers to real servers. {@link Keys} compares both sides without the code that the switch uses. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
@@ -265,13 +266,18 @@ class MirrorIT {
 
         String marker = marker(target.keys);
         plain.call("SET", marker, "of a client");
-        assertThat(newer.ended(1)).contains("the cluster has the key " + marker);
+        newer.await("stuck: the cluster has the key " + marker);
         plain.call("DEL", marker);
         plain.call("HSET", "hash", "field", "value");
         plain.call("HEXPIRE", "hash", 1_000, "FIELDS", 1, "field");
-        assertThat(start("mirror --plain" + to).ended(1)).contains("HPEXPIREAT for the key 'hash'");
+        plain.call("SET", "passes", 1);
+        newer.await("HPEXPIREAT for the key 'hash'");
+        awaitValue(target.keys, "passes", "1");
+        assertThat(new Background(Map.of(), "mirror", "status", "--to", target.address()).ended(1))
+                .contains("stuck: ", "HPEXPIREAT for the key 'hash'");
+        assertThat(start("mirror switch --wait 300ms --plain" + to).ended(3)).contains("for the key 'hash'");
         plain.call("HPERSIST", "hash", "FIELDS", 1, "field");
-        start("mirror --plain" + to).await(CAUGHT_UP);
+        start("mirror switch --dry-run --plain" + to).ended(0);
         Keys.assertEqual(contents(target.keys, 0), plain.contents(0));
     }
 
@@ -335,7 +341,7 @@ class MirrorIT {
         Background mirror = start("mirror --plain --to " + target.address()).await(CAUGHT_UP);
         target.keys.call("CONFIG", "SET", "maxmemory", 1);
         plain.call("SET", "a", 1);
-        mirror.await("OOM");
+        mirror.await("is full");
         target.keys.call("CONFIG", "SET", "maxmemory", 0);
         awaitValue(target.keys, "a", "1");
 
@@ -349,6 +355,47 @@ class MirrorIT {
         Files.delete(target.folder.resolve("dump.rdb"));
         target.restart();
         awaitValue(target.keys, "a", "2");
+    }
+
+    @Test
+    void aFullTargetShrinksAndThenGetsAllKeys() throws Exception {
+        RedisServer target = redis(Peer.VALKEY_9, "--maxmemory", "3mb");
+        String line = "mirror --plain --to " + target.address();
+        Background mirror = start(line).await(CAUGHT_UP);
+        for (int i = 0; i < 3_000; i++) { // More names than the lane holds.
+            plain.send("SET", i + "x".repeat(200), "y".repeat(2_000));
+        }
+        plain.finish();
+        mirror.await("stuck: ").await("is full").close();
+        mirror = start(line).await("stuck: ");
+        plain.call("FLUSHALL");
+        plain.call("SET", "new", 1);
+        mirror.await("nothing is stuck any more");
+        start("mirror switch --dry-run --plain --to " + target.address()).ended(0);
+        assertThat(contents(target.keys, 0)).containsOnlyKeys("0 new");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", " --rename-command CONFIG HIDDEN"})
+    void otherKeysPassWhatTheTargetCannotTake(String option) throws Exception {
+        RedisServer target = redis(Peer.REDIS_8, (Object[])
+                ("--client-query-buffer-limit 1mb --databases 4 --timeout 1" + option).split(" "));
+        target.keys.call("FUNCTION", "LOAD", library("foreign", "taken", 1));
+        plain.call("FUNCTION", "LOAD", library("refused", "taken", 1));
+        plain.call("SET", "string", "x".repeat(1_500_000));
+        plain.call("RPUSH", "list", "x".repeat(1_500_000));
+        plain.call("SET", "far", 1);
+        plain.call("MOVE", "far", 9);
+        Background mirror = start("mirror --plain --to " + target.address()).await("copied");
+        plain.call("SET", "last", 1);
+        Processes.patiently().untilAsserted(() -> {
+            try (Keys keys = new Keys(target.port)) {
+                assertThat(contents(keys, 0)).containsOnlyKeys("0 string", "0 last");
+            }
+        });
+        assertThat(new Background(Map.of(), "mirror", "status", "--to", target.address()).ended(1))
+                .contains("the library refused", "the key 'list'", "client-query-buffer-limit", "'far' of database 9");
+        assertThat(mirror.output()).doesNotContain(CAUGHT_UP).containsOnlyOnce("copied");
     }
 
     @Test

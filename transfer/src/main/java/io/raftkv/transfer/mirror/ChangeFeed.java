@@ -2,8 +2,10 @@ package io.raftkv.transfer.mirror;
 
 import io.raftkv.config.HostPort;
 import io.raftkv.protocol.ChangePage;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeedStatus;
 import io.raftkv.resp.RespValue;
+import io.raftkv.transfer.OwnKeys;
 import io.raftkv.transfer.ServerLink;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -65,11 +67,52 @@ final class ChangeFeed implements AutoCloseable {
         return page.changes().isEmpty() && page.untilMs() > 0;
     }
 
+    /** Returns whether the reader is behind. */
+    static boolean isFull(ChangePage page) {
+        return page.changes().size() >= MANY_CHANGES;
+    }
+
     /** Throws unless the feed has all keys of the mirror. Returns the cluster time. */
     long check() throws IOException {
         FeedStatus status = FeedStatus.of(call("RKV.FEED", "STATUS"));
         selection.requireIn(status.settings());
         return status.timeMs();
+    }
+
+    /**
+     * Throws unless the history of the cluster contains all changes before a cursor. A copy of any other history would destroy data that only the
+     * target has.
+     */
+    void requireHistory(String earlier) throws IOException {
+        String verdict = Feature.FEED_HISTORY.isIn(pairing.cluster().level())
+                ? call("RKV.FEED", "HISTORY", earlier).asText()
+                : "UNKNOWN";
+        if (!verdict.equals("CONTAINED") && (verdict.equals("LOST") || !hasRecordsAt(earlier))) {
+            String marker = OwnKeys.ofMirror(pairing.clusterId());
+            throw new IllegalStateException((verdict.equals("LOST")
+                            ? "the cluster has gone back in time, and lacks changes that " + pairing.name() + " has"
+                            : "the cluster cannot prove that it has all changes that " + pairing.name() + " has")
+                    + ", so the mirror ends, and the target keeps its data. To use these data: raftkv mirror promote."
+                    + " To overwrite them, send to the target: HDEL " + marker + " " + Marker.CURSOR);
+        }
+    }
+
+    private boolean hasRecordsAt(String earlier) throws IOException {
+        try {
+            reply(link().send(ServerLink.bytes("RKV.CHANGES", earlier, "DB", databases(), "COUNT", "1")));
+            return true;
+        } catch (Gap e) {
+            return false;
+        }
+    }
+
+    private String databases() {
+        return selection.databases().toString();
+    }
+
+    /** Returns the cursor behind the newest page that was read, also ahead. */
+    String newest() {
+        return cursor;
     }
 
     /** Continues at a cursor. */
@@ -104,7 +147,7 @@ final class ChangeFeed implements AutoCloseable {
     private void advance(ChangePage page) throws IOException {
         cursor = page.cursor();
         readNanos = System.nanoTime();
-        requested = page.changes().size() >= MANY_CHANGES ? request() : null;
+        requested = isFull(page) ? request() : null;
     }
 
     /** Stores the pages that the servers have, unless it has just done so. */
@@ -135,14 +178,8 @@ final class ChangeFeed implements AutoCloseable {
     }
 
     private CompletableFuture<RespValue> request(String... options) throws IOException {
-        List<String> command = new ArrayList<>(List.of(
-                "RKV.CHANGES",
-                cursor,
-                "DB",
-                selection.databases().toString(),
-                "COUNT",
-                Integer.toString(PAGE_CHANGES),
-                "DUMP"));
+        List<String> command = new ArrayList<>(
+                List.of("RKV.CHANGES", cursor, "DB", databases(), "COUNT", Integer.toString(PAGE_CHANGES), "DUMP"));
         Collections.addAll(command, options);
         return link().send(ServerLink.bytes(command.toArray(String[]::new)));
     }

@@ -23,8 +23,8 @@ final class Fence {
     private final String ownName;
 
     /** @param isCluster whether the target is one. A RaftKV lists the clients of both ports together */
-    Fence(Pairing pairing, boolean isCluster) {
-        prefix = OwnKeys.ofMirror(pairing.clusterId()) + "/" + (isCluster ? "cluster" : pairing.databaseFor(0)) + "/";
+    Fence(Site site, boolean isCluster) {
+        prefix = OwnKeys.ofMirror(site.clusterId()) + "/" + (isCluster ? "cluster" : site.home()) + "/";
         ownName = prefix + UUID.randomUUID();
     }
 

@@ -6,8 +6,8 @@ import io.raftkv.resp.RespValue;
 import io.raftkv.transfer.OwnKeys;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -28,7 +28,7 @@ final class Marker {
     static final String KEYS = "keys";
     /** A number that each start of a mirror raises. The mirror with the highest one goes on. */
     static final String OWNER = "owner";
-    /** The target has all changes before this cursor. Missing, or {@link #COPYING} and a number, until the copy is complete. */
+    /** The target has all changes before this cursor. Missing, or {@link #COPYING} and a number, until there is such a cursor. */
     static final String CURSOR = "cursor";
     /** The target has all changes before this cluster time, in ms since 1970. */
     static final String UNTIL = "until";
@@ -39,6 +39,17 @@ final class Marker {
     /** The names of the libraries that the mirror has loaded. */
     static final String LIBRARIES = "libraries";
 
+    /** The {@link #CURSOR} with which the next four fields were written. They do not count beside another one: 0.4 does not write them. */
+    static final String EXTENDS = "extends";
+    /** The target has all changes before this cursor, except those of {@link #WAITING} keys. During a copy: how far the source had come. */
+    static final String AHEAD = "ahead";
+    /** The keys of the {@link Lane}. */
+    static final String WAITING = "waiting";
+    /** A {@link Position.Copy}. */
+    static final String COPY = "copy";
+    /** What the target refuses, in lines for an operator. */
+    static final String STUCK = "stuck";
+
     static final String PHASE = "phase";
     static final String FOLLOWING = "following";
     static final String ASKED = "asked ";
@@ -47,12 +58,33 @@ final class Marker {
     static final String COPYING = "copying ";
 
     private final Target target;
-    private final int database;
     private final String name;
-    private final byte[] key;
+    private final KeyName key;
 
     /** The fields at one moment. */
     record State(Map<String, RespValue> fields) {
+        static final State NONE = new State(Map.of());
+
+        State with(Map<String, Object> changes) {
+            Map<String, RespValue> all = new HashMap<>(fields);
+            changes.forEach((field, value) -> all.put(field, RespValue.bulk(value.toString())));
+            return new State(all);
+        }
+
+        /** Returns those of some fields that have another value here. */
+        Map<String, Object> differences(Map<String, Object> wanted) {
+            Map<String, Object> different = new HashMap<>(wanted);
+            different.entrySet().removeIf(field -> get(field.getKey())
+                    .equals(field.getValue().toString()));
+            return different;
+        }
+
+        void requireOwner(long owner, String target) {
+            if (number(OWNER) > owner) {
+                throw new IllegalStateException("a newer mirror writes to " + target + ", so this one ends");
+            }
+        }
+
         /** Returns a field, or an empty text. */
         String get(String field) {
             RespValue value = fields.get(field);
@@ -68,8 +100,32 @@ final class Marker {
             return !get(KEYS).isEmpty();
         }
 
+        /** Returns a field that needs {@link #EXTENDS}, or an empty text. */
+        String extension(String field) {
+            return !get(CURSOR).isEmpty() && get(EXTENDS).equals(get(CURSOR)) ? get(field) : "";
+        }
+
+        /** Returns the newest cursor whose changes may be at the target, or an empty text. */
+        String ahead() {
+            return !extension(AHEAD).isEmpty() ? extension(AHEAD) : get(CURSOR).startsWith(COPYING) ? "" : get(CURSOR);
+        }
+
+        Position.Copy copy() {
+            if (!extension(COPY).isEmpty()) {
+                return Position.Copy.of(extension(COPY));
+            } else if (get(CURSOR).startsWith(COPYING) || number(UNTIL) == 0) {
+                return Position.Copy.FIRST;
+            }
+            return get(CURSOR).isEmpty() ? Position.Copy.AGAIN : Position.Copy.DONE;
+        }
+
         boolean hasCopy() {
-            return !get(CURSOR).isEmpty() && !get(CURSOR).startsWith(COPYING);
+            return copy() == Position.Copy.DONE;
+        }
+
+        /** Returns whether the target has all changes before a time, and refuses none. */
+        boolean isNear(long timeMs) {
+            return hasCopy() && number(UNTIL) >= timeMs && extension(STUCK).isEmpty();
         }
 
         /** @param phase {@link #ASKED}, {@link #HOLDING} or {@link #SWITCHED} */
@@ -85,11 +141,10 @@ final class Marker {
         Map<String, Object> on(State state) throws IOException;
     }
 
-    Marker(Pairing pairing, Target target) {
+    Marker(Target target) {
         this.target = target;
-        this.database = pairing.databaseFor(0);
-        this.name = OwnKeys.ofMirror(pairing.clusterId());
-        this.key = word(name);
+        this.name = OwnKeys.ofMirror(target.site().clusterId());
+        this.key = new KeyName(target.site().home(), word(name));
     }
 
     String name() {
@@ -97,34 +152,34 @@ final class Marker {
     }
 
     /** Returns whether this is a key of the target. */
-    boolean is(int otherDatabase, byte[] otherKey) {
-        return otherDatabase == database && Arrays.equals(otherKey, key);
+    boolean is(KeyName other) {
+        return key.equals(other);
     }
 
-    /** Returns the state after all earlier writes have succeeded. */
+    /** Returns the state after the replies to all earlier writes. */
     State read() throws IOException {
-        return new State(target.call(database, key, "HGETALL", key).asMap());
+        return new State(target.call(key, "HGETALL", name).asMap());
     }
 
     /** Sets a field that has one writer. */
     void set(String field, Object value) throws IOException {
-        target.call(database, key, "HSET", key, field, value);
+        target.call(key, "HSET", name, field, value);
     }
 
-    /** Reads and changes fields in one step, after all earlier writes have succeeded. Returns the state before. */
+    /** Reads and changes fields in one step, after the replies to all earlier writes. Returns the state before. */
     State change(Decision decision) throws IOException {
         while (true) {
-            target.send(database, key, "WATCH", key);
+            target.send(key, "WATCH", name);
             State state = read();
-            List<Object> command = new ArrayList<>(List.of("HSET", key));
+            List<Object> command = new ArrayList<>(List.of("HSET", name));
             decision.on(state).forEach((field, value) -> Collections.addAll(command, field, value));
             if (command.size() == 2) {
-                target.call(database, key, "UNWATCH");
+                target.call(key, "UNWATCH");
                 return state;
             }
-            target.send(database, key, "MULTI");
-            target.send(database, key, command.toArray());
-            if (!target.call(database, key, "EXEC").isNull()) {
+            target.send(key, "MULTI");
+            target.send(key, command.toArray());
+            if (!target.call(key, "EXEC").isNull()) {
                 return state;
             }
         }

@@ -24,6 +24,10 @@ public final class Mirror {
     private final boolean replaces;
     /** 0 until this process has claimed the marker. */
     private long owner;
+    /** Whether the marker has named this process. A full target refuses that. */
+    private boolean hasClaimed;
+    /** The longest argument for a target that does not report its limits. It sinks when the same command ends two connections. */
+    private int guessedBytes = Integer.MAX_VALUE;
 
     /** @param replaces whether foreign data may be deleted at the start */
     public Mirror(TransferListener listener, Pairing pairing, boolean replaces) {
@@ -35,11 +39,11 @@ public final class Mirror {
     /** Returns after a switch. A failure at the start ends the mirror, and so does one that would come again. */
     public void run() throws IOException {
         long pauseMs = FIRST_PAUSE_MS;
-        boolean wasRefused = false;
+        IOException earlier = null;
         while (true) {
             MirrorSession session = null;
-            try (Target target = Target.forMirror(pairing)) {
-                Marker marker = new Marker(pairing, target);
+            try (Target target = Target.forMirror(Site.of(pairing))) {
+                Marker marker = new Marker(target);
                 // Before any request to the source, which may have been stopped after the switch.
                 if (owner == 0 || !marker.read().is(Marker.SWITCHED)) {
                     Selection selection = Selection.of(pairing);
@@ -50,25 +54,32 @@ public final class Mirror {
                         }
                         claim(target, marker);
                         fence(target);
-                        session = new MirrorSession(listener, pairing, selection, feed, target, owner);
-                        session.run(wasRefused);
+                        KeyWriter writer = new KeyWriter(target, guessedBytes);
+                        session = new MirrorSession(listener, pairing, selection, feed, target, writer, owner);
+                        session.run();
                     }
                 }
                 pairing.deleteBookmark(listener);
                 return;
             } catch (IOException e) {
                 boolean hasAdvanced = session != null && session.hasAdvanced();
-                boolean isRefusal = e instanceof Target.Refusal;
-                boolean lasts = isRefusal ? wasRefused && !hasAdvanced : lacksRight(e);
+                boolean lasts = isRefusal(e) ? isRefusal(earlier) && !hasAdvanced : lacksRight(e);
                 if (owner == 0 || lasts || Thread.currentThread().isInterrupted()) {
                     throw e;
                 }
-                wasRefused = isRefusal;
+                if (e instanceof Target.Dropped dropped && earlier instanceof Target.Dropped) {
+                    guessedBytes = Math.max(Abilities.LEAST_BULK_BYTES, dropped.argumentBytes - 1);
+                }
+                earlier = e;
                 pauseMs = hasAdvanced ? FIRST_PAUSE_MS : Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
                 listener.message(FailureText.of(e) + "; trying again in " + pauseMs + " ms");
                 Poll.pauseIo(Duration.ofMillis(pauseMs));
             }
         }
+    }
+
+    private static boolean isRefusal(@Nullable IOException failure) {
+        return failure instanceof Target.Refusal && !(failure instanceof Target.Full);
     }
 
     private static boolean lacksRight(@Nullable Throwable failure) {
@@ -79,34 +90,37 @@ public final class Mirror {
 
     /** Makes this process the owner of the marker, and ends the hold of a switch. */
     private void claim(Target target, Marker marker) throws IOException {
-        boolean isFirst = owner == 0;
         long[] claimed = {owner};
-        marker.change(state -> {
-            boolean isOwn = state.get(Marker.KEYS).equals(pairing.source().name());
-            if (state.is(Marker.SWITCHED)) {
-                throw new IllegalArgumentException(pairing.name() + " was " + state.get(Marker.PHASE)
-                        + ", so its data are live. To overwrite them, delete its key " + marker.name()
-                        + ", and use --replace");
-            } else if (isFirst) {
-                // The clock, because the target may go back to a file with a lower number than that of a mirror that
-                // still runs.
-                claimed[0] = Math.max(System.currentTimeMillis(), state.number(Marker.OWNER) + 1);
-            } else {
-                MirrorSession.requireOwner(state, owner, pairing);
-            }
-            if (!isOwn && !(isFirst && replaces)) {
-                requireEmpty(target, state);
-            }
-            return Map.of(
-                    Marker.KEYS,
-                    pairing.source().name(),
-                    Marker.OWNER,
-                    claimed[0],
-                    Marker.CURSOR,
-                    isOwn ? state.get(Marker.CURSOR) : "",
-                    Marker.PHASE,
-                    state.is(Marker.ASKED) ? state.get(Marker.PHASE) : Marker.FOLLOWING);
-        });
+        try {
+            marker.change(state -> {
+                boolean isOwn = state.get(Marker.KEYS).equals(pairing.source().name());
+                hasClaimed |= owner != 0 && state.number(Marker.OWNER) == owner;
+                if (state.is(Marker.SWITCHED)) {
+                    throw new IllegalArgumentException(pairing.name() + " was " + state.get(Marker.PHASE)
+                            + ", so its data are live. To overwrite them, delete its key " + marker.name()
+                            + ", and use --replace");
+                } else if (owner == 0) {
+                    // The clock, because the target may go back to a file with a lower number than that of a mirror
+                    // that still runs.
+                    claimed[0] = Math.max(System.currentTimeMillis(), state.number(Marker.OWNER) + 1);
+                } else {
+                    state.requireOwner(owner, pairing.name());
+                }
+                if (!isOwn && !(replaces && !hasClaimed)) {
+                    requireEmpty(target, state);
+                }
+                Marker.State own = isOwn ? state : Marker.State.NONE;
+                return Map.of(
+                        Marker.KEYS, pairing.source().name(),
+                        Marker.OWNER, claimed[0],
+                        Marker.CURSOR, own.get(Marker.CURSOR),
+                        Marker.UNTIL, own.number(Marker.UNTIL),
+                        Marker.PHASE, state.is(Marker.ASKED) ? state.get(Marker.PHASE) : Marker.FOLLOWING);
+            });
+            hasClaimed = true;
+        } catch (Target.Full e) {
+            // Deletions may make room. The position then claims the marker.
+        }
         owner = claimed[0];
     }
 
@@ -133,7 +147,7 @@ public final class Mirror {
                     + ", not of " + pairing.source().name() + "; check --plain and --database, or use --replace");
         } else if (!used.isEmpty()) {
             throw new IllegalArgumentException(pairing.name() + " has keys in the databases " + used
-                    + ", and is no mirror of this cluster; --replace deletes them first");
+                    + ", and is no mirror of this cluster; --replace overwrites or deletes them");
         }
     }
 }

@@ -2,82 +2,79 @@ package io.raftkv.transfer.mirror;
 
 import io.raftkv.protocol.Change;
 import io.raftkv.protocol.ChangePage;
-import io.raftkv.protocol.SlotSets;
-import io.raftkv.rdb.RdbRecord;
 import io.raftkv.transfer.NamedKeys;
+import io.raftkv.transfer.PlainDatabase.Checkpoint;
 import io.raftkv.transfer.Poll;
 import io.raftkv.transfer.TransferListener;
-import io.raftkv.transfer.TransferProgress;
-import io.raftkv.transfer.Visitor;
 import io.raftkv.transfer.text.FailureText;
-import io.raftkv.transfer.text.Units;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
- * The work of a mirror from the cursor in its marker until the next failure: the copy if one is needed, then the change feed.
+ * The work of a mirror from the position in its marker until the next failure: a copy whenever one is needed, and the change feed.
  *
  * <p>Threads: one.
  */
 final class MirrorSession {
     /** So long a switch waits until an idle mirror reads its request. */
     private static final int WAIT_MS = 200;
-    /** After a large key was fetched again. So a key that changes all the time costs the servers a limited number of copies. */
+    /** For the other half of a RENAME across shards. */
+    private static final int HALF_WAIT_MS = 50;
+    /** After a key was fetched again. So a key that changes all the time costs the servers a limited number of copies. */
     private static final Duration FETCH_PAUSE = Duration.ofMillis(100);
+    /** While a large key is fetched, the feed has up to this time after each such time. */
+    private static final Duration TURN = Duration.ofMillis(100);
 
     private final TransferListener listener;
     private final Pairing pairing;
     private final Selection selection;
     private final ChangeFeed feed;
     private final Target target;
-    private final long owner;
     private final Marker marker;
-    private final int partBytes;
     private final KeyWriter writer;
     private final ScriptCopy scripts;
+    private final Lane lane = new Lane(MirrorSession::nowMs);
+    private final Position position;
     private final Interval saving = new Interval(Duration.ofSeconds(1));
     private final Interval reporting = new Interval(Duration.ofSeconds(5));
     private final Interval upkeep = new Interval(Duration.ofSeconds(5));
-    /** As the marker should have it. */
-    private String cursor = "";
+    private final Interval warning = new Interval(Duration.ofSeconds(5));
 
-    private long untilMs;
+    /** As last printed. */
+    private List<String> printedStuck = List.of();
+
     private boolean hasAdvanced;
 
-    /** Is due at once, and then after each period. */
-    private static final class Interval {
-        private final Duration period;
-        private long dueNanos = System.nanoTime();
-
-        Interval(Duration period) {
-            this.period = period;
-        }
-
-        boolean hasPassed() {
-            boolean isDue = System.nanoTime() - dueNanos >= 0;
-            dueNanos = isDue ? System.nanoTime() + period.toNanos() : dueNanos;
-            return isDue;
-        }
-    }
-
     MirrorSession(
-            TransferListener listener, Pairing pairing, Selection selection, ChangeFeed feed, Target target, long owner)
+            TransferListener listener,
+            Pairing pairing,
+            Selection selection,
+            ChangeFeed feed,
+            Target target,
+            KeyWriter writer,
+            long owner)
             throws IOException {
-        Target.Abilities abilities = target.abilities();
         this.listener = listener;
         this.pairing = pairing;
         this.selection = selection;
         this.feed = feed;
         this.target = target;
-        this.owner = owner;
-        this.marker = new Marker(pairing, target);
-        this.partBytes = abilities.partBytes();
-        this.writer = new KeyWriter(pairing, target, marker, abilities);
+        this.marker = new Marker(target);
+        this.writer = writer;
         this.scripts = new ScriptCopy(pairing.source(), target, marker);
+        this.position = new Position(listener, pairing, marker, lane, owner);
+    }
+
+    private static long nowMs() {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     }
 
     /** Returns whether a page of the feed was applied. */
@@ -85,122 +82,174 @@ final class MirrorSession {
         return hasAdvanced;
     }
 
-    /**
-     * Returns after a switch.
-     *
-     * @param wasRefused whether the target has refused a value. The first page then takes present values, which the user may have mended
-     */
-    void run(boolean wasRefused) throws IOException {
-        Marker.State state = marker.read();
-        cursor = state.get(Marker.CURSOR);
-        untilMs = state.number(Marker.UNTIL);
-        writer.cleanUp(state);
-        scripts.update(); // Also shows that the source can be read, before any key is deleted.
+    /** Returns after a switch. */
+    void run() throws IOException {
+        writer.cleanUp(position.saved());
         String basis = selection.databases() + " " + target.processes();
-        try {
-            if (state.hasCopy() && state.get(Marker.BASIS).equals(basis)) {
-                feed.seek(cursor);
-            } else {
-                copy(basis);
-            }
-            follow(wasRefused);
-        } catch (ChangeFeed.Gap e) {
-            save(Map.of(Marker.CURSOR, ""));
-            throw new IOException(e.getMessage() + ", so all keys will be copied again", e);
+        if (position.hasCopy(basis)) {
+            feed.seek(position.ahead());
+        } else {
+            copy(basis, "");
         }
-    }
-
-    private void copy(String basis) throws IOException {
-        listener.message("copying " + pairing.source().name() + " to " + pairing.name());
-        long beginMs = feed.check();
-        untilMs = untilMs == 0 ? beginMs : untilMs;
-        save(Map.of(Marker.CURSOR, Marker.COPYING + owner, Marker.BASIS, basis, Marker.UNTIL, untilMs));
-        report();
-        for (int database : target.usedDatabases()) {
-            writer.flush(database, SlotSets.all());
-        }
-        String begin = feed.seekNow();
-        long[] keys = {0};
-        long[] bytes = {0};
-        Visitor visitor = new Visitor() {
-            @Override
-            public void value(int database, RdbRecord.Value value) throws IOException {
-                writer.put(pairing.databaseFor(database), value);
-                keys[0] += value.isLast() ? 1 : 0;
-            }
-
-            @Override
-            public void withdraw() throws IOException {
-                writer.abandon(); // The feed has the deletion of each key that the next server lacks.
-            }
-        };
-        try (TransferProgress progress = new TransferProgress(listener, "copying")) {
-            pairing.source().read(partBytes, visitor, (records, part) -> {
-                bytes[0] += records.length;
-                progress.show(part, bytes[0]);
-                feed.readAhead();
-                if (saving.hasPassed()) {
-                    save(Map.of());
-                }
-            });
-        }
-        untilMs = beginMs;
-        save(Map.of(Marker.CURSOR, begin, Marker.UNTIL, untilMs));
-        listener.message(String.format(Locale.ROOT, "copied %,d keys (%s)", keys[0], Units.bytes(bytes[0])));
-    }
-
-    private void follow(boolean wasRefused) throws IOException {
-        ChangeApplier applier = new ChangeApplier(selection, writer, this::fetch);
-        long beginMs = feed.check();
-        boolean hasCaughtUp = false;
-        String earlierPhase = Marker.FOLLOWING;
         while (true) {
-            ChangePage page = feed.next(earlierPhase.startsWith(Marker.ASKED) ? 1 : WAIT_MS);
+            try {
+                new Follower().run();
+                return;
+            } catch (ChangeFeed.Gap e) {
+                copy(basis, " again, because " + e.getMessage());
+            }
+        }
+    }
+
+    private void copy(String basis, String reason) throws IOException {
+        writer.abandon();
+        requireSameSelection();
+        requireHistory();
+        listener.message("copying " + pairing.source().name() + " to " + pairing.name() + reason);
+        position.beginCopy(feed.check());
+        report();
+        try (FullCopy copy = new FullCopy(listener, pairing, writer)) {
+            copy.listOldKeys(target);
+            long beginMs = feed.check();
+            String begin = feed.seekNow();
+            requireHistory(); // The list may have taken long, and the next line forgets the old cursor.
+            position.see(begin);
+            save();
+            scripts.update();
+            copy.overwrite(this::keepUpWithCopy);
+            position.see(feed.newest());
+            requireHistory();
+            copy.deleteSurplus(this::keepUpWithCopy);
+            noteRefusals();
+            position.endCopy(basis, begin, beginMs);
+            save();
+            listener.message(copy.summary());
+        }
+    }
+
+    private void requireHistory() throws IOException {
+        if (!position.ahead().isEmpty()) {
+            feed.requireHistory(position.ahead());
+        }
+    }
+
+    private void keepUpWithCopy() throws IOException {
+        feed.readAhead();
+        if (saving.hasPassed()) {
+            position.see(feed.newest());
+            noteRefusals();
+            save();
+        }
+    }
+
+    private void noteRefusals() throws IOException {
+        writer.takeRefusals().forEach((name, error) -> lane.refuse(name, position.next(), error));
+    }
+
+    /** Applies the feed after a copy. */
+    private final class Follower {
+        private final ChangeApplier applier =
+                new ChangeApplier(selection, writer, MirrorSession.this::fetch, lane, MirrorSession::nowMs);
+        private final Interval turn = new Interval(TURN);
+        private final long beginMs;
+        private boolean hasCaughtUp;
+        /** As it was before the last page was requested. */
+        private String phase = Marker.FOLLOWING;
+        /** Whether the last page has ended behind the last write of a switch. */
+        private boolean isAtEnd;
+
+        Follower() throws IOException {
+            beginMs = feed.check();
+        }
+
+        /** Returns after a switch. */
+        void run() throws IOException {
+            boolean hasWorked = false;
+            while (true) {
+                boolean isAsked = phase.startsWith(Marker.ASKED);
+                applyPage(hasWorked || isAsked && !isAtEnd ? 1 : lane.isEmpty() ? WAIT_MS : HALF_WAIT_MS);
+                if (lane.needsCopy()) {
+                    throw new ChangeFeed.Gap("too many keys have had to wait");
+                } else if (isAtEnd && lane.isEmpty() && stuck().isEmpty() && !position.isFull() && hold(phase)) {
+                    return;
+                }
+                turn.restart();
+                hasWorked = applier.workOnLane(isAsked, this::takeTurn);
+            }
+        }
+
+        private void takeTurn() throws IOException {
+            if (turn.hasPassed()) {
+                for (boolean isBehind = true; isBehind && !turn.hasPassed(); ) {
+                    isBehind = ChangeFeed.isFull(applyPage(1));
+                }
+                turn.restart();
+            }
+        }
+
+        private ChangePage applyPage(int waitMs) throws IOException {
+            ChangePage page = next(waitMs);
             Marker.State state = marker.read();
-            requireCurrent(state);
+            position.requireCurrent(state);
             // Only a page that was requested after the switch has asked is sure to end behind the last write.
-            boolean holds =
-                    state.is(Marker.ASKED) && state.get(Marker.PHASE).equals(earlierPhase) && ChangeFeed.isLast(page);
-            earlierPhase = state.get(Marker.PHASE);
+            isAtEnd = state.is(Marker.ASKED) && state.get(Marker.PHASE).equals(phase) && ChangeFeed.isLast(page);
+            phase = state.get(Marker.PHASE);
             if (page.changes().stream().anyMatch(change -> change.event().equals(Change.SWAP))) {
+                position.see(page.cursor());
                 throw new ChangeFeed.Gap("a client has sent SWAPDB");
             }
-            boolean hasFetchedAgain = applier.apply(page.changes(), wasRefused && !hasAdvanced);
-            untilMs = Math.max(untilMs, page.untilMs());
-            if (saving.hasPassed() || holds || !page.changes().isEmpty()) {
-                save(Map.of(Marker.CURSOR, page.cursor(), Marker.UNTIL, untilMs));
-            }
-            hasAdvanced = true;
-            if (upkeep.hasPassed() || holds) {
+            boolean hasFetchedAgain = applier.apply(page.changes(), position.next(), feed::readAhead);
+            if (upkeep.hasPassed() || isAtEnd && lane.isEmpty()) {
                 requireSameSelection();
                 target.requireSameServers();
+                writer.refresh();
                 scripts.update();
             }
+            // A stuck library counts as lag.
+            position.advance(page.cursor(), scripts.stuck().isEmpty() ? page.untilMs() : 0);
+            if (saving.hasPassed() || isAtEnd || !page.changes().isEmpty()) {
+                save();
+            }
+            hasAdvanced = true;
             report();
-            if (!hasCaughtUp && untilMs >= beginMs) {
+            if (!hasCaughtUp && position.complete().untilMs() >= beginMs && stuck().isEmpty()) {
                 hasCaughtUp = true;
                 listener.message(pairing.name() + " has caught up, and follows the changes");
             }
-            if (holds && hold(earlierPhase)) {
-                return;
-            } else if (hasFetchedAgain) {
+            if (hasFetchedAgain) {
                 Poll.pauseIo(FETCH_PAUSE);
             }
+            return page;
+        }
+
+        /** Joins two pages if a RENAME may have one half in each. */
+        private ChangePage next(int waitMs) throws IOException {
+            ChangePage page = feed.next(waitMs);
+            if (!Moves.isOpen(page.changes())) {
+                return page;
+            }
+            ChangePage more = feed.next(HALF_WAIT_MS);
+            List<Change> both = new ArrayList<>(page.changes());
+            both.addAll(more.changes());
+            return new ChangePage(more.cursor(), both, more.untilMs());
         }
     }
 
     private void requireSameSelection() throws IOException {
         if (!Selection.of(pairing).equals(selection)) {
-            throw new ChangeFeed.Gap("a database has been shared");
+            throw new IOException("a database has been shared");
         }
     }
 
-    private void fetch(int database, int shard, List<byte[]> keys, NamedKeys.Receiver receiver) throws IOException {
-        NamedKeys source = new NamedKeys(pairing.cluster(), partBytes, (records, part) -> feed.readAhead());
+    private void fetch(int database, int shard, List<byte[]> keys, NamedKeys.Receiver receiver, Checkpoint between)
+            throws IOException {
+        NamedKeys source = new NamedKeys(pairing.cluster(), writer.partBytes(), (records, part) -> between.pass());
         if (database == Change.CLUSTER) {
             source.ofCluster(keys, receiver);
-        } else {
+        } else if (shard != ChangeApplier.UNKNOWN_SHARD) {
             source.ofDatabase(database, shard, keys, receiver);
+        } else {
+            source.ofDatabase(database, keys, receiver);
         }
     }
 
@@ -208,12 +257,13 @@ final class MirrorSession {
     private boolean hold(String asked) throws IOException {
         String holding = Marker.HOLDING + asked.substring(Marker.ASKED.length());
         marker.advance(asked, holding);
+        long untilMs = position.complete().untilMs();
         while (true) {
-            Marker.State state = marker.change(found -> found.get(Marker.PHASE).equals(holding) && saving.hasPassed()
-                    ? Map.of(Marker.UNTIL, untilMs)
-                    : Map.of());
+            Map<String, Object> time = Map.of(Marker.UNTIL, untilMs);
+            Marker.State state = marker.change(
+                    found -> found.get(Marker.PHASE).equals(holding) && saving.hasPassed() ? time : Map.of());
             if (!state.get(Marker.PHASE).equals(holding)) {
-                feed.seek(cursor);
+                feed.seek(position.ahead());
                 return state.is(Marker.SWITCHED);
             }
             ChangePage page = feed.next(WAIT_MS);
@@ -221,36 +271,27 @@ final class MirrorSession {
                 marker.advance(holding, Marker.FOLLOWING); // The pause has ended. Perhaps the switch was killed.
             } else {
                 untilMs = Math.max(untilMs, page.untilMs());
+                position.advance(position.ahead(), untilMs);
                 report();
             }
         }
     }
 
-    /** Changes the marker after all earlier writes have succeeded, unless another program has changed it. */
-    private void save(Map<String, Object> fields) throws IOException {
-        Marker.State before = marker.change(state -> {
-            if (state.number(Marker.OWNER) > owner && state.get(Marker.PHASE).equals(Marker.FOLLOWING)) {
-                // The fence has failed, so the last writes may have replaced newer ones. The other mirror repeats
-                // those.
-                return Map.of(Marker.CURSOR, cursor);
+    private List<String> stuck() {
+        return Stream.concat(lane.stuck().stream(), scripts.stuck().stream()).toList();
+    }
+
+    private void save() throws IOException {
+        List<String> stuck = stuck();
+        position.save(stuck);
+        if (!stuck.equals(printedStuck) && (stuck.isEmpty() || printedStuck.isEmpty() || warning.hasPassed())) {
+            Set<String> news = new TreeSet<>(stuck);
+            printedStuck.forEach(news::remove);
+            news.forEach(line -> listener.message("stuck: " + line));
+            if (stuck.isEmpty()) {
+                listener.message("nothing is stuck any more");
             }
-            requireCurrent(state);
-            return fields;
-        });
-        requireCurrent(before);
-        cursor = fields.getOrDefault(Marker.CURSOR, cursor).toString();
-    }
-
-    private void requireCurrent(Marker.State state) throws IOException {
-        requireOwner(state, owner, pairing);
-        if (!state.exists() || !state.get(Marker.CURSOR).equals(cursor) || state.is(Marker.SWITCHED)) {
-            throw new IOException("the key " + marker.name() + " at " + pairing.name() + " has changed");
-        }
-    }
-
-    static void requireOwner(Marker.State state, long owner, Pairing pairing) {
-        if (state.number(Marker.OWNER) > owner) {
-            throw new IllegalStateException("a newer mirror writes to " + pairing.name() + ", so this one ends");
+            printedStuck = stuck;
         }
     }
 
@@ -258,7 +299,7 @@ final class MirrorSession {
     private void report() throws InterruptedIOException {
         try {
             if (reporting.hasPassed()) {
-                feed.setBookmark(untilMs);
+                feed.setBookmark(position.complete().untilMs());
             }
         } catch (InterruptedIOException e) {
             throw e;

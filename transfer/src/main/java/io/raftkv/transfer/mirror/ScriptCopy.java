@@ -8,10 +8,13 @@ import io.raftkv.transfer.ServerLink;
 import io.raftkv.transfer.Visitor;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -31,6 +34,7 @@ final class ScriptCopy {
     private final Keyspace source;
     private final Target target;
     private final Marker marker;
+    private final List<String> stuck = new ArrayList<>();
     // What the target has received through the present connections.
     private @Nullable Map<String, RespValue.Bulk> loadedLibraries;
     private Set<RespValue.Bulk> loadedScripts = Set.of();
@@ -41,25 +45,40 @@ final class ScriptCopy {
         this.marker = marker;
     }
 
-    /** Sends what has changed since the last call. */
+    /** Returns what the target has refused in the last {@link #update}, in lines for an operator. */
+    List<String> stuck() {
+        return stuck;
+    }
+
+    /** Sends what has changed since the last call, and what the target has refused then. */
     void update() throws IOException {
         Texts texts = new Texts();
         source.readScripts(texts);
+        stuck.clear();
         if (!texts.libraries.equals(loadedLibraries)) {
-            updateLibraries(texts.libraries);
-            loadedLibraries = texts.libraries;
+            try {
+                updateLibraries(texts.libraries);
+            } catch (Target.Refusal e) {
+                stuck.add("the libraries " + texts.libraries.keySet() + ": " + e.getMessage());
+            }
+            loadedLibraries = stuck.isEmpty() ? texts.libraries : null;
         }
+        Set<RespValue.Bulk> loaded = new HashSet<>(texts.scripts);
         for (ServerLink link : target.linksToAll()) {
             for (RespValue.Bulk script : texts.scripts) {
-                if (!loadedScripts.contains(script)) {
-                    Target.call(link, "SCRIPT", "LOAD", script.bytes());
+                try {
+                    if (!loadedScripts.contains(script)) {
+                        Target.call(link, "SCRIPT", "LOAD", script.bytes());
+                    }
+                } catch (Target.Refusal e) {
+                    stuck.add("the script " + ServerLink.shown(script.bytes()) + ": " + e.getMessage());
+                    loaded.remove(script);
                 }
             }
         }
-        loadedScripts = texts.scripts;
+        loadedScripts = loaded;
     }
 
-    /** Deletes all outdated libraries before it loads one, because a function may have moved to another library. */
     private void updateLibraries(Map<String, RespValue.Bulk> wanted) throws IOException {
         Set<String> own = new TreeSet<>(wanted.keySet());
         Collections.addAll(own, marker.read().get(Marker.LIBRARIES).split(" ", -1));
@@ -72,18 +91,47 @@ final class ScriptCopy {
                     Target.call(link, "FUNCTION", "LIST", "WITHCODE").asList();
             marker.set(Marker.LIBRARIES, String.join(" ", own)); // Only a target with functions gets names.
             Map<String, RespValue.Bulk> missing = new TreeMap<>(wanted);
+            Set<String> outdated = new TreeSet<>();
             for (RespValue found : present) {
                 Fields library = Fields.of(found);
                 String name = library.get("library_name").asText();
-                if (own.contains(name) && !missing.remove(name, library.get("library_code"))) {
+                if (own.contains(name) && !wanted.containsKey(name)) {
                     Target.call(link, "FUNCTION", "DELETE", name);
+                } else if (own.contains(name) && !missing.remove(name, library.get("library_code"))) {
+                    outdated.add(name);
                 }
             }
-            for (RespValue.Bulk library : missing.values()) {
-                Target.call(link, "FUNCTION", "LOAD", "REPLACE", library.bytes());
-            }
+            replace(link, missing, outdated);
         }
         marker.set(Marker.LIBRARIES, String.join(" ", wanted.keySet()));
+    }
+
+    /** A refused library keeps its old version, unless that may have a function that has moved to another library. */
+    private void replace(ServerLink link, Map<String, RespValue.Bulk> missing, Set<String> outdated)
+            throws IOException {
+        Map<String, String> refused = load(link, missing);
+        missing.keySet().retainAll(refused.keySet());
+        Set<String> blocked = new TreeSet<>(refused.keySet());
+        blocked.removeIf(name -> !Objects.requireNonNull(refused.get(name)).contains("already exists"));
+        blocked.retainAll(outdated);
+        for (String name : blocked) {
+            Target.call(link, "FUNCTION", "DELETE", name);
+        }
+        load(link, missing).forEach((name, error) -> stuck.add("the library " + name + ": " + error));
+    }
+
+    /** Returns the errors by the names of their libraries. */
+    private static Map<String, String> load(ServerLink link, Map<String, RespValue.Bulk> libraries) throws IOException {
+        Map<String, String> refused = new TreeMap<>();
+        for (Map.Entry<String, RespValue.Bulk> library : libraries.entrySet()) {
+            try {
+                Target.call(
+                        link, "FUNCTION", "LOAD", "REPLACE", library.getValue().bytes());
+            } catch (Target.Refusal e) {
+                refused.put(library.getKey(), String.valueOf(e.getMessage()));
+            }
+        }
+        return refused;
     }
 
     private static String nameOf(byte[] library) {

@@ -7,6 +7,7 @@ import io.raftkv.protocol.FeedSettings;
 import io.raftkv.transfer.ClusterServers;
 import io.raftkv.transfer.Keyspace;
 import java.io.IOException;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +44,14 @@ record Selection(
     /** Returns the database of the target for a database of the feed. */
     int databaseFor(int ofFeed) {
         return only != null ? only : ofFeed == Change.CLUSTER ? shared : ofFeed;
+    }
+
+    /** Returns the database of the feed for a database of the target. */
+    int inFeed(int ofTarget) {
+        return IntStream.range(Change.CLUSTER, DatabaseLayout.COUNT)
+                .filter(number -> databases.contains(number) && databaseFor(number) == ofTarget)
+                .findFirst()
+                .orElseThrow();
     }
 
     /** Throws unless a feed has all changes of these databases. */

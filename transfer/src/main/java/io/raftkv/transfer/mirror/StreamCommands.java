@@ -28,9 +28,9 @@ final class StreamCommands {
     private final List<RdbStream.Id> placeholders = new ArrayList<>();
 
     /** @param key must not exist */
-    StreamCommands(byte[] key, Target.Abilities abilities, ValueCommands.Sender sender) {
+    StreamCommands(byte[] key, Abilities abilities, ValueCommands.Sender sender) {
         this.key = key;
-        this.hasCounters = abilities.rdbVersion() >= Target.Abilities.REDIS_7;
+        this.hasCounters = abilities.rdbVersion() >= Abilities.REDIS_7;
         this.sender = sender;
     }
 

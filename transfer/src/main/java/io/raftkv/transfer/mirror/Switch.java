@@ -64,22 +64,20 @@ public final class Switch {
         this.listener = listener;
         this.pairing = pairing;
         this.target = target;
-        this.marker = new Marker(pairing, target);
+        this.marker = new Marker(target);
         this.feed = feed;
         this.patience = options.patience;
     }
 
     /** Connects to both sides, and switches. Returns false if they differ. */
-    @SuppressWarnings("try") // The pings need no call.
     public static boolean execute(TransferListener listener, Pairing pairing, Options options) throws IOException {
         Selection selection = Selection.of(pairing);
         if (options.mayOmit(pairing)) {
             pairing.warnOfOmissions(selection, listener);
         }
         try (Target target = Target.forSwitch(pairing);
-                ChangeFeed feed = new ChangeFeed(pairing, selection);
-                // A new connection would hide a restart of the target.
-                KeepAlive pings = new KeepAlive(pairing.cluster().loops(), target.linksToAll())) {
+                ChangeFeed feed = new ChangeFeed(pairing, selection)) {
+            target.linksToAll(); // Now, because a later connection would hide a restart of the target.
             return new Switch(listener, pairing, target, feed, options).run(options.isDrill);
         }
     }
@@ -104,7 +102,7 @@ public final class Switch {
             return confirm(state, isDrill);
         }
         long nowMs = feed.check();
-        await("is not up to date", found -> found.hasCopy() && found.number(Marker.UNTIL) >= nowMs - NEAR_MS);
+        await("is not up to date", found -> found.isNear(nowMs - NEAR_MS));
         // An owner of its own, because another run must not end this pause.
         try (Standstill pause = Standstill.of(listener, pairing, owner() + " (run " + id.substring(0, 8) + ")")) {
             listener.message("pausing the writes");
@@ -186,7 +184,7 @@ public final class Switch {
                 if (!poll.next()) {
                     throw new IOException("the mirror to " + pairing.name() + " " + failure + " after "
                             + Units.age(patience.toMillis() / 1e3)
-                            + ", so nothing was switched; check that raftkv mirror runs, or raise --wait");
+                            + ", so nothing was switched; " + Standby.advice(target, state));
                 }
             }
         }
@@ -278,7 +276,7 @@ public final class Switch {
     private void releaseMirror() {
         boolean wasInterrupted = Thread.interrupted();
         try (Target again = Target.forSwitch(pairing)) {
-            new Marker(pairing, again)
+            new Marker(again)
                     .change(state ->
                             state.get(Marker.PHASE).endsWith(id) ? Map.of(Marker.PHASE, Marker.FOLLOWING) : Map.of());
         } catch (IOException e) {

@@ -5,14 +5,17 @@ import static io.raftkv.transfer.ServerLink.word;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.resp.RespValue;
 import io.raftkv.transfer.ServerLink;
+import io.raftkv.transfer.Surplus;
 import io.raftkv.transfer.redis.RedisScan;
 import io.raftkv.transfer.redis.RedisSource;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -20,17 +23,17 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Predicate;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The connections to the target of a mirror. Commands are pipelined, and those of one key keep their order. No command is repeated: after any
- * exception, the caller closes this object.
+ * exception but {@link Full}, the caller closes this object. A refused {@link Write} is no exception, so one key cannot stop the others.
  *
- * <p>Threads: one.
+ * <p>Threads: one. An event loop keeps the connections alive.
  */
 final class Target implements AutoCloseable {
     private static final int MAX_COMMANDS = 4_000;
@@ -38,23 +41,33 @@ final class Target implements AutoCloseable {
     private static final int BATCH_COMMANDS = 500;
 
     private static final long MAX_BYTES = 8 << 20;
-    private static final int DEFAULT_BULK_BYTES = 512 << 20;
+    /** The shortest {@code timeout} of Redis is 1 s. */
+    private static final long PING_MS = 400;
     /** The codes of errors that come again, unless someone changes the data or the target. */
-    private static final Set<String> LASTING = Set.of("ERR", "WRONGTYPE", "NOPERM", "NOAUTH", "CROSSSLOT");
+    private static final Set<String> LASTING = Set.of("ERR", "WRONGTYPE", "NOPERM", "CROSSSLOT", "EXECABORT");
 
-    private final Pairing pairing;
+    /** Redis closes the connection after this error. */
+    private static final String PROTOCOL_ERROR = "Protocol error";
+
+    private final Site site;
     private final RedisSource.Nodes nodes;
-    private final Map<Place, ServerLink> links = new HashMap<>();
+    private final Map<Place, ServerLink> links = new ConcurrentHashMap<>();
+    private final Map<Place, Refusal> missingDatabases = new HashMap<>();
+    private final Future<?> pings;
     private final List<Call> unsent = new ArrayList<>();
     /** Also contains the unsent calls. */
     private final Queue<Call> unanswered = new ArrayDeque<>();
 
     private long unansweredBytes;
-    /** Null unless the connections belong to a {@link Mirror}. */
+    /** Null unless the connections may close those of a mirror. */
     private final @Nullable Fence fence;
 
+    private Map<KeyName, String> refusals = new LinkedHashMap<>();
+    /** The first error of the calls without a {@link Write}, until it is thrown. */
+    private @Nullable IOException failure;
+
     /** The target cannot store something, or the user lacks a right. */
-    static final class Refusal extends IOException {
+    static class Refusal extends IOException {
         private static final long serialVersionUID = 1L;
 
         Refusal(String message) {
@@ -62,28 +75,64 @@ final class Target implements AutoCloseable {
         }
     }
 
-    /**
-     * What the target accepts.
-     *
-     * @param rdbVersion the highest version of a payload for RESTORE
-     * @param bulkBytes the longest argument
-     */
-    record Abilities(boolean isRaftKv, int rdbVersion, int bulkBytes) {
-        /** That of Redis 7.0, which has brought functions and the counters of streams. */
-        static final int REDIS_7 = 10;
+    /** The target has reached its maxmemory. It still accepts deletions. */
+    static final class Full extends Refusal {
+        private static final long serialVersionUID = 1L;
 
-        /** Valkey reports the version 7.2 of Redis, and refuses the payloads of later ones. */
-        private static int rdbVersionOf(String redisVersion) {
-            Matcher numbers = Pattern.compile("(\\d{1,3})\\.(\\d{1,3}).*").matcher(redisVersion);
-            int release = numbers.matches()
-                    ? 1_000 * Integer.parseInt(numbers.group(1)) + Integer.parseInt(numbers.group(2))
-                    : 0;
-            return release >= 8_008 ? 14 : release >= 7_004 ? 12 : release >= 7_000 ? REDIS_7 : 9;
+        Full(String message) {
+            super(message);
+        }
+    }
+
+    /** A connection has broken during a long command. That is how Redis refuses one. */
+    static final class Dropped extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        final int argumentBytes;
+
+        Dropped(Call call, IOException cause) {
+            super(call.link.server() + " has not replied to " + call + " with " + call.bytes + " bytes", cause);
+            argumentBytes =
+                    Stream.of(call.words).mapToInt(word -> word.length).max().orElseThrow();
+        }
+    }
+
+    /** The commands that change one key. After the first error, {@link #takeRefusals} names the key. */
+    final class Write {
+        private final KeyName name;
+        private boolean isRefused;
+
+        private Write(KeyName name) {
+            this.name = name;
         }
 
-        /** Returns the length of the parts of large values. One RESTORE is much quicker than the commands for parts. */
-        int partBytes() {
-            return Math.min(2 << 20, bulkBytes / 2);
+        /** @param command see {@link Target#send} */
+        void send(Object... command) throws IOException {
+            ServerLink link;
+            try {
+                link = link(name);
+            } catch (Refusal lacksDatabase) {
+                refuse(new Refusal(name + ": " + lacksDatabase.getMessage()));
+                return;
+            }
+            enqueue(new Call(link, name, words(command), this));
+        }
+
+        /** Returns the reply, which is worthless if the write is refused. */
+        RespValue call(Object... command) throws IOException {
+            send(command);
+            return finish();
+        }
+
+        void refuse(Refusal reason) {
+            if (!isRefused) {
+                isRefused = true;
+                refusals.put(name, String.valueOf(reason.getMessage()));
+            }
+        }
+
+        boolean isRefused() {
+            return isRefused;
         }
     }
 
@@ -91,41 +140,59 @@ final class Target implements AutoCloseable {
 
     private static final class Call {
         final ServerLink link;
-        final byte[] key;
+        final KeyName key;
         final byte[][] words;
+        final @Nullable Write write;
         final long bytes;
         /** Null until the call is sent. */
         @Nullable
         CompletableFuture<RespValue> reply;
 
-        Call(ServerLink link, byte[] key, byte[][] words) {
+        Call(ServerLink link, KeyName key, byte[][] words, @Nullable Write write) {
             this.link = link;
             this.key = key;
             this.words = words;
+            this.write = write;
             this.bytes = Stream.of(words).mapToLong(word -> word.length).sum();
+        }
+
+        @Override
+        public String toString() {
+            return new String(words[0], StandardCharsets.UTF_8) + " for " + key;
         }
     }
 
-    private Target(Pairing pairing, boolean writesKeys) throws IOException {
-        this.pairing = pairing;
+    private Target(Site site, boolean isFenced) throws IOException {
+        this.site = site;
         this.nodes = findNodes();
-        this.fence = writesKeys ? new Fence(pairing, nodes.isCluster()) : null;
+        this.fence = isFenced ? new Fence(site, nodes.isCluster()) : null;
+        // The next command finds a connection that has failed, so the replies do not matter.
+        this.pings = site.loops()
+                .scheduleWithFixedDelay(
+                        () -> links.values().forEach(link -> link.send(word("PING"))),
+                        PING_MS,
+                        PING_MS,
+                        TimeUnit.MILLISECONDS);
     }
 
     /** Returns connections that a later mirror closes, see {@link #fenceEarlierWriters}. */
-    static Target forMirror(Pairing pairing) throws IOException {
-        return new Target(pairing, true);
+    static Target forMirror(Site site) throws IOException {
+        return new Target(site, true);
     }
 
     static Target forSwitch(Pairing pairing) throws IOException {
-        return new Target(pairing, false);
+        return new Target(Site.of(pairing), false);
+    }
+
+    Site site() {
+        return site;
     }
 
     private RedisSource.Nodes findNodes() throws IOException {
         IOException first = null;
-        for (RedisSource seed : pairing.seeds()) {
+        for (RedisSource seed : site.seeds()) {
             try {
-                return seed.nodes(pairing.cluster().loops());
+                return seed.nodes(site.loops());
             } catch (IOException e) {
                 first = first == null ? e : first;
             }
@@ -137,19 +204,21 @@ final class Target implements AutoCloseable {
         return nodes;
     }
 
-    Abilities abilities() throws IOException {
-        ServerLink link = linksToAll().get(0);
-        Map<String, String> server = link.info("server");
-        boolean isRaftKv = server.containsKey("raftkv_version");
-        // Hosted servers refuse CONFIG.
-        RespValue limit = link.ask("CONFIG", "GET", "proto-max-bulk-len");
-        return new Abilities(
-                isRaftKv,
-                isRaftKv ? Integer.MAX_VALUE : Abilities.rdbVersionOf(server.getOrDefault("redis_version", "")),
-                limit.isError() || limit.asList().size() < 2
-                        ? DEFAULT_BULK_BYTES
-                        : (int) Math.min(
-                                Integer.MAX_VALUE, limit.asList().get(1).asLong()));
+    /** @param guessedBytes see {@link Abilities#of} */
+    Abilities abilities(int guessedBytes) throws IOException {
+        return Abilities.of(linksToAll().get(0), guessedBytes);
+    }
+
+    /** Returns whether a server has no memory for writes. */
+    boolean isFull() throws IOException {
+        for (ServerLink link : linksToAll()) {
+            Map<String, String> memory = link.info("memory");
+            long limit = Long.parseLong(memory.getOrDefault("maxmemory", "0"));
+            if (limit > 0 && Long.parseLong(memory.getOrDefault("used_memory", "0")) >= limit) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns whether the target deletes keys when its memory is full. */
@@ -162,7 +231,7 @@ final class Target implements AutoCloseable {
     /** Names the processes of a Redis Cluster. Each can lose writes by itself, which the marker at another one does not show. */
     String processes() throws IOException {
         Set<String> ids = new TreeSet<>();
-        if (nodes.all().size() > 1 && !abilities().isRaftKv()) {
+        if (nodes.all().size() > 1 && !abilities(Integer.MAX_VALUE).isRaftKv()) {
             for (ServerLink link : linksToAll()) {
                 ids.add(link.info("server").getOrDefault("run_id", ""));
             }
@@ -174,9 +243,13 @@ final class Target implements AutoCloseable {
     List<ServerLink> linksToAll() throws IOException {
         List<ServerLink> all = new ArrayList<>();
         for (RedisSource node : nodes.all()) {
-            all.add(link(node, pairing.databaseFor(0)));
+            all.add(link(node, site.home()));
         }
         return all;
+    }
+
+    private ServerLink link(KeyName name) throws IOException {
+        return link(nodes.owners().get(KeySlot.of(name.bytes())), name.database());
     }
 
     /** Each database has its own connection, so no write can follow a SELECT that has failed. */
@@ -184,22 +257,42 @@ final class Target implements AutoCloseable {
         Place place = new Place(node, database);
         ServerLink link = links.get(place);
         if (link == null) {
-            link = node.connect(pairing.cluster().loops());
+            link = node.connect(site.loops());
             links.put(place, link);
             if (fence != null) {
                 fence.name(link);
             }
-            if (database != pairing.databaseFor(0)) {
+            if (database != site.home()) {
                 requireOpenLinks(); // Otherwise a fenced mirror could continue through the new connection.
             }
-            if (database != 0) {
-                call(link, "SELECT", database);
-            }
+            select(place, link);
+        }
+        Refusal refusal = missingDatabases.get(place);
+        if (refusal != null) {
+            throw refusal;
         }
         return link;
     }
 
-    /** Checks only the database of the marker. The target may have closed idle connections to other databases. */
+    private void select(Place place, ServerLink link) throws IOException {
+        try {
+            if (place.database != 0) {
+                call(link, "SELECT", place.database);
+            }
+        } catch (Refusal e) {
+            missingDatabases.put(place, e);
+        }
+    }
+
+    /** Tries the databases again that the target has refused. */
+    void selectAgain() throws IOException {
+        for (Place place : List.copyOf(missingDatabases.keySet())) {
+            missingDatabases.remove(place);
+            select(place, Objects.requireNonNull(links.get(place)));
+        }
+    }
+
+    /** Checks the connections to the database of the marker. */
     private void requireOpenLinks() throws IOException {
         finish();
         for (ServerLink link : linksToAll()) {
@@ -218,16 +311,31 @@ final class Target implements AutoCloseable {
         }
     }
 
+    Write write(KeyName name) {
+        return new Write(name);
+    }
+
+    /** Waits for all replies. Returns the keys that were refused since the last call, each with its error. */
+    Map<KeyName, String> takeRefusals() throws IOException {
+        finish();
+        Map<KeyName, String> taken = refusals;
+        refusals = new LinkedHashMap<>();
+        return taken;
+    }
+
     /**
-     * Sends a command to the server of a key. {@link #finish} checks its reply.
+     * Sends a command to the server of a key. The next {@link #call} checks its reply.
      *
      * @param command arrays of bytes, and objects that stand for their text
      */
-    void send(int database, byte[] key, Object... command) throws IOException {
+    void send(KeyName key, Object... command) throws IOException {
+        enqueue(new Call(link(key), key, words(command), null));
+    }
+
+    private void enqueue(Call call) throws IOException {
         while (unanswered.size() >= MAX_COMMANDS || unansweredBytes >= MAX_BYTES) {
             receive();
         }
-        Call call = new Call(link(nodes.owners().get(KeySlot.of(key)), database), key, words(command));
         unsent.add(call);
         unanswered.add(call);
         unansweredBytes += call.bytes;
@@ -242,13 +350,9 @@ final class Target implements AutoCloseable {
     }
 
     /** As {@link #send}, and returns the reply. Throws if this command or an earlier one has failed. */
-    RespValue call(int database, byte[] key, Object... command) throws IOException {
-        send(database, key, command);
-        sendBatch();
-        while (unanswered.size() > 1) {
-            receive();
-        }
-        return receive();
+    RespValue call(KeyName key, Object... command) throws IOException {
+        send(key, command);
+        return finish();
     }
 
     /** Returns the reply of one server. Throws if that is an error. */
@@ -260,35 +364,71 @@ final class Target implements AutoCloseable {
         return reply;
     }
 
-    /** Waits for all replies. Throws if one is an error. */
-    void finish() throws IOException {
+    /** Waits for all replies, and returns the last one. */
+    private RespValue finish() throws IOException {
         sendBatch();
+        RespValue last = RespValue.nil();
         while (!unanswered.isEmpty()) {
-            receive();
+            last = receive();
         }
+        IOException first = failure;
+        failure = null;
+        if (first != null) {
+            throw first;
+        }
+        return last;
     }
 
     private RespValue receive() throws IOException {
-        Call sent = unanswered.remove();
+        Call sent = unanswered.element();
         if (sent.reply == null) {
             sendBatch();
         }
+        RespValue reply = replyTo(sent);
+        unanswered.remove();
         unansweredBytes -= sent.bytes;
-        RespValue reply = sent.link.replyTo(Objects.requireNonNull(sent.reply));
         for (RespValue part : reply instanceof RespValue.Array ofExec ? ofExec.items() : List.of(reply)) {
             if (part instanceof RespValue.Error error) {
-                String name = new String(sent.words[0], StandardCharsets.UTF_8);
-                throw failure(sent.link, name + " for the key " + ServerLink.shown(sent.key), error);
+                IOException found = failure(sent.link, sent.toString(), error);
+                if (!(found instanceof Refusal refusal)) {
+                    throw error.message().contains(PROTOCOL_ERROR) ? new Dropped(sent, found) : found;
+                } else if (sent.write != null) {
+                    sent.write.refuse(refusal);
+                } else if (failure == null) {
+                    failure = refusal;
+                }
             }
         }
         return reply;
     }
 
+    private RespValue replyTo(Call sent) throws IOException {
+        try {
+            return sent.link.replyTo(Objects.requireNonNull(sent.reply));
+        } catch (InterruptedIOException e) {
+            throw e;
+        } catch (IOException e) {
+            for (Call call : unanswered) {
+                if (call.link == sent.link && call.bytes > Abilities.LEAST_BULK_BYTES) {
+                    throw new Dropped(call, e);
+                }
+            }
+            throw e;
+        }
+    }
+
     private static IOException failure(ServerLink link, String command, RespValue.Error error) {
         String message = link.server() + " has refused " + command + ": "
                 + error.message().strip();
-        boolean lasts = LASTING.contains(error.code()) && !error.message().contains("max number of clients");
-        return lasts ? new Refusal(message) : new IOException(message);
+        if (error.code().equals("OOM")) {
+            return new Full(message);
+        } else if (error.code().equals("READONLY")) {
+            return new IOException(message + " After a failover, start the mirror with the new primary in --to");
+        }
+        boolean lasts = LASTING.contains(error.code())
+                && !error.message().contains("max number of clients")
+                && !error.message().contains(PROTOCOL_ERROR);
+        return lasts || error.code().equals("NOAUTH") ? new Refusal(message) : new IOException(message);
     }
 
     private static byte[][] words(Object... command) {
@@ -303,24 +443,21 @@ final class Target implements AutoCloseable {
         for (ServerLink link : linksToAll()) {
             used.addAll(RedisScan.sizes(link).keySet());
         }
-        used.removeIf(database -> !pairing.owns(database));
+        used.removeIf(database -> !site.owns(database));
         return used;
     }
 
-    /** Deletes some keys of a database. FLUSHDB would delete the marker too. */
-    void delete(int database, Predicate<byte[]> isDeleted) throws IOException {
+    /** Passes the keys of a database, some perhaps twice. */
+    void scan(int database, String pattern, Surplus.Receiver receiver) throws IOException {
         finish();
         for (RedisSource node : nodes.all()) {
             String cursor = "0";
             do {
-                List<RespValue> page = call(link(node, database), "SCAN", cursor, "COUNT", 1_000)
+                List<RespValue> page = call(link(node, database), "SCAN", cursor, "MATCH", pattern, "COUNT", 1_000)
                         .asRow(2);
                 cursor = page.get(0).asText();
                 for (RespValue found : page.get(1).asList()) {
-                    byte[] key = ((RespValue.Bulk) found).bytes();
-                    if (isDeleted.test(key)) {
-                        send(database, key, "UNLINK", key);
-                    }
+                    receiver.key(database, ((RespValue.Bulk) found).bytes());
                 }
             } while (!cursor.equals("0"));
         }
@@ -331,12 +468,13 @@ final class Target implements AutoCloseable {
     void requireSameServers() throws IOException {
         requireOpenLinks();
         if (nodes.isCluster() && !findNodes().owners().equals(nodes.owners())) {
-            throw new IOException("hash slots of " + pairing.name() + " have moved");
+            throw new IOException("hash slots of " + site.name() + " have moved");
         }
     }
 
     @Override
     public void close() {
+        pings.cancel(false);
         links.values().forEach(ServerLink::close);
     }
 }

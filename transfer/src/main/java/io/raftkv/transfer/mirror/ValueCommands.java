@@ -9,6 +9,7 @@ import io.raftkv.transfer.Inspection;
 import io.raftkv.transfer.ServerLink;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 
@@ -24,7 +25,7 @@ final class ValueCommands {
     private static final int ELEMENT_BYTES = 32;
 
     private final byte[] key;
-    private final Target.Abilities abilities;
+    private final Abilities abilities;
     private final Sender sender;
     /** The parts of a stream. Its groups come last, but decide which entries are needed. */
     private final List<RdbRecord.Value> streamParts = new ArrayList<>();
@@ -36,7 +37,7 @@ final class ValueCommands {
     }
 
     /** @param key must not exist */
-    ValueCommands(byte[] key, Target.Abilities abilities, Sender sender) {
+    ValueCommands(byte[] key, Abilities abilities, Sender sender) {
         this.key = key;
         this.abilities = abilities;
         this.sender = sender;
@@ -53,7 +54,7 @@ final class ValueCommands {
         }
         RdbValue value = Inspection.decode(part);
         if (value instanceof RdbValue.Text text) {
-            send(part, "APPEND", key, text.bytes());
+            append(part, text.bytes());
         } else if (value instanceof RdbValue.Elements list) {
             sendAll(part, "RPUSH", list.elements(), 1);
         } else if (value instanceof RdbValue.Members set) {
@@ -70,6 +71,15 @@ final class ValueCommands {
                 }
             }
         }
+    }
+
+    private void append(RdbRecord.Value part, byte[] text) throws IOException {
+        int at = 0;
+        do {
+            int end = (int) Math.min(text.length, (long) at + abilities.partBytes());
+            send(part, "APPEND", key, Arrays.copyOfRange(text, at, end));
+            at = end;
+        } while (at < text.length);
     }
 
     private static byte[] score(RdbValue.Scored member) {
@@ -95,7 +105,7 @@ final class ValueCommands {
             if (word instanceof byte[] bytes && bytes.length > abilities.bulkBytes()) {
                 throw new Target.Refusal("the key " + ServerLink.shown(part.key()) + " has an element of "
                         + bytes.length + " bytes, and the target accepts " + abilities.bulkBytes()
-                        + "; raise its proto-max-bulk-len");
+                        + "; raise its " + abilities.limit());
             }
         }
         sender.send(command);

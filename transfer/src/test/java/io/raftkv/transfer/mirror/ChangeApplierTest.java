@@ -8,23 +8,32 @@ import io.raftkv.protocol.Change;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.rdb.RdbRecord;
 import io.raftkv.resp.RespValue;
+import io.raftkv.transfer.NamedKeys;
+import io.raftkv.transfer.PlainDatabase.Checkpoint;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Applies the feed of a model with two shards, whose keys move between them. */
 class ChangeApplierTest {
     private static final Selection CLUSTER = new Selection(DatabaseSet.NONE.with(Change.CLUSTER), -1, 0);
     /** Begins the values that no record has. */
     private static final String LARGE = "large";
+
+    /** Begins the values that have several parts. */
+    private static final String HUGE = LARGE + " and huge";
 
     private final Map<String, String> source = new HashMap<>();
     private final Map<String, String> target = new HashMap<>();
@@ -33,42 +42,85 @@ class ChangeApplierTest {
     private final long[] indexes = {0, 0};
 
     private final List<Change> feed = new ArrayList<>();
+    /** The keys that the target does not take at present. */
+    private final Set<String> refused = new HashSet<>();
+
     private int fetched;
     private int written;
-    private ChangeApplier applier = newApplier();
+    private long nowMs;
+    /** The number of records that the applier has received. */
+    private int read;
+    /** Runs after each write to the target. */
+    private Runnable check = () -> {};
 
-    private ChangeApplier newApplier() {
-        ChangeApplier.Keys keys = new ChangeApplier.Keys() {
-            @Override
-            public void put(int database, RdbRecord.Value value) {
+    private Lane lane;
+    private ChangeApplier applier;
+
+    ChangeApplierTest() {
+        start("", 0);
+    }
+
+    private void start(String waiting, int cursor) {
+        lane = new Lane(() -> nowMs);
+        lane.load(waiting, new Lane.Origin(0, "", 0));
+        read = cursor;
+        applier = new ChangeApplier(CLUSTER, new Keys(), this::fetch, lane, () -> nowMs);
+    }
+
+    private final class Keys implements ChangeApplier.Keys {
+        private Map<KeyName, String> refusals = new HashMap<>();
+
+        @Override
+        public boolean isQuick(RdbRecord.Value value) {
+            return !text(value.payload()).startsWith(HUGE);
+        }
+
+        @Override
+        public void put(int database, RdbRecord.Value value) {
+            if (refused.contains(text(value.key()))) {
+                refusals.put(new KeyName(database, value.key()), "no room for " + text(value.key()));
+            } else {
                 target.put(text(value.key()), text(value.payload()));
                 written++;
             }
+        }
 
-            @Override
-            public void abandon() {}
+        @Override
+        public void abandon() {}
 
-            @Override
-            public void delete(int database, byte[] key) {
-                target.remove(text(key));
-            }
+        @Override
+        public void delete(KeyName name) {
+            target.remove(text(name.bytes()));
+            check.run();
+        }
 
-            @Override
-            public void flush(int database, BitSet slots) {
-                target.keySet().removeIf(key -> slots.get(KeySlot.of(key)));
+        @Override
+        public void flush(int database, BitSet slots) {
+            target.keySet().removeIf(key -> slots.get(KeySlot.of(key)));
+        }
+
+        @Override
+        public Map<KeyName, String> takeRefusals() {
+            Map<KeyName, String> taken = refusals;
+            refusals = new HashMap<>();
+            return taken;
+        }
+    }
+
+    private void fetch(int database, int shard, List<byte[]> names, NamedKeys.Receiver receiver, Checkpoint between)
+            throws IOException {
+        for (byte[] key : names) {
+            String value = source.get(text(key));
+            int owner = shardOf(text(key));
+            long index = indexes[owner];
+            receiver.mark();
+            between.pass();
+            fetched++;
+            if (value != null) {
+                receiver.value(0, new RdbRecord.Value(key, RdbRecord.NO_DEADLINE, word(value), true, true));
             }
-        };
-        return new ChangeApplier(CLUSTER, keys, (database, shard, names, receiver) -> {
-            for (byte[] key : names) {
-                String value = source.get(text(key));
-                receiver.mark();
-                if (value != null) {
-                    receiver.value(0, new RdbRecord.Value(key, RdbRecord.NO_DEADLINE, word(value), true, true));
-                }
-                receiver.ended(List.of(key), shardOf(text(key)), indexes[shardOf(text(key))]);
-                fetched++;
-            }
-        });
+            receiver.ended(List.of(key), owner, index);
+        }
     }
 
     private static String text(byte[] bytes) {
@@ -81,13 +133,20 @@ class ChangeApplierTest {
 
     private void set(String key, String value) {
         source.put(key, value);
-        note(
-                "set",
-                word(key),
-                "string",
-                value.startsWith(LARGE) ? RespValue.nil() : RespValue.bulk(value),
-                shardOf(key),
-                new BitSet());
+        noteValue("set", key);
+    }
+
+    private void noteValue(String event, String key) {
+        String value = source.get(key);
+        RespValue recorded = value.startsWith(LARGE) ? RespValue.nil() : RespValue.bulk(value);
+        note(event, word(key), "string", recorded, shardOf(key), new BitSet());
+    }
+
+    private void rename(String from, String to) {
+        source.put(to, source.remove(from));
+        note("rename", word(from), Change.NONE, RespValue.nil(), shardOf(from), new BitSet());
+        indexes[shardOf(from)] -= shardOf(from) == shardOf(to) ? 1 : 0;
+        noteValue("rename", to);
     }
 
     private void delete(String key) {
@@ -108,7 +167,96 @@ class ChangeApplierTest {
     }
 
     private void apply(int from, int to) throws IOException {
-        applier.apply(feed.subList(from, to), false);
+        applier.apply(List.copyOf(feed.subList(from, to)), new Lane.Origin(from + 1, "" + from, 0), () -> {});
+        read = to;
+    }
+
+    private void applyRest() throws IOException {
+        apply(read, feed.size());
+    }
+
+    private boolean workOnLane(Checkpoint between) throws IOException {
+        nowMs += 10_000;
+        return applier.workOnLane(false, between);
+    }
+
+    private void emptyLane() throws IOException {
+        for (int turn = 0; turn < 20 && !lane.isEmpty(); turn++) {
+            workOnLane(() -> {});
+        }
+        assertThat(lane.encoded()).isEmpty();
+    }
+
+    @Test
+    void otherKeysPassAHugeOneWhileItIsFetched() throws IOException {
+        set("huge", HUGE + 1);
+        set("fetched", LARGE);
+        applyRest();
+        assertThat(target).containsOnlyKeys("fetched");
+        workOnLane(() -> {
+            set("huge", HUGE + 2);
+            set("small", "1");
+            applyRest();
+            assertThat(target).containsOnlyKeys("fetched", "small");
+            assertThat(lane.oldest().orElseThrow().cursor()).isEqualTo("0");
+        });
+        assertThat(target).containsEntry("huge", HUGE + 1);
+        assertThat(lane.oldest().orElseThrow().cursor()).isEqualTo("2");
+        assertThat(applier.workOnLane(false, () -> {}))
+                .as("a fetch without a rest")
+                .isFalse();
+        emptyLane();
+        assertThat(target).isEqualTo(source);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {HUGE, LARGE, "small"})
+    void aRenamedValueStaysUnderOneOfItsNames(String value) throws IOException {
+        set("a", value);
+        applyRest();
+        emptyLane();
+        check = () -> assertThat(target).containsValue(value);
+        refused.addAll(List.of("b", "c"));
+        rename("a", "b");
+        applyRest();
+        workOnLane(() -> {});
+        shards.put("c", 1);
+        rename("b", "c");
+        applyRest();
+        workOnLane(() -> {});
+        start(lane.encoded(), read);
+        workOnLane(() -> {});
+        assertThat(target).containsOnlyKeys("a");
+        assertThat(lane.stuck()).containsExactly("no room for c");
+
+        refused.clear();
+        emptyLane();
+        assertThat(target).containsOnlyKeys("c");
+    }
+
+    @Test
+    void deletionsPassAndACopyFollowsWhenTheLaneOverflows() throws IOException {
+        set("old", "1");
+        set("moved", "1");
+        applyRest();
+        for (int i = 0; i < 300; i++) {
+            String key = i + "x".repeat(1_000);
+            refused.add(key);
+            set(key, "1");
+        }
+        String far = "far".repeat(1_000);
+        refused.add(far);
+        delete("old");
+        rename("moved", far);
+        applyRest();
+        assertThat(target).containsOnlyKeys("moved");
+        assertThat(lane.stuck()).last().asString().contains("at least");
+        assertThat(lane.needsCopy()).isFalse();
+
+        refused.clear();
+        workOnLane(() -> {});
+        assertThat(lane.needsCopy()).isTrue();
+        assertThat(lane.oldest().orElseThrow().cursor()).isEqualTo("2");
     }
 
     @Test
@@ -135,37 +283,59 @@ class ChangeApplierTest {
 
     @Test
     void endsEqualWhereverPagesEndAndTheMirrorRestarts() throws IOException {
-        for (int seed = 0; seed < 2_000; seed++) {
+        for (int seed = 0; seed < 5_000; seed++) {
             Random random = new Random(seed);
-            int stored = 0;
-            for (int step = 0; step < 40 || stored < feed.size(); step++) {
-                if (step < 40 && random.nextInt(4) > 0) {
-                    write(random, step);
-                    continue;
-                }
-                int end = Math.min(feed.size(), stored + 1 + random.nextInt(3));
-                apply(stored, end);
-                if (random.nextInt(10) == 0) {
-                    applier = newApplier(); // Before the cursor was stored.
-                } else {
-                    stored = end;
+            Marker marker = new Marker();
+            for (int step = 0; step < 40; step++) {
+                switch (random.nextInt(12)) {
+                    case 0 -> start(marker.waiting, marker.cursor);
+                    case 1, 2 -> workOnLane(() -> writeOrApply(random, marker));
+                    default -> writeOrApply(random, marker);
                 }
             }
+            refused.clear();
+            applyRest();
+            emptyLane();
             assertThat(target).as("seed %d", seed).isEqualTo(source);
             Stream.of(source, target, shards).forEach(Map::clear);
             feed.clear();
             Arrays.fill(indexes, 0);
-            applier = newApplier();
+            start("", 0);
         }
     }
 
-    private void write(Random random, int step) {
+    private static final class Marker {
+        String waiting = "";
+        int cursor;
+    }
+
+    private void writeOrApply(Random random, Marker marker) throws IOException {
+        if (random.nextInt(3) > 0) {
+            write(random);
+            return;
+        }
+        apply(read, Math.min(feed.size(), read + 1 + random.nextInt(3)));
+        if (random.nextInt(5) > 0) {
+            marker.waiting = lane.encoded();
+            marker.cursor = read;
+        }
+    }
+
+    private void write(Random random) {
         String key = "k" + random.nextInt(3);
-        switch (random.nextInt(12)) {
+        String other = "k" + random.nextInt(3);
+        switch (random.nextInt(16)) {
             case 0 -> flush(random.nextInt(2));
             case 1 -> shards.put(key, 1 - shardOf(key));
             case 2, 3 -> delete(key);
-            default -> set(key, (random.nextBoolean() ? LARGE : "") + step);
+            case 4 -> refused.add(key);
+            case 5 -> refused.remove(key);
+            case 6, 7, 8 -> {
+                if (source.containsKey(key) && !key.equals(other)) {
+                    rename(key, other);
+                }
+            }
+            default -> set(key, List.of("", LARGE, HUGE).get(random.nextInt(3)) + feed.size());
         }
     }
 }
