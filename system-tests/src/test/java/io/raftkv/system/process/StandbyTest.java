@@ -236,7 +236,7 @@ class StandbyTest {
             synchronized (tap) {
                 assertThat(isFaultDue).isFalse();
                 assertThat(target.keys.call("GET", "end")).as(mirror.output()).isEqualTo(end);
-                String marker = ((List<?>) target.keys.call("KEYS", "raftkv-mirror:*-????????????"))
+                String marker = ((List<?>) target.keys.call("KEYS", "raftkv-mirror:*[^}]"))
                         .get(0)
                         .toString();
                 assertThat(target.keys.call("HMGET", marker, "copy", "waiting"))
