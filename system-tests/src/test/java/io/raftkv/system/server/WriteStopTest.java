@@ -197,6 +197,21 @@ class WriteStopTest {
     }
 
     @Test
+    @Tag("soak")
+    void aNewLeaderKeepsAPauseAndEndsIt() throws Exception {
+        int leader = cluster.leader(router, "b");
+        RespClient client = plain((leader + 1) % SERVERS, SHARED);
+        change("STOP killed 15000");
+        CompletableFuture<String> write = send(client, "INCR b");
+        cluster.stop(leader);
+        cluster.leader(router, "b");
+        assertThat(write).isNotDone();
+        cluster.start(leader);
+        assertThat(get(write)).isEqualTo("1");
+        change("RESUME killed"); // Each log has its own time.
+    }
+
+    @Test
     void aPauseEndsWithoutItsOwner() throws Exception {
         RespClient client = leaderOf("a");
         change("STOP killed 2000");
