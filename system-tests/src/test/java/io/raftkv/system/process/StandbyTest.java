@@ -234,14 +234,14 @@ class StandbyTest {
                 kill(victim);
             }
             synchronized (tap) {
+                target.keys.call("SELECT", 0);
                 assertThat(isFaultDue).isFalse();
                 assertThat(target.keys.call("GET", "end")).as(mirror.output()).isEqualTo(end);
                 String marker = ((List<?>) target.keys.call("KEYS", "raftkv-mirror:*[^}]"))
                         .get(0)
                         .toString();
-                assertThat(target.keys.call("HMGET", marker, "copy", "waiting"))
-                        .as(mirror.output())
-                        .isEqualTo(List.of("done", ""));
+                assertThat(target.keys.call("HGET", marker, "copy")).as(mirror.output()).isEqualTo("done");
+                assertThat(target.keys.call("HSTRLEN", marker, "waiting")).as(mirror.output()).isEqualTo(0L);
                 Keys.assertEqual(targetContents(), source.contents(0, 1));
                 stepsToFault = NEVER;
             }

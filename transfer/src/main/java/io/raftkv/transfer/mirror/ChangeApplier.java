@@ -56,6 +56,9 @@ final class ChangeApplier {
         /** Returns whether a value needs no parts. Only such a value may be put between the parts of another one. */
         boolean isQuick(RdbRecord.Value value);
 
+        /** Says that values follow which are newer than the page. */
+        void expectValues();
+
         /** Replaces a key. The parts of a value follow one another. */
         void put(int database, RdbRecord.Value value) throws IOException;
 
@@ -345,6 +348,7 @@ final class ChangeApplier {
         @Override
         public void mark() {
             sinceMark.clear();
+            target.expectValues();
         }
 
         @Override

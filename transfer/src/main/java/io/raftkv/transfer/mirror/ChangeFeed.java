@@ -110,9 +110,9 @@ final class ChangeFeed implements AutoCloseable {
         return selection.databases().toString();
     }
 
-    /** Returns the cursor behind the newest page that was read, also ahead. */
-    String newest() {
-        return cursor;
+    /** Returns an empty page that ends at the present. The reader stays where it is. */
+    ChangePage present() throws IOException {
+        return ChangePage.of(call("RKV.CHANGES", ChangePage.NOW, "DB", databases(), "COUNT", "1"));
     }
 
     /** Continues at a cursor. */
@@ -124,8 +124,7 @@ final class ChangeFeed implements AutoCloseable {
 
     /** Continues at the present. Returns its cursor. */
     String seekNow() throws IOException {
-        seek(ChangePage.NOW);
-        cursor = ChangePage.of(reply(request())).cursor();
+        seek(present().cursor());
         return cursor;
     }
 

@@ -55,6 +55,11 @@ final class FullCopy implements Visitor, AutoCloseable {
     }
 
     @Override
+    public void mark() {
+        writer.expectValues();
+    }
+
+    @Override
     public void value(int database, RdbRecord.Value value) throws IOException {
         writer.put(pairing.databaseFor(database), value);
         if (value.isLast()) {

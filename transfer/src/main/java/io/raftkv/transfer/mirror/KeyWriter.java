@@ -5,6 +5,7 @@ import io.raftkv.rdb.RdbRecord;
 import io.raftkv.resp.RespValue;
 import io.raftkv.transfer.OwnKeys;
 import io.raftkv.transfer.PayloadCommands;
+import io.raftkv.transfer.PlainDatabase.Checkpoint;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -31,6 +32,9 @@ final class KeyWriter implements ChangeApplier.Keys {
     /** Null unless the parts of a value are arriving. */
     private @Nullable Partial partial;
 
+    private Checkpoint beforeValues = () -> {};
+    private boolean expectsValues;
+
     /** @param guessedBytes see {@link Abilities#of} */
     KeyWriter(Target target, int guessedBytes) throws IOException {
         this.target = target;
@@ -45,6 +49,24 @@ final class KeyWriter implements ChangeApplier.Keys {
         target.selectAgain();
     }
 
+    /** Sets a task that runs before the first write after each {@link #expectValues}. The source has frozen its state by then. */
+    void beforeValues(Checkpoint task) {
+        beforeValues = task;
+    }
+
+    @Override
+    public void expectValues() {
+        expectsValues = true;
+    }
+
+    private Target.Write write(KeyName name) throws IOException {
+        if (expectsValues) {
+            expectsValues = false;
+            beforeValues.pass();
+        }
+        return target.write(name);
+    }
+
     int partBytes() {
         return abilities.partBytes();
     }
@@ -57,7 +79,7 @@ final class KeyWriter implements ChangeApplier.Keys {
     @Override
     public void put(int database, RdbRecord.Value value) throws IOException {
         KeyName name = new KeyName(database, value.key());
-        Target.Write write = target.write(name);
+        Target.Write write = write(name);
         if (marker.is(name)) {
             write.refuse(new Target.Refusal("the cluster has the key " + marker.name()
                     + ", which the mirror needs for itself at the target; delete it"));
@@ -94,7 +116,7 @@ final class KeyWriter implements ChangeApplier.Keys {
     @Override
     public void delete(KeyName name) throws IOException {
         if (!marker.is(name)) {
-            target.write(name).send("UNLINK", name.bytes());
+            write(name).send("UNLINK", name.bytes());
         }
     }
 

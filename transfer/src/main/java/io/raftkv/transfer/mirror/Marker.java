@@ -39,10 +39,12 @@ final class Marker {
     /** The names of the libraries that the mirror has loaded. */
     static final String LIBRARIES = "libraries";
 
-    /** The {@link #CURSOR} with which the next four fields were written. They do not count beside another one: 0.4 does not write them. */
+    /** The {@link #CURSOR} with which the next five fields were written. They do not count beside another one: 0.4 does not write them. */
     static final String EXTENDS = "extends";
-    /** The target has all changes before this cursor, except those of {@link #WAITING} keys. During a copy: how far the source had come. */
+    /** The target has all changes before this cursor, except those of {@link #WAITING} keys. Empty during a copy. */
     static final String AHEAD = "ahead";
+    /** Cursors behind {@link #AHEAD}, with spaces. They are written before the changes that they cover, so the target has no later change. */
+    static final String SEEN = "seen";
     /** The keys of the {@link Lane}. */
     static final String WAITING = "waiting";
     /** A {@link Position.Copy}. */
@@ -105,9 +107,9 @@ final class Marker {
             return !get(CURSOR).isEmpty() && get(EXTENDS).equals(get(CURSOR)) ? get(field) : "";
         }
 
-        /** Returns the newest cursor whose changes may be at the target, or an empty text. */
+        /** Returns the cursor at which the feed continues, or an empty text. */
         String ahead() {
-            return !extension(AHEAD).isEmpty() ? extension(AHEAD) : get(CURSOR).startsWith(COPYING) ? "" : get(CURSOR);
+            return !extension(COPY).isEmpty() ? get(AHEAD) : get(CURSOR).startsWith(COPYING) ? "" : get(CURSOR);
         }
 
         Position.Copy copy() {

@@ -84,9 +84,15 @@ final class MirrorSession {
 
     /** Returns after a switch. */
     void run() throws IOException {
+        requireHistory();
         writer.cleanUp(position.saved());
+        writer.beforeValues(this::announceValues);
         String basis = selection.databases() + " " + target.processes();
         if (position.hasCopy(basis)) {
+            if (position.history().size() > 1) {
+                announceValues(); // In place of the cursors of the marker, whose times are unknown.
+            }
+            save();
             feed.seek(position.ahead());
         } else {
             copy(basis, "");
@@ -96,15 +102,15 @@ final class MirrorSession {
                 new Follower().run();
                 return;
             } catch (ChangeFeed.Gap e) {
+                writer.abandon();
+                requireSameSelection();
+                requireHistory();
                 copy(basis, " again, because " + e.getMessage());
             }
         }
     }
 
     private void copy(String basis, String reason) throws IOException {
-        writer.abandon();
-        requireSameSelection();
-        requireHistory();
         listener.message("copying " + pairing.source().name() + " to " + pairing.name() + reason);
         position.beginCopy(feed.check());
         report();
@@ -112,12 +118,11 @@ final class MirrorSession {
             copy.listOldKeys(target);
             long beginMs = feed.check();
             String begin = feed.seekNow();
-            requireHistory(); // The list may have taken long, and the next line forgets the old cursor.
-            position.see(begin);
+            requireHistory(); // The list may have taken long.
+            announceValues();
             save();
             scripts.update();
             copy.overwrite(this::keepUpWithCopy);
-            position.see(feed.newest());
             requireHistory();
             copy.deleteSurplus(this::keepUpWithCopy);
             noteRefusals();
@@ -128,15 +133,19 @@ final class MirrorSession {
     }
 
     private void requireHistory() throws IOException {
-        if (!position.ahead().isEmpty()) {
-            feed.requireHistory(position.ahead());
+        for (String cursor : position.history()) {
+            feed.requireHistory(cursor);
         }
+    }
+
+    private void announceValues() throws IOException {
+        position.announceValues(feed.present());
     }
 
     private void keepUpWithCopy() throws IOException {
         feed.readAhead();
         if (saving.hasPassed()) {
-            position.see(feed.newest());
+            announceValues(); // Below level 6, only a recent cursor can be proved.
             noteRefusals();
             save();
         }
@@ -195,8 +204,9 @@ final class MirrorSession {
             isAtEnd = state.is(Marker.ASKED) && state.get(Marker.PHASE).equals(phase) && ChangeFeed.isLast(page);
             phase = state.get(Marker.PHASE);
             if (page.changes().stream().anyMatch(change -> change.event().equals(Change.SWAP))) {
-                position.see(page.cursor());
                 throw new ChangeFeed.Gap("a client has sent SWAPDB");
+            } else if (!page.changes().isEmpty()) {
+                position.announceChanges(page);
             }
             boolean hasFetchedAgain = applier.apply(page.changes(), position.next(), feed::readAhead);
             if (upkeep.hasPassed() || isAtEnd && lane.isEmpty()) {

@@ -1,5 +1,6 @@
 package io.raftkv.transfer.mirror;
 
+import io.raftkv.protocol.ChangePage;
 import io.raftkv.transfer.TransferListener;
 import java.io.IOException;
 import java.util.HashMap;
@@ -31,6 +32,10 @@ final class Position {
     /** See {@link Marker#AHEAD}. */
     private String ahead;
 
+    /** Covers the values that were fetched or copied, until the feed has passed {@link #horizonMs}; otherwise empty. */
+    private String horizon;
+
+    private long horizonMs = Long.MAX_VALUE;
     private boolean isFull;
 
     /** The state of the copy of all keys. */
@@ -68,6 +73,7 @@ final class Position {
         copy = own.copy();
         basis = own.get(Marker.BASIS);
         ahead = own.ahead();
+        horizon = own.extension(Marker.SEEN);
         String cursor = own.get(Marker.CURSOR).isEmpty() ? Marker.COPYING + owner : own.get(Marker.CURSOR);
         next = new Lane.Origin(0, cursor, own.number(Marker.UNTIL));
         lane.load(own.extension(Marker.WAITING), next);
@@ -89,9 +95,15 @@ final class Position {
         return copy == Copy.DONE && basis.equals(wantedBasis);
     }
 
-    /** Returns the newest cursor whose changes may be at the target; empty if the target has nothing to protect. */
     String ahead() {
         return ahead;
+    }
+
+    /** Returns cursors that together cover all changes at the target; none if the target has nothing to protect. */
+    List<String> history() {
+        return Stream.of((ahead + " " + horizon).split(" "))
+                .filter(cursor -> !cursor.isEmpty())
+                .toList();
     }
 
     /** Returns the place before the next page. */
@@ -117,9 +129,25 @@ final class Position {
         lane.clear();
     }
 
-    /** Notes how far the source had come during a copy. */
-    void see(String cursor) {
-        ahead = cursor;
+    /** Precedes values that are not newer than the end of this empty page. The source must have proved the earlier {@link #history}. */
+    void announceValues(ChangePage present) throws IOException {
+        horizon = present.cursor();
+        horizonMs = present.untilMs();
+        ahead = copy == Copy.DONE ? ahead : "";
+        announce(horizon);
+    }
+
+    /** Precedes the changes of a page. */
+    void announceChanges(ChangePage page) throws IOException {
+        announce((horizon + " " + page.cursor()).strip());
+    }
+
+    private void announce(String cursors) throws IOException {
+        try {
+            marker.set(Marker.SEEN, cursors);
+        } catch (Target.Full e) {
+            // It refuses the values too.
+        }
     }
 
     void endCopy(String newBasis, String cursor, long untilMs) {
@@ -132,6 +160,7 @@ final class Position {
     void advance(String cursor, long untilMs) {
         next = new Lane.Origin(next.page() + 1, cursor, Math.max(next.untilMs(), untilMs));
         ahead = cursor;
+        horizon = untilMs > horizonMs ? "" : horizon;
     }
 
     /** Changes the marker after the replies to all earlier writes, unless another program has changed it. */
@@ -171,6 +200,7 @@ final class Position {
                 Marker.WAITING, lane.encoded(),
                 Marker.COPY, copy == Copy.DONE && lane.hasOverflowed() ? Copy.DUE : copy,
                 Marker.STUCK, String.join("\n", stuck)));
+        fields.put(Marker.SEEN, horizon);
         if (saved.get(Marker.PHASE).isEmpty()) {
             fields.put(Marker.PHASE, Marker.FOLLOWING); // The target was full when this mirror claimed the marker.
         }

@@ -86,6 +86,9 @@ class ChangeApplierTest {
         }
 
         @Override
+        public void expectValues() {}
+
+        @Override
         public void abandon() {}
 
         @Override
