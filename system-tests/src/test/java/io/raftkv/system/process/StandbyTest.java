@@ -240,8 +240,12 @@ class StandbyTest {
                 String marker = ((List<?>) target.keys.call("KEYS", "raftkv-mirror:*[^}]"))
                         .get(0)
                         .toString();
-                assertThat(target.keys.call("HGET", marker, "copy")).as(mirror.output()).isEqualTo("done");
-                assertThat(target.keys.call("HSTRLEN", marker, "waiting")).as(mirror.output()).isEqualTo(0L);
+                assertThat(target.keys.call("HGET", marker, "copy"))
+                        .as(mirror.output())
+                        .isEqualTo("done");
+                assertThat(target.keys.call("HSTRLEN", marker, "waiting"))
+                        .as(mirror.output())
+                        .isEqualTo(0L);
                 Keys.assertEqual(targetContents(), source.contents(0, 1));
                 stepsToFault = NEVER;
             }
@@ -324,6 +328,7 @@ class StandbyTest {
         mirror.close();
         startMirror();
         awaitEqual(Side.MIRROR);
+        Processes.patiently().untilAsserted(() -> atTarget("FCALL", "f", 0));
         Map<String, String> before = targetContents();
 
         restartSource(() -> {
