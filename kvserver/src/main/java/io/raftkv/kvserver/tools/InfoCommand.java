@@ -237,17 +237,18 @@ final class InfoCommand implements CommandHandler {
                     .line("master_port", master.address().port())
                     .line("master_link_status", master.alive() ? "up" : "down");
         }
-        long offset = sum(group -> group.group().status().lastApplied());
         text.line("connected_slaves", role.replicas().size());
         for (int i = 0; i < role.replicas().size(); i++) {
-            HostPort address = role.replicas().get(i).address();
+            ReplicationRole.Replica replica = role.replicas().get(i);
+            HostPort address = replica.address();
             text.line(
                     "slave" + i,
-                    "ip=" + address.host() + ",port=" + address.port() + ",state=online,offset=" + offset + ",lag=0");
+                    "ip=" + address.host() + ",port=" + address.port() + ",state=online,offset=" + replica.offset()
+                            + ",lag=0");
         }
         text.line("master_failover_state", "no-failover")
                 .line("master_replid", Topology.nodeIdOf(table.serverId()))
-                .line("master_repl_offset", offset);
+                .line("master_repl_offset", role.offset());
     }
 
     private void commands(Text text) {

@@ -193,7 +193,7 @@ public final class ToolCommands {
     }
 
     private ReplicationRole role(boolean isCluster) {
-        return isCluster ? ReplicationRole.atClusterPort(shards) : ReplicationRole.atPlainPort(sentinel);
+        return isCluster ? ReplicationRole.atClusterPort(shards) : ReplicationRole.atPlainPort(table, sentinel);
     }
 
     private InfoCommand info(Port port) {

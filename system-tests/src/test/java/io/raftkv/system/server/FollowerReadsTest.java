@@ -114,6 +114,37 @@ class FollowerReadsTest {
         }
     }
 
+    private static long offset(Jedis master) {
+        return Long.parseLong(master.info("replication").replaceAll("(?s).*master_repl_offset:(\\d+).*", "$1"));
+    }
+
+    /** Scripts compare these offsets before they stop a master. */
+    @Test
+    void aMasterReportsWhatItsReplicasHaveStored() throws Exception {
+        try (TestCluster cluster = FixedShards.cluster(folder, 3, 1).startAll();
+                Jedis master = connect(cluster.address(0));
+                Jedis plain = connect(cluster.plain(0))) {
+            plain.configSet("leaders", "together");
+            await().untilAsserted(() -> assertThat(master.clusterNodes()).containsPattern("myself,master .* 0-16383"));
+            master.set("a", "1");
+            await().untilAsserted(() -> {
+                List<Object> role = master.role();
+                assertThat((Long) role.get(1)).isPositive();
+                assertThat(role.get(2)).asInstanceOf(LIST).hasSize(2).allSatisfy(row -> assertThat(row)
+                        .asInstanceOf(LIST)
+                        .endsWith(role.get(1).toString()));
+            });
+
+            cluster.stop(2);
+            long before = offset(master);
+            await().until(() -> master.set("a", "3").equals("OK") && offset(master) > before + 10);
+            assertThat(master.info("replication"))
+                    .doesNotContainPattern("(?s)port=" + cluster.address(2).port()
+                            + ",state=online,offset=(\\d+),.*master_repl_offset:\\1\\s");
+            await().untilAsserted(() -> assertThat(master.info("replication")).contains("connected_slaves:1"));
+        }
+    }
+
     /** Clients that read only from replicas do not follow MOVED, and ask a replica for all keys of its master. */
     @Test
     void aReplicaAnswersEveryReadOfItsMaster() throws Exception {
@@ -123,9 +154,9 @@ class FollowerReadsTest {
                 Jedis plain = connect(cluster.plain(0))) {
             plain.configSet("leaders", "together");
             await().untilAsserted(() -> assertThat(master.clusterNodes()).containsPattern("myself,master .* 0-16383"));
-            assertThat(master.info("replication"))
+            await().untilAsserted(() -> assertThat(master.info("replication"))
                     .contains("connected_slaves:2")
-                    .containsPattern("(?s),offset=(\\d+),.*master_repl_offset:\\1\\s");
+                    .containsPattern("(?s),offset=(\\d+),.*master_repl_offset:\\1\\s"));
             await().untilAsserted(() -> assertThat(replica.clusterNodes()).contains("myself,slave", " 0-16383"));
             assertThat(replica.role()).first().isEqualTo("slave");
             assertThat(replica.info("replication"))
