@@ -46,6 +46,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -210,8 +211,8 @@ final class ReplicaManager implements ShardOpener {
     }
 
     @Override
-    public void open(List<Genesis> shards) throws IOException {
-        openAll(shards.stream().flatMap(this::firstVoter).toList());
+    public Map<Integer, String> open(List<Genesis> shards) throws IOException {
+        return openAll(shards.stream().flatMap(this::firstVoter).toList());
     }
 
     /** Returns the replica that {@code genesis} assigns to this server, unless the replica has left the group. */
@@ -260,11 +261,20 @@ final class ReplicaManager implements ShardOpener {
     private record Opening(
             long groupId, long incarnation, @Nullable Configuration initial) {}
 
-    private synchronized void openAll(List<Opening> replicas) throws IOException {
+    /** Returns what the replicas that stay closed wait for, by shard. */
+    private synchronized Map<Integer, String> openAll(List<Opening> wanted) throws IOException {
+        Map<Long, String> refused =
+                states.withoutFiles(wanted.stream().map(Opening::groupId).toList());
+        List<Opening> replicas = wanted.stream()
+                .filter(replica -> !refused.containsKey(replica.groupId()))
+                .toList();
         Map<Integer, SideBySide.Task> byShard = new LinkedHashMap<>();
         replicas.forEach(replica -> byShard.putIfAbsent(ShardIds.shardOf(replica.groupId()), () -> open(replica)));
         int threads = Math.min(Runtime.getRuntime().availableProcessors(), MAX_LOADING_THREADS);
         SideBySide.run(byShard.values(), byShard.size() > 1 && mayLoadSideBySide(replicas) ? threads : 1);
+        Map<Integer, String> waiting = new TreeMap<>();
+        refused.forEach((groupId, reason) -> waiting.put(ShardIds.shardOf(groupId), reason));
+        return waiting;
     }
 
     /**
@@ -365,8 +375,10 @@ final class ReplicaManager implements ShardOpener {
         GroupStatus status = earlier == null ? null : earlier.group().status();
         switch (Invitation.judge(added, status, node().droppedIncarnation(groupId))) {
             case OPEN -> {
-                LOG.info("shard {}: creating a replica here", shard);
-                openAll(List.of(new Opening(groupId, added.incarnation(), null)));
+                if (openAll(List.of(new Opening(groupId, added.incarnation(), null)))
+                        .isEmpty()) {
+                    LOG.info("shard {}: created a replica here", shard);
+                }
             }
             case REPLACE -> drop(Objects.requireNonNull(earlier));
             case IGNORE -> {}

@@ -4,6 +4,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.config.ServerConfig;
 import io.raftkv.config.StorageEngine;
 import io.raftkv.kvserver.apply.Ownership;
+import io.raftkv.kvserver.rocksdb.RocksSettings;
 import io.raftkv.kvserver.rocksdb.ShardStores;
 import io.raftkv.kvserver.route.LocalShards;
 import io.raftkv.kvserver.shard.loop.DataLoops;
@@ -15,11 +16,14 @@ import io.raftkv.raft.driver.RaftNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +49,9 @@ final class ShardStates {
     /** Keeps the files for stores free from the beginning. A new server accepts clients before {@link #start}. */
     private final OpenFiles.Reservation firstFile;
 
+    /** The groups that the last warning about files has named. */
+    private volatile List<Long> lastRefused = List.of();
+
     ShardStates(ServerConfig config, LocalShards local) {
         this.config = config;
         this.local = local;
@@ -59,24 +66,48 @@ final class ShardStates {
             ShardStores opened = new ShardStores(onDisk, local.memory.newPageCache());
             stores = opened;
             firstFile.close();
-            requireFiles(opened);
+            String lack = RocksSettings.lackOfFiles(0);
+            if (lack != null
+                    && config.engine() == StorageEngine.ROCKSDB
+                    && opened.groups().isEmpty()) {
+                throw new IOException("the process " + lack);
+            }
             local.disk.followShards(opened::status);
             dataLoops = dataLoops == null ? new DataLoops() : dataLoops;
         }
     }
 
-    /** A server that has data starts in any case, so that they can be read. */
-    private static void requireFiles(ShardStores opened) throws IOException {
-        int missing = OpenFiles.missing();
-        if (missing == 0) {
-            return;
+    /**
+     * Decides whether the process has the files for these closed replicas. Those that are on disk open in any case, so that their data can be read.
+     *
+     * @return what the other replicas wait for, by group; empty if all may open
+     * @throws IOException if the files lack, and this server has no replica yet
+     */
+    Map<Long, String> withoutFiles(List<Long> groupIds) throws IOException {
+        ShardStores disk = stores;
+        if (disk == null || groupIds.isEmpty()) {
+            return Map.of();
         }
-        String text = "the process can open too few files for the engine rocksdb; raise the limit (ulimit -n) by "
-                + missing + " or more";
-        if (opened.groups().isEmpty()) {
-            throw new IOException(text);
+        List<Long> stored = groupIds.stream().filter(disk::contains).toList();
+        List<Long> added = config.engine() == StorageEngine.MEMORY
+                ? List.of()
+                : groupIds.stream().filter(id -> !stored.contains(id)).toList();
+        String lack = RocksSettings.lackOfFiles(stored.size() + added.size());
+        if (lack == null || stored.isEmpty() && added.isEmpty()) {
+            return Map.of();
+        } else if (stored.isEmpty() && local.table.groups().isEmpty()) {
+            throw new IOException("with " + added.size() + " shards, the process " + lack);
+        } else if (!stored.isEmpty() && RocksSettings.lackOfFiles(stored.size()) != null) {
+            LOG.warn("the process {}, or this server may stop", lack);
         }
-        LOG.warn("{}, or this server may stop", text);
+        if (!added.isEmpty() && !added.equals(lastRefused)) {
+            LOG.warn(
+                    "the shards {} get no replica here, because the process {}",
+                    added.stream().map(ShardIds::shardOf).toList(),
+                    lack);
+        }
+        lastRefused = added;
+        return added.stream().collect(Collectors.toMap(id -> id, id -> "waiting for files: this server " + lack));
     }
 
     /** Deletes the data of dropped replicas. The process may have ended before it had deleted them. */

@@ -2,6 +2,7 @@ package io.raftkv.kvserver.cluster;
 
 import io.raftkv.kvserver.cluster.RoomRequest.Verdict;
 import io.raftkv.kvserver.resources.ServerMemory;
+import io.raftkv.kvserver.rocksdb.RocksSettings;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.ledger.Ledger;
 import io.raftkv.protocol.ServerLoad;
@@ -100,6 +101,10 @@ public final class ArrivingShards {
             reservation.bytes = isAgreed ? reservation.bytes : whole;
             return new Verdict(true, limit(reservation, size), "");
         }
+        String lack = lackOfFiles(request.shard());
+        if (lack != null) {
+            return Verdict.refused(table.self() + " " + lack);
+        }
         if (!isAgreed) {
             long evictable = evictableBytes();
             boolean fits = whole <= Math.max(0, room);
@@ -133,6 +138,14 @@ public final class ArrivingShards {
                         ? ""
                         : table.self() + " evicts keys for the " + Ledger.text(reservation.bytes)
                                 + " of the shard, and has " + Ledger.text(Math.max(0, room)));
+    }
+
+    /** Counts the other replicas that are reserved and not open yet. */
+    private @Nullable String lackOfFiles(int shard) {
+        long awaited = reservations.keySet().stream()
+                .filter(other -> table.group(other) == null)
+                .count();
+        return freeDisk == null || table.group(shard) != null ? null : RocksSettings.lackOfFiles(1 + (int) awaited);
     }
 
     private Verdict refusal(long needed, long room) {

@@ -367,13 +367,13 @@ public final class CoordinatorLink implements AutoCloseable {
                 }
             }
         }
-        table.setWaiting(waiting);
         if (!activated.isEmpty()) {
             // Must be durable before the replica can vote: after a restart, the server must know its incarnation.
             table.update(old -> old.withGenesis(activated));
             file.save(table);
         }
-        openKnown();
+        waiting.putAll(openKnown());
+        table.setWaiting(waiting);
     }
 
     /** Removes the number of the shard from {@code NOTREADY shard 3 waits for …}: the status shows the text beside it. */
@@ -385,15 +385,20 @@ public final class CoordinatorLink implements AutoCloseable {
                 : "waiting for " + text.substring(at + WAITS_FOR.length());
     }
 
-    /** Opens the shards that have an initial configuration with this server. Threads: the control thread, or before {@link #start}. */
-    public void openKnown() throws IOException {
+    /**
+     * Opens the shards that have an initial configuration with this server. Threads: the control thread, or before {@link #start}.
+     *
+     * @return see {@link ShardOpener#open}
+     */
+    public Map<Integer, String> openKnown() throws IOException {
         List<Genesis> missing = table.state().genesis().values().stream()
                 .filter(genesis -> genesis.voters().stream().anyMatch(voter -> voter.server() == table.serverId()))
                 .filter(genesis -> table.group(genesis.shard()) == null)
                 .toList();
-        opener.open(missing);
+        Map<Integer, String> waiting = opener.open(missing);
         missing.forEach(genesis -> balancer.opened(genesis.shard()));
         balancer.round();
+        return waiting;
     }
 
     private boolean isMine(int shard) {

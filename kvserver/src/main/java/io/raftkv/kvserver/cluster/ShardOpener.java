@@ -3,6 +3,7 @@ package io.raftkv.kvserver.cluster;
 import io.raftkv.protocol.Genesis;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Opens this server's replicas.
@@ -17,6 +18,10 @@ public interface ShardOpener {
      */
     void start(String clusterKey) throws IOException;
 
-    /** Opens the replicas that these configurations assign to this server, except those that have left their groups since. */
-    void open(List<Genesis> shards) throws IOException;
+    /**
+     * Opens the replicas that these configurations assign to this server, except those that have left their groups since.
+     *
+     * @return what the replicas that cannot be opened yet wait for, by shard
+     */
+    Map<Integer, String> open(List<Genesis> shards) throws IOException;
 }

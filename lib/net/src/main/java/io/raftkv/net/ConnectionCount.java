@@ -43,7 +43,7 @@ public final class ConnectionCount {
         return used() >= limit.getAsInt();
     }
 
-    private int used() {
+    int used() {
         return accepted.get() + Math.max(0, outgoing.get() - OWN_OUTGOING);
     }
 

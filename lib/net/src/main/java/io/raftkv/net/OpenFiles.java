@@ -53,16 +53,24 @@ public final class OpenFiles {
 
     /** Reserves files for a store on disk. It gets {@code least} even if they are {@linkplain #missing missing}. */
     public static Reservation reserve(int least, int most) {
-        return new Reservation(Math.max(least, Math.min(most, (FOR_STORES - RESERVED.get()) / STORE_DIVISOR)));
+        return new Reservation(share(RESERVED.get(), least, most));
     }
 
-    /** Returns by how much the limit is too low for the own files and the least number of connections, or 0. */
-    public static int missing() {
-        return Math.max(0, LEAST_ACCEPTED - unreserved());
+    private static int share(int reserved, int least, int most) {
+        return Math.max(least, Math.min(most, (FOR_STORES - reserved) / STORE_DIVISOR));
     }
 
-    private static int unreserved() {
+    /** Returns by how much the limit is too low for so many further calls of {@link #reserve}, or 0. Open connections keep their files. */
+    public static int missing(int stores, int least, int most) {
         int reserved = RESERVED.get();
+        for (int i = 0; i < stores; i++) {
+            reserved += share(reserved, least, most);
+        }
+        int connections = reserved > FOR_STORES ? ConnectionCount.OF_PROCESS.used() : 0;
+        return Math.max(0, Math.max(LEAST_ACCEPTED, connections) - unreserved(reserved));
+    }
+
+    private static int unreserved(int reserved) {
         return LIMIT - OWN - (reserved == 0 ? 0 : Math.max(reserved, FOR_STORES));
     }
 
@@ -75,7 +83,7 @@ public final class OpenFiles {
 
     /** Returns the largest number of accepted connections, at all ports together. */
     static int maxAccepted() {
-        return Math.max(LEAST_ACCEPTED, unreserved());
+        return Math.max(LEAST_ACCEPTED, unreserved(RESERVED.get()));
     }
 
     /** Returns the largest number of connections that one port may accept. */

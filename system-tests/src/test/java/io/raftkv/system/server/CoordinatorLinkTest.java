@@ -139,7 +139,9 @@ class CoordinatorLinkTest {
             }
 
             @Override
-            public void open(List<Genesis> shards) {}
+            public Map<Integer, String> open(List<Genesis> shards) {
+                return Map.of();
+            }
         };
         Path folder = Files.createDirectory(root.resolve("retries"));
         ClientConfig config = cluster.clientConfig().withService("kv");

@@ -4,6 +4,7 @@ import io.raftkv.net.OpenFiles;
 import io.raftkv.net.OwnerOnly;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.Cache;
@@ -82,6 +83,15 @@ public final class RocksSettings implements AutoCloseable {
     /** Reserves the files of a database. */
     static OpenFiles.Reservation reserveFiles() {
         return OpenFiles.reserve(FIXED_FILES + FILE_MARGIN, MAX_OPEN_FILES);
+    }
+
+    /** Returns why the process cannot open so many further databases, with the remedy; null if it can. */
+    public static @Nullable String lackOfFiles(int databases) {
+        int missing = OpenFiles.missing(databases, FIXED_FILES + FILE_MARGIN, MAX_OPEN_FILES);
+        return missing == 0
+                ? null
+                : "can open too few files for the engine rocksdb; raise the limit (ulimit -n) by " + missing
+                        + " or more";
     }
 
     /** Returns the options of a database. The caller closes them. */
