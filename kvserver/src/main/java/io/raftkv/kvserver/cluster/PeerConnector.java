@@ -20,6 +20,9 @@ public class PeerConnector {
     /** Connects without a peer key. */
     public static final PeerConnector PLAIN = new PeerConnector(null);
 
+    /** The end of each message about a connection for which a server has no file. */
+    public static final String TOO_FEW_FILES = "can open too few files; raise its limit (ulimit -n)";
+
     private final @Nullable ClientTls tls;
 
     /** @param tls from the peer key; null without one */
@@ -49,9 +52,18 @@ public class PeerConnector {
     /** Fails later, as each attempt to connect does. */
     private static CompletableFuture<RespClient> refusal(EventLoop loop) {
         CompletableFuture<RespClient> refused = new CompletableFuture<>();
-        loop.execute(() -> refused.completeExceptionally(
-                new IOException("this server can open too few files to connect; raise its limit (ulimit -n)")));
+        loop.execute(() -> refused.completeExceptionally(new IOException("this server " + TOO_FEW_FILES)));
         return refused;
+    }
+
+    /** Returns whether this process has files for further connections of {@link #linkOfClient}, at either end. */
+    public static boolean hasRoomForClients() {
+        return !ConnectionCount.OF_PROCESS.isScarce();
+    }
+
+    /** Returns whether a message says that one of two servers has no room for their connection. Only an operator or leaving clients make room. */
+    public static boolean isAboutRoom(String message) {
+        return message.endsWith(TOO_FEW_FILES) || message.endsWith("max number of clients reached");
     }
 
     /** Like {@link #link}, for a lasting connection that serves a single client. It leaves the last files to the others. */
@@ -59,7 +71,7 @@ public class PeerConnector {
         return new Link(
                 loop,
                 server.toString(),
-                () -> ConnectionCount.OF_PROCESS.isScarce() ? refusal(loop) : connect(loop, server, options),
+                () -> !hasRoomForClients() ? refusal(loop) : connect(loop, server, options),
                 policy);
     }
 

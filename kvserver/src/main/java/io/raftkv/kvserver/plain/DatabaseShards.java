@@ -2,6 +2,7 @@ package io.raftkv.kvserver.plain;
 
 import io.netty.channel.EventLoop;
 import io.raftkv.config.HostPort;
+import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.PlainDatabases;
@@ -56,6 +57,17 @@ public final class DatabaseShards {
             own.keepConnected(cache);
         }
         return own;
+    }
+
+    /** Fails if a further client with a cache would need connections for which this server has no files. */
+    public void checkRoomForCache() throws CommandException {
+        if (!PeerConnector.hasRoomForClients()
+                && IntStream.range(0, table.shards())
+                        .anyMatch(shard -> contains(shard) && !client(shard).isLedHere())) {
+            throw new CommandException(
+                    "ERR CLIENT TRACKING needs a connection to the leader of each shard, and this server "
+                            + PeerConnector.TOO_FEW_FILES);
+        }
     }
 
     /** Connects to each new leader, because the client gets invalidations for keys that only others have read. */

@@ -2,6 +2,7 @@ package io.raftkv.kvserver.plain;
 
 import io.raftkv.kvserver.apply.Sharing;
 import io.raftkv.kvserver.apply.WriteStops;
+import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.metrics.MeasuredClient;
 import io.raftkv.protocol.ErrorCode;
@@ -28,7 +29,7 @@ abstract class LeaderCall extends RetriedCall {
     static final int TIMEOUT_MS = 60_000;
 
     /** Longer than an election, and than the first pauses of a closed replica. After that, the shard needs an operator. */
-    private static final long HEAP_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(4);
+    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(4);
 
     private final EventLoop loop;
     private final LeaderLink link;
@@ -38,8 +39,8 @@ abstract class LeaderCall extends RetriedCall {
     /** Whether the last attempt was refused because of a write stop, or because the database is being shared. So no attempt was executed. */
     private boolean isPaused;
 
-    /** When the attempts began to be refused for a lack of heap; empty if the last one had another result. */
-    private OptionalLong heapLacksSinceNanos = OptionalLong.empty();
+    /** When the attempts began to be refused for a lack of heap or of files; empty if the last one had another result. */
+    private OptionalLong lacksSinceNanos = OptionalLong.empty();
 
     /** @param work returns the work for each attempt */
     LeaderCall(LeaderLink link, EventLoop loop, Supplier<ShardWork> work, Reply reply) {
@@ -87,13 +88,13 @@ abstract class LeaderCall extends RetriedCall {
 
     /** Returns whether the client should get an error that names the remedy, before its own time-out hides it. */
     private boolean needsOperator(RespValue error) {
-        if (mayBeDone() || !ShardTable.isAboutHeap(error)) {
-            heapLacksSinceNanos = OptionalLong.empty();
+        if (mayBeDone() || !ShardTable.isAboutHeap(error) && !PeerConnector.isAboutRoom(error.errorMessage())) {
+            lacksSinceNanos = OptionalLong.empty();
             return false;
         }
-        long sinceNanos = heapLacksSinceNanos.orElse(loop.nowNanos());
-        heapLacksSinceNanos = OptionalLong.of(sinceNanos);
-        return loop.nowNanos() - sinceNanos >= HEAP_PATIENCE_NANOS;
+        long sinceNanos = lacksSinceNanos.orElse(loop.nowNanos());
+        lacksSinceNanos = OptionalLong.of(sinceNanos);
+        return loop.nowNanos() - sinceNanos >= PATIENCE_NANOS;
     }
 
     @Override

@@ -53,6 +53,8 @@ final class LeaderConnection {
     /** Commands that wait for their keys, by their ids; and work that waits for locks, by negative ids. */
     private final Map<Long, Completion> waiting = new HashMap<>();
 
+    private @Nullable String lackOfRoom;
+
     /** Sends the work for one shard. */
     interface Sender {
         int shard();
@@ -99,7 +101,18 @@ final class LeaderConnection {
 
     /** Connects before the first work arrives. */
     void connect() {
-        link.connection(); // After a failure, the first work opens another connection.
+        link.use((client, failure) -> noteRoom(failure)); // After a failure, the first work opens another connection.
+    }
+
+    /** Returns why one of the two servers had no room for this connection, or null. */
+    @Nullable
+    String lackOfRoom() {
+        return lackOfRoom;
+    }
+
+    private void noteRoom(@Nullable Throwable failure) {
+        String message = failure == null ? null : RespClient.causeOf(failure).getMessage();
+        lackOfRoom = message != null && PeerConnector.isAboutRoom(message) ? message : null;
     }
 
     boolean isClosed() {
@@ -136,7 +149,14 @@ final class LeaderConnection {
         }
         link.use((client, failure) -> {
             if (client == null) {
-                replied(work, null, failure, completion);
+                noteRoom(failure);
+                replied(
+                        work,
+                        lackOfRoom == null
+                                ? null
+                                : RespValue.error("TRYAGAIN no connection to " + server + ": " + lackOfRoom),
+                        failure,
+                        completion);
                 return;
             }
             if (work instanceof ShardWork.Once once && once.command().command().isScript()) {

@@ -16,7 +16,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Brings work to the leader of a shard: to this server itself, or over a {@link LeaderConnection}. Each call is one attempt, see {@link
@@ -55,6 +58,12 @@ public final class LeaderLink implements LeaderConnection.Sender {
     /** The same for a server that only a redirection has named. Leaders register within this time. */
     private static final int PATIENCE_WITH_UNREGISTERED_MS = 2_000;
 
+    /** A refusal by the leader costs both servers a handshake. */
+    private static final int CALLS_PER_ATTEMPT = 20;
+
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderLink.class);
+    private static final AtomicBoolean HAS_WARNED = new AtomicBoolean();
+
     private static final Completion IGNORED = new Completion() {
         @Override
         public void succeeded(@Nullable Object result) {}
@@ -79,6 +88,7 @@ public final class LeaderLink implements LeaderConnection.Sender {
     /** The connections for transactions across shards and for the feed. The links of all shards share them, to send fewer packets. */
     private final Map<HostPort, LeaderConnection> common;
 
+    private long callsWithoutRoom;
     private long lastWait;
     /** Ends the commands that wait on this server, by their ids. */
     private final Map<Long, Runnable> waitingHere = new HashMap<>();
@@ -116,8 +126,22 @@ public final class LeaderLink implements LeaderConnection.Sender {
         return group != null && group.leads();
     }
 
-    /** Connects to the leader if this is another server. */
+    /**
+     * Connects to the leader if this is another server. While there is no room for the connection, each call invalidates the whole cache:
+     * the client misses invalidations, and may read on other connections.
+     */
     void connect() {
+        String lack = connection == null ? null : connection.lackOfRoom();
+        if (lack != null) {
+            if (!HAS_WARNED.getAndSet(true)) {
+                LOG.warn("clients with CLIENT TRACKING lose their caches and get errors: {}", lack);
+            }
+            invalidateCache();
+            if (++callsWithoutRoom % CALLS_PER_ATTEMPT != 0) {
+                return;
+            }
+            connection = null;
+        }
         HostPort leader = leads() ? null : leader();
         if (leader != null) {
             connectionTo(leader).connect();

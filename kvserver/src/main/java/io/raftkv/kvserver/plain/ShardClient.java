@@ -55,6 +55,10 @@ public final class ShardClient {
         return new ShardClient(loop, link.forCache(cache), sessions);
     }
 
+    boolean isLedHere() {
+        return link.leads();
+    }
+
     /** Connects to the leader if this is another server. */
     void connect() {
         link.connect();

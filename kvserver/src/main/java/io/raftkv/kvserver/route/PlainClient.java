@@ -60,6 +60,11 @@ public final class PlainClient {
         return shards::contains;
     }
 
+    /** See {@link DatabaseShards#checkRoomForCache}. */
+    void checkRoomForCache() throws CommandException {
+        shards.checkRoomForCache();
+    }
+
     /** Uses a cache from now on, in place of an earlier one. */
     public void use(PlainCache newCache) {
         cachedShards = shards.forCache(newCache);

@@ -64,8 +64,11 @@ final class TrackingCommands {
         }
     }
 
-    private void track(ClientState state, Options options) {
+    private void track(ClientState state, Options options) throws CommandException {
         PlainClient plain = state.plain;
+        if (plain != null) {
+            plain.checkRoomForCache();
+        }
         if (state.tracked == null) {
             state.tracked = plain == null
                     ? new TrackedClient(state.subscriptions, pubsub::client)

@@ -1,5 +1,6 @@
 package io.raftkv.kvserver.service;
 
+import io.raftkv.kvserver.cluster.PeerConnector;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.command.CommandException;
 import io.raftkv.kvserver.command.Limits;
@@ -145,6 +146,8 @@ final class ForwardCommand implements CommandHandler {
         ClientState client = ClientState.of(connection);
         if (connection.protocol() != 3 || client.tracked != null) {
             throw new CommandException("ERR TRACK needs protocol 3 and a new connection");
+        } else if (!PeerConnector.hasRoomForClients()) {
+            throw new CommandException("ERR the leader " + PeerConnector.TOO_FEW_FILES);
         }
         client.tracked = new TrackedClient(client.subscriptions, id -> null, used -> used == shard);
         notifier.track(client.tracked, options);

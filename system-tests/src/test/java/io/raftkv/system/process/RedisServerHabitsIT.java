@@ -188,6 +188,88 @@ class RedisServerHabitsIT {
                 .contains("too few files for the engine rocksdb", "code 1");
     }
 
+    @Test
+    @Tag("soak")
+    void aNewNodeOnDiskDemandsTheFilesOfAllShards() throws Exception {
+        assertThat(run("""
+                node() { ulimit -n $1; exec timeout 120 raftkv node --address 127.0.0.1:$NODE --port $PORT --engine rocksdb --shards 128 2>log; }
+                (node 700) || echo code $?
+                more=$(sed -n 's/.*ulimit -n) by \\([0-9]*\\) or more.*/\\1/p' log | tail -1)
+                node $((700 + ${more:?})) &
+                await 'grep -qs dashboard log'
+                "$CLI" -p $PORT SET k v
+                "$CLI" -p $PORT INFO disk | grep disk_shards
+                """).lines()).containsExactly("code 1", "OK", "disk_shards:128");
+    }
+
+    @Test
+    @Tag("soak")
+    void aSplitWaitsForItsFiles() throws Exception {
+        assertThat(run("""
+                node() { ulimit -n $1; exec raftkv node --address 127.0.0.1:$NODE --port $PORT --engine rocksdb --shards 16 2>log; }
+                least=$((176 + 4 * $(nproc) + 288 + 64))
+                node $least &
+                await 'grep -qs dashboard log'
+                timeout 120 raftkv ctl split 0 >/dev/null 2>&1 &
+                await 'grep -q "by 16 or more" log'
+                raftkv ctl status | grep -o -m 1 'ulimit -n'
+                "$CLI" -p $PORT SET k v
+                "$CLI" -p $PORT SHUTDOWN NOSAVE
+                wait %1
+                node $((least + 16)) &
+                await '"$CLI" -p $PORT INFO disk | grep -q disk_shards:17'
+                """).lines()).containsExactly("ulimit -n", "OK");
+    }
+
+    @Test
+    @Tag("soak")
+    void aMoveWaitsForItsFiles() throws Exception {
+        assertThat(run(threeNodes() + """
+                raftkv node --key-file key --address 127.0.0.1:$NODE --port $PORT --shards 18 2>log &
+                await 'grep -qs dashboard log'
+                for i in 1 2; do
+                    (ulimit -n $((176 + 4 * $(nproc) + 288 + 64)); exec raftkv node --join 127.0.0.1:$NODE --key-file key --data data$i \\
+                        --engine rocksdb --address 127.0.0.1:${NODES[i]} --port ${PORTS[i]} 2>>log) &
+                done
+                is_full() { "$CLI" -p ${PORTS[$1]} INFO disk 2>&1 | grep -q disk_shards:16; }
+                await 'is_full 1 && is_full 2'
+                await 'raftkv ctl status --output json | grep -q "waiting for room: [^ ]* can open too few files"'
+                for port in ${PORTS[@]}; do "$CLI" -p $port SET k v; done
+                is_full 1
+                """).lines()).containsExactly("OK", "OK", "OK");
+    }
+
+    /** Returns the beginning of a script, with the ports and the key of three nodes. */
+    private static String threeNodes() {
+        return "NODES=($NODE %d %d) PORTS=($PORT %d %d); raftkv node key key >/dev/null 2>&1; "
+                .formatted(FreePorts.nextNode(), FreePorts.nextNode(), FreePorts.next(), FreePorts.next());
+    }
+
+    /** Each of these clients needs a connection to the leader of each shard. */
+    @Test
+    @Tag("soak")
+    void clientsWithCachesGetTheirConnectionsOrTheRemedy() throws Exception {
+        assertThat(run(threeNodes() + """
+                peers=$(printf '127.0.0.1:%s\\n' ${NODES[@]} | paste -sd ,)
+                for i in 0 1 2; do
+                    (ulimit -n $((392 + 4 * $(nproc))); exec raftkv node --peers $peers --key-file key --data data$i --shards 8 --shared-database 0 \\
+                        --address 127.0.0.1:${NODES[i]} --port ${PORTS[i]} 2>>log) &
+                done
+                leads() { "$CLI" -p $1 INFO raft 2>&1 | tr -d '\\r' | xargs | grep -q 'raft_leads:[23] .*raft_shared_database:0'; }
+                await 'leads $PORT && leads ${PORTS[1]} && leads ${PORTS[2]}'
+                ask() { echo "$1" >&$client; read -r -t 30 reply <&$client; echo "$reply"; }
+                for _ in $(seq 40); do
+                    exec {client}<>/dev/tcp/127.0.0.1/$PORT
+                    ask 'CLIENT TRACKING ON BCAST'
+                done >replies
+                await '"$CLI" -p $PORT CLIENT TRACKING ON BCAST | grep "ulimit -n" >>replies'
+                for key in a b c d e f; do ask "SET $key v"; done >>replies
+                grep -o '^+OK\\|ulimit -n' replies | sort -u
+                grep -v '^+OK\\|ulimit -n' replies || true
+                for port in ${PORTS[@]}; do "$CLI" -p $port MSET a 1 b 2 c 3 d 4 e 5 f 6; done
+                """).lines()).containsExactlyInAnyOrder("+OK", "ulimit -n", "OK", "OK", "OK");
+    }
+
     @ParameterizedTest
     @Tag("soak")
     @ValueSource(strings = {"engine=memory files=256", "engine=rocksdb files=$((560 + 4 * $(nproc)))"})
