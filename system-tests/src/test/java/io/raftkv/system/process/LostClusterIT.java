@@ -80,7 +80,7 @@ class LostClusterIT {
             source.send("SET", "key" + i, "old");
         }
         source.finish();
-        Run.with("", "ctl", "feed", "on", node.config()).succeeded();
+        Run.with("", "ctl", node.config(), "feed", "on").succeeded();
         Process first = startMirror(Build.PRESENT, "first.log", valkey.address());
         Processes.patiently()
                 .until(() -> Files.readString(folder.resolve("first.log")).contains("has caught up"));
@@ -94,7 +94,7 @@ class LostClusterIT {
             source.send("HINCRBY", "hash", "count", 1);
         }
         source.finish();
-        Run.with("", "ctl", "feed", "on", "--max-bytes", "1mb", node.config()).succeeded();
+        Run.with("", "ctl", node.config(), "feed", "on", "--max-bytes", "1mb").succeeded();
         Processes.patiently().until(() -> !source.call("RKV.CHANGES", 0, "MATCH", "key*")
                 .toString()
                 .contains("delayed"));
