@@ -183,6 +183,9 @@ public final class ClusterServers implements AutoCloseable {
 
     /** Returns whether no node of the coordinator can be reached. A user who may not ask for their addresses gets false. */
     public boolean isCoordinatorDown() throws IOException {
+        if (config.coordinators().stream().noneMatch(this::replies)) {
+            return true;
+        }
         String known = setting("coordinator");
         return known != null
                 && (known.isEmpty() || HostPort.parseList(known).stream().noneMatch(this::replies));
