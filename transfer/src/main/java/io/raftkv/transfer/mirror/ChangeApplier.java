@@ -214,19 +214,21 @@ final class ChangeApplier {
             written.add(name);
         }
 
-        /** Fetches keys of one database. The first part of a large one ends the request, and that key goes to the lane. */
+        /** Fetches keys of one database. Those that are not quick go to the lane. The first of several parts ends the request. */
         private void fetch(Set<KeyName> names, Checkpoint between) throws IOException {
             while (!names.isEmpty()) {
+                Fetch fetch = new Fetch(names, false);
+                Set<KeyName> passed = new HashSet<>(names);
                 try {
-                    new Fetch(names, false).run(between);
-                    written.addAll(names);
-                    return;
+                    fetch.run(between);
                 } catch (TooLarge e) {
-                    lane.add(e.name, origin, Lane.AT_ONCE);
-                    names.remove(e.name);
-                    written.addAll(e.passed);
-                    names.removeAll(e.passed);
+                    passed.retainAll(fetch.found);
                 }
+                fetch.skipped.forEach(name -> lane.add(name, origin, Lane.AT_ONCE));
+                passed.removeAll(fetch.skipped);
+                written.addAll(passed);
+                names.removeAll(passed);
+                names.removeAll(fetch.skipped);
             }
         }
 
@@ -305,15 +307,6 @@ final class ChangeApplier {
     /** Ends a fetch outside of the lane. */
     private static final class TooLarge extends IOException {
         private static final long serialVersionUID = 1L;
-
-        final transient KeyName name;
-        /** The keys that were written before. */
-        final transient Set<KeyName> passed;
-
-        TooLarge(KeyName name, Set<KeyName> passed) {
-            this.name = name;
-            this.passed = passed;
-        }
     }
 
     /** Writes the present state of some keys of one database. */
@@ -326,6 +319,8 @@ final class ChangeApplier {
         private final Set<KeyName> sinceMark = new HashSet<>();
 
         private final Set<KeyName> large = new HashSet<>();
+        /** The keys that are left to the lane. */
+        private final Set<KeyName> skipped = new LinkedHashSet<>();
 
         Fetch(Set<KeyName> wanted, boolean isInLane) {
             this.wanted = wanted;
@@ -339,7 +334,7 @@ final class ChangeApplier {
             source.fetch(inFeed, shards.getOrDefault(inFeed, UNKNOWN_SHARD), keys, this, between);
             for (KeyName name : wanted) {
                 // A key that has changed meanwhile may have been renamed. Its next turn decides.
-                if (!found.contains(name) && !(isInLane && lane.putBackIfChanged(name))) {
+                if (!found.contains(name) && !skipped.contains(name) && !(isInLane && lane.putBackIfChanged(name))) {
                     target.delete(name);
                 }
             }
@@ -355,7 +350,11 @@ final class ChangeApplier {
         public void value(int inFile, RdbRecord.Value value) throws IOException {
             KeyName name = new KeyName(database, value.key());
             if (!isInLane && !target.isQuick(value)) {
-                throw new TooLarge(name, found);
+                skipped.add(name);
+                if (value.isWhole()) {
+                    return;
+                }
+                throw new TooLarge();
             } else if (!target.isQuick(value) || value.payload().length > LARGE_BYTES) {
                 large.add(name);
             }

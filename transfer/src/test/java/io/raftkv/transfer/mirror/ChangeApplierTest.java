@@ -35,6 +35,9 @@ class ChangeApplierTest {
     /** Begins the values that have several parts. */
     private static final String HUGE = LARGE + " and huge";
 
+    /** Begins the values that have one part, which the target takes only as many commands. */
+    private static final String SLOW = LARGE + " and slow";
+
     private final Map<String, String> source = new HashMap<>();
     private final Map<String, String> target = new HashMap<>();
     private final Map<String, Integer> shards = new HashMap<>();
@@ -45,6 +48,7 @@ class ChangeApplierTest {
     /** The keys that the target does not take at present. */
     private final Set<String> refused = new HashSet<>();
 
+    private int requests;
     private int fetched;
     private int written;
     private long nowMs;
@@ -72,14 +76,14 @@ class ChangeApplierTest {
 
         @Override
         public boolean isQuick(RdbRecord.Value value) {
-            return !text(value.payload()).startsWith(HUGE);
+            return value.isWhole() && !text(value.payload()).startsWith(SLOW);
         }
 
         @Override
         public void put(int database, RdbRecord.Value value) {
             if (refused.contains(text(value.key()))) {
                 refusals.put(new KeyName(database, value.key()), "no room for " + text(value.key()));
-            } else {
+            } else if (value.isLast()) {
                 target.put(text(value.key()), text(value.payload()));
                 written++;
             }
@@ -112,6 +116,7 @@ class ChangeApplierTest {
 
     private void fetch(int database, int shard, List<byte[]> names, NamedKeys.Receiver receiver, Checkpoint between)
             throws IOException {
+        requests++;
         for (byte[] key : names) {
             String value = source.get(text(key));
             int owner = shardOf(text(key));
@@ -120,7 +125,11 @@ class ChangeApplierTest {
             between.pass();
             fetched++;
             if (value != null) {
-                receiver.value(0, new RdbRecord.Value(key, RdbRecord.NO_DEADLINE, word(value), true, true));
+                boolean isWhole = !value.startsWith(HUGE);
+                receiver.value(0, new RdbRecord.Value(key, RdbRecord.NO_DEADLINE, word(value), true, isWhole));
+                if (!isWhole) {
+                    receiver.value(0, new RdbRecord.Value(key, RdbRecord.NO_DEADLINE, word(value), false, true));
+                }
             }
             receiver.ended(List.of(key), owner, index);
         }
@@ -212,8 +221,21 @@ class ChangeApplierTest {
         assertThat(target).isEqualTo(source);
     }
 
+    @Test
+    void slowValuesCostNoRequestOfTheirOwn() throws IOException {
+        for (int i = 0; i < 100; i++) {
+            set("slow" + i, SLOW);
+        }
+        set("fetched", LARGE);
+        applyRest();
+        assertThat(target).containsOnlyKeys("fetched");
+        emptyLane();
+        assertThat(target).isEqualTo(source);
+        assertThat(requests).isEqualTo(2);
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {HUGE, LARGE, "small"})
+    @ValueSource(strings = {HUGE, SLOW, LARGE, "small"})
     void aRenamedValueStaysUnderOneOfItsNames(String value) throws IOException {
         set("a", value);
         applyRest();
@@ -338,7 +360,7 @@ class ChangeApplierTest {
                     rename(key, other);
                 }
             }
-            default -> set(key, List.of("", LARGE, HUGE).get(random.nextInt(3)) + feed.size());
+            default -> set(key, List.of("", LARGE, SLOW, HUGE).get(random.nextInt(4)) + feed.size());
         }
     }
 }
