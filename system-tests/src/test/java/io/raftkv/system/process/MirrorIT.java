@@ -399,6 +399,18 @@ class MirrorIT {
     }
 
     @Test
+    void noSwitchSucceedsAfterThePromotionOfAnIncompleteTarget() throws Exception {
+        RedisServer target = redis(Peer.REDIS_6);
+        String sides = " --plain --to " + target.address();
+        plain.call("FUNCTION", "LOAD", library("refused", "f", 1));
+        Background mirror = start("mirror" + sides).await("copied").await("stuck");
+        new Background(Map.of(), "mirror", "promote", "--to", target.address()).ended(0);
+        mirror.ended(0);
+        assertThat(start("mirror switch" + sides).ended(1)).contains("was promoted before it had everything");
+        assertThat(plain.call("SET", "k", 1)).isEqualTo("OK");
+    }
+
+    @Test
     void aLateWriteOfAnEarlierMirrorChangesNothing() throws Exception {
         RedisServer target = redis(Peer.REDIS_6);
         SlowRoute route = open(new SlowRoute(target.port, "delayed"));

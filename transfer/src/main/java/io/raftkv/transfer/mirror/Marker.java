@@ -125,9 +125,14 @@ final class Marker {
             return copy() == Position.Copy.DONE;
         }
 
+        /** Returns whether the copy has ended, and the target refuses nothing. */
+        boolean isComplete() {
+            return hasCopy() && extension(STUCK).isEmpty();
+        }
+
         /** Returns whether the target has all changes before a time, and refuses none. */
         boolean isNear(long timeMs) {
-            return hasCopy() && number(UNTIL) >= timeMs && extension(STUCK).isEmpty();
+            return isComplete() && number(UNTIL) >= timeMs;
         }
 
         /** @param phase {@link #ASKED}, {@link #HOLDING} or {@link #SWITCHED} */

@@ -251,6 +251,10 @@ public final class Switch {
             throw new IllegalArgumentException(fact + ", so it is no mirror any more");
         }
         listener.message(fact);
+        if (!state.isComplete()) {
+            listener.result(pairing.name() + " was promoted before it had everything, so both sides may differ");
+            return false;
+        }
         if (!hasWritesSince(state.get(Marker.CURSOR))) {
             try (Standstill pause = Standstill.of(listener, pairing, owner())) {
                 pause.setRemains(true);
