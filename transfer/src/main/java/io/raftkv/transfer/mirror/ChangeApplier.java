@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
@@ -248,7 +249,7 @@ final class ChangeApplier {
         }
 
         /** Deletes old names, unless their values have not arrived under the new ones. The last comes first, for chains of renames. */
-        private void depart(TreeMap<Integer, KeyName> departures) throws IOException {
+        private void depart(NavigableMap<Integer, KeyName> departures) throws IOException {
             Set<KeyName> undecided = new HashSet<>(departures.values());
             for (Map.Entry<Integer, KeyName> departure :
                     departures.descendingMap().entrySet()) {
