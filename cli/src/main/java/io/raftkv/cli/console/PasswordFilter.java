@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Hides passwords in the messages of a command. Many messages repeat a wrong argument, and end up in logs and mails.
  *
- * <p>It hides the login of each URL, and the passwords among the arguments where a message repeats them. It does not hide each occurrence of
- * their text: for a password such as {@code redis}, the gaps would reveal it.
+ * <p>It hides the login and the parameter {@code password} of each URL, and the passwords among the arguments where a message repeats them.
+ * It does not hide each occurrence of their text: for a password such as {@code redis}, the gaps would reveal it.
  *
  * <p>Threads: any.
  */
@@ -23,6 +23,9 @@ public final class PasswordFilter extends PrintStream {
 
     /** A path has only one of the slashes. The examples of the help have brackets, and stay. */
     private static final Pattern LOGIN_OF_URL = Pattern.compile("(?<=\\w://?)(?!\\[user:)[^\\s/]*(?=@)");
+
+    /** Some clients of Redis take the password from the query of a URL. A quote at its end belongs to the message. */
+    private static final Pattern PASSWORD_IN_QUERY = Pattern.compile("(?i)(?<=[?&]password=)[^\\s&]*[^\\s&']");
 
     /** The login ends at the last {@code @}. It may have a slash only behind its colon, unlike a bucket with its folder. */
     private static final Pattern WITH_LOGIN = Pattern.compile("(?s)(?:-[\\w-]+=)?+(?:\\w+://)?+([^/]*:.+)@.*");
@@ -80,6 +83,7 @@ public final class PasswordFilter extends PrintStream {
         for (Password password : passwords) {
             text = password.inContext().matcher(text).replaceAll(HIDDEN);
         }
+        text = PASSWORD_IN_QUERY.matcher(text).replaceAll(HIDDEN);
         return LOGIN_OF_URL.matcher(text).replaceAll(HIDDEN);
     }
 

@@ -18,6 +18,8 @@ class PasswordFilterTest {
                 "mirror ada:SECRET@127.0.0.1:1",
                 "mirror redis://:SECRET/SECRET@SECRET'SECRET@127.0.0.1:1",
                 "redis://ada:SECRET@127.0.0.1:1",
+                "ctl --coordinators redis://127.0.0.1:1/0?db=1&password=SECRET'SECRET status",
+                "restore redis://127.0.0.1:1?password=SECRET",
                 "ctl --coordinators redis://ada:SECRET@127.0.0.1:1 status",
                 "ctl --coordinators ada:SECRET,SECRET@127.0.0.1:1 status",
                 "import redis://ada:SECRET//SECRET@127.0.0.1:1",
