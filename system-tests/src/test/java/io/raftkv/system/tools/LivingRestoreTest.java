@@ -232,8 +232,13 @@ class LivingRestoreTest {
         assertThat(site.ok("restore --at latest " + backups)).contains("the backup is of this cluster");
         assertThat(site.run("restore " + backups).err()).contains(backups + "/archive-", "add --at latest");
 
+        Files.createDirectory(backups.resolve("archive-2025"));
+        assertThat(Run.with("", "backup", "verify", backups.toString()).succeeded())
+                .doesNotContain("archive-2025");
+
         site.plain.call("FLUSHALL");
-        Path renamed = Files.move(backups.resolve("archive-" + site.servers.id()), folder.resolve("renamed"));
+        Path renamed =
+                Files.move(backups.resolve("archive-" + site.servers.id()), folder.resolve("archive-2026-12-30"));
         assertThat(site.ok("restore --at latest " + renamed)).contains("NOT restored");
         assertThat(site.users()).doesNotContain("fired");
     }

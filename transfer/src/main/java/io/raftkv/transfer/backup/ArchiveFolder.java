@@ -9,6 +9,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -33,17 +34,30 @@ record ArchiveFolder(BackupStore folder) implements ArchiveStore {
         if (isArchive(named)) {
             return List.of(new ArchiveFolder(named));
         }
-        return named.children().stream()
-                .filter(name -> name.startsWith(PREFIX))
-                .map(name -> new ArchiveFolder(named.child(name)))
-                .toList();
+        List<ArchiveFolder> archives = new ArrayList<>();
+        for (String name : named.children()) {
+            if (name.startsWith(PREFIX)) {
+                ArchiveFolder child = new ArchiveFolder(named.child(name));
+                // An archive that has lost all objects still counts, and a folder that a user has named alike does not.
+                if (isClusterId(child.cluster())
+                        || child.objects().keySet().stream().anyMatch(Catalog::isObject)) {
+                    archives.add(child);
+                }
+            }
+        }
+        return archives;
+    }
+
+    /** Returns whether a result of {@link #cluster} is an id. The name of a copy may end with anything, such as a date. */
+    static boolean isClusterId(String text) {
+        return text.matches("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
     }
 
     static boolean isArchive(BackupStore folder) throws IOException {
         return new Catalog(folder.files()).newestMs() != 0;
     }
 
-    /** Returns the id of the cluster. */
+    /** Returns the id of the cluster, unless the folder was renamed. */
     String cluster() {
         return location("").replaceFirst("(?s).*" + PREFIX, "");
     }

@@ -82,7 +82,7 @@ final class UserRestore {
     private @Nullable String whyNotNew(String source) throws IOException {
         if (source.equals(cluster.id())) {
             return "the backup is of this cluster";
-        } else if (!source.matches("[0-9a-f-]+")) {
+        } else if (!ArchiveFolder.isClusterId(source)) {
             return "the archive was renamed, and may be of this cluster";
         }
         RespValue slots = coordinator.ask(0, ServerLink.bytes("SLOTS", SERVICE));
