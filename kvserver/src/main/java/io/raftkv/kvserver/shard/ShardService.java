@@ -230,9 +230,17 @@ public final class ShardService {
         }
         if (!leader.isSelf() && call.end() == null) {
             redirectOrHold(request);
+        } else if (call.end() == null && wouldWaitInVain(request)) {
+            execute(request); // Which refuses it.
         } else if (!blocked.add(request, call)) {
             request.replyWith(tryAgain(memory.blockedClients.refusal(request.bytes())));
         }
+    }
+
+    /** During a lasting stop, a worker gets nothing more. It must learn that, as from a demoted master of Redis. */
+    private boolean wouldWaitInVain(Request request) {
+        Bytes write = request.task.write();
+        return write != null && state.log().stops().lasting() != null && stopped.covers(write) && !hasResult(request);
     }
 
     /** Ends a command that waits for its keys, whose {@link BlockingCall#end()} was set. */
@@ -644,8 +652,11 @@ public final class ShardService {
         locks.releaseSoon();
     }
 
-    /** Lets the writes continue that have waited for the end of a write stop. */
+    /** Lets the writes continue that have waited for the end of a write stop, or refuses those that wait for their keys. */
     void stopsChanged() {
+        if (state.log().stops().lasting() != null) {
+            blocked.removeIf(this::wouldWaitInVain).forEach(this::execute);
+        }
         stopped.check();
         retrySoon();
     }

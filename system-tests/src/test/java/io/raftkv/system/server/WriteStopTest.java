@@ -144,6 +144,34 @@ class WriteStopTest {
     }
 
     @Test
+    void aStopRefusesWorkersThatWaitAndLeavesReaders() throws Exception {
+        List<RespClient> clients = List.of(leaderOf("a"), plain(0, "0"), plain(1, "1"), plain(2, SHARED));
+        List<CompletableFuture<String>> workers =
+                clients.stream().map(client -> send(client, "BLPOP {a}empty 0")).toList();
+        CompletableFuture<String> reader = send(plain(0, "0"), "XREAD BLOCK 0 STREAMS stream 0");
+        await().until(() -> blockedClients() == clients.size() + 1);
+        cluster.run("ctl writes stop").succeeded();
+        for (int i = 0; i < clients.size(); i++) {
+            assertRefused(get(workers.get(i)));
+            assertRefused(ask(clients.get(i), "BLPOP {a}empty 0"));
+        }
+        change("RESUME");
+        assertThat(ask(plain(0, "0"), "XADD stream 1-1 f v")).isEqualTo("1-1");
+        assertThat(get(reader)).contains("1-1");
+    }
+
+    private int blockedClients() throws Exception {
+        int sum = 0;
+        for (int server = 0; server < SERVERS; server++) {
+            try (RespClient client = connect(cluster.address(server))) {
+                sum += Integer.parseInt(
+                        ask(client, "INFO clients").replaceAll("(?s).*\\bblocked_clients:(\\d+).*", "$1"));
+            }
+        }
+        return sum;
+    }
+
+    @Test
     void aSessionKeepsResultsButNoRefusal() throws Exception {
         RespClient client = leaderOf("a");
         String session = ask(client, "RKV.SESSION OPEN a");
