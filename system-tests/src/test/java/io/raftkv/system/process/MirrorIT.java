@@ -509,6 +509,9 @@ class MirrorIT {
         start("mirror" + keys).await(CAUGHT_UP);
         new RandomData(6, plain, Set.of(RandomData.Feature.values())).write("plain", 3, 600);
         writeLarge(plain, "plain", true);
+        for (int i = 0; i < 30; i++) {
+            plain.call("RPUSH", "parts without a deadline", "x".repeat(100_000));
+        }
         new RandomData(7, across, Set.of(RandomData.Feature.values())).write("cluster", 3, 600);
         assertThat(start("mirror switch" + databases).ended(0))
                 .contains("leaves out the keys of the databases cluster");

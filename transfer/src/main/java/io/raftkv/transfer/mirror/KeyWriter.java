@@ -219,6 +219,7 @@ final class KeyWriter implements ChangeApplier.Keys {
             write.send("MULTI");
             write.send("UNLINK", last.key()); // RENAME would stop the target while it frees the old value.
             write.send("RENAME", temporary.bytes(), last.key());
+            write.send("PERSIST", last.key()); // RKV.EXTEND gives the parts a deadline.
             expire(write, last);
             write.call("EXEC");
         }
