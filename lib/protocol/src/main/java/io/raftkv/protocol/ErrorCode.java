@@ -29,6 +29,7 @@ public enum ErrorCode {
     /** Not temporary, because the session stores this reply. See {@link WrongShard}. */
     WRONGSHARD,
     OOM,
+    READONLY,
     CROSSSLOT,
     NOAUTH,
     NOPERM,
