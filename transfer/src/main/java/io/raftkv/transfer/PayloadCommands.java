@@ -2,6 +2,8 @@ package io.raftkv.transfer;
 
 import static io.raftkv.transfer.ServerLink.word;
 
+import io.raftkv.rdb.DumpOutput;
+import io.raftkv.rdb.RdbCode;
 import io.raftkv.rdb.RdbRecord;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -20,6 +22,13 @@ public final class PayloadCommands {
         byte[] deadline = word(value.deadlineMs() == RdbRecord.NO_DEADLINE ? 0 : value.deadlineMs());
         byte[][] restore = {word("RESTORE"), value.key(), deadline, value.payload(), word("ABSTTL"), word("REPLACE")};
         return replaces ? restore : Arrays.copyOf(restore, restore.length - 1);
+    }
+
+    /** Returns the FUNCTION RESTORE for a library. It accepts some libraries of earlier releases that FUNCTION LOAD refuses. */
+    public static byte[][] restoreLibrary(byte[] library) {
+        DumpOutput payload = new DumpOutput(RdbCode.LIBRARY);
+        payload.string(library);
+        return new byte[][] {word("FUNCTION"), word("RESTORE"), payload.finish(), word("REPLACE")};
     }
 
     /**

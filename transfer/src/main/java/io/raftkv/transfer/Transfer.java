@@ -2,8 +2,6 @@ package io.raftkv.transfer;
 
 import static io.raftkv.transfer.ServerLink.word;
 
-import io.raftkv.rdb.DumpOutput;
-import io.raftkv.rdb.RdbCode;
 import io.raftkv.rdb.RdbRecord;
 import io.raftkv.resp.RespValue;
 import io.raftkv.transfer.KeyUploader.Outcome;
@@ -96,7 +94,8 @@ public final class Transfer implements AutoCloseable {
     public void writeScripts() throws IOException {
         for (byte[] library : inspection.libraries()) {
             RespValue reply = uploader.ask(0, word("FUNCTION"), word("LOAD"), word("REPLACE"), library);
-            if (reply.isError() && !restore(library)) {
+            if (reply.isError()
+                    && uploader.ask(0, PayloadCommands.restoreLibrary(library)).isError()) {
                 throw refused("library", library, reply);
             }
         }
@@ -106,14 +105,6 @@ public final class Transfer implements AutoCloseable {
                 throw refused("script", script, reply);
             }
         }
-    }
-
-    /** FUNCTION LOAD refuses some libraries that an earlier release has stored. FUNCTION RESTORE accepts them. */
-    private boolean restore(byte[] library) throws IOException {
-        DumpOutput payload = new DumpOutput(RdbCode.LIBRARY);
-        payload.string(library);
-        return !uploader.ask(0, word("FUNCTION"), word("RESTORE"), payload.finish(), word("REPLACE"))
-                .isError();
     }
 
     private static IOException refused(String what, byte[] text, RespValue reply) {

@@ -4,6 +4,7 @@ import io.raftkv.rdb.RdbRecord;
 import io.raftkv.resp.Fields;
 import io.raftkv.resp.RespValue;
 import io.raftkv.transfer.Keyspace;
+import io.raftkv.transfer.PayloadCommands;
 import io.raftkv.transfer.ServerLink;
 import io.raftkv.transfer.Visitor;
 import java.io.IOException;
@@ -128,7 +129,11 @@ final class ScriptCopy {
                 Target.call(
                         link, "FUNCTION", "LOAD", "REPLACE", library.getValue().bytes());
             } catch (Target.Refusal e) {
-                refused.put(library.getKey(), String.valueOf(e.getMessage()));
+                byte[][] restore =
+                        PayloadCommands.restoreLibrary(library.getValue().bytes());
+                if (link.replyTo(link.send(restore)).isError()) {
+                    refused.put(library.getKey(), String.valueOf(e.getMessage()));
+                }
             }
         }
         return refused;
