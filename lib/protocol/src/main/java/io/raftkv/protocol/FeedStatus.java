@@ -32,6 +32,11 @@ public record FeedStatus(
      */
     public record Shard(int shard, long records, long bytes, long sinceMs, long maxBytes) {
 
+        /** As in release 0.4, without the limit. */
+        public Shard(int shard, long records, long bytes, long sinceMs) {
+            this(shard, records, bytes, sinceMs, 0);
+        }
+
         public RespValue toReply() {
             return new Fields()
                     .add("shard", shard)
