@@ -2,8 +2,8 @@ package io.raftkv.kvserver.resources;
 
 import io.raftkv.kvserver.engine.DiskStatus;
 import io.raftkv.raft.RaftOptions;
+import java.io.File;
 import java.io.IOException;
-import java.nio.file.FileStore;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -20,7 +20,7 @@ public final class ServerDisk {
     private volatile BooleanSupplier isNearlyFull = () -> false;
 
     /** Throws unless a disk keeps a reserve after so many further bytes. May block. */
-    public static void requireRoom(FileStore disk, long bytes, long reserveBytes) throws IOException {
+    public static void requireRoom(File disk, long bytes, long reserveBytes) throws IOException {
         long usable = disk.getUsableSpace();
         if (usable - bytes < reserveBytes) {
             throw new IOException("the disk has " + (usable >> 20) + " MiB free, and " + (reserveBytes >> 20)

@@ -3,10 +3,10 @@ package io.raftkv.kvserver.save;
 import io.raftkv.kvserver.resources.ServerDisk;
 import io.raftkv.net.OwnerOnly;
 import io.raftkv.node.SaveTarget;
+import java.io.File;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributeView;
@@ -23,7 +23,9 @@ final class SaveOutput extends OutputStream {
     /** A sync of the log waits for at most so many bytes of this file. */
     private static final int SYNC_BYTES = 4 << 20;
 
-    private final FileStore disk;
+    /** No FileStore, which cannot be found in a chroot. */
+    private final File disk;
+
     private final FileOutputStream file;
     private final long reserveBytes;
     private long unsyncedBytes;
@@ -43,7 +45,7 @@ final class SaveOutput extends OutputStream {
             Files.createFile(path);
         }
         this.reserveBytes = reserveBytes;
-        this.disk = Files.getFileStore(path);
+        this.disk = path.toFile();
         this.file = new FileOutputStream(path.toFile());
     }
 

@@ -2,11 +2,10 @@ package io.raftkv.kvserver.tools;
 
 import io.raftkv.kvserver.resources.ServerDisk;
 import java.io.EOFException;
+import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.FileStore;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
@@ -20,7 +19,9 @@ final class BackupSpill implements AutoCloseable {
     /** The JDK copies each transfer through a direct buffer of this size, which the thread keeps. */
     private static final int TRANSFER_BYTES = 64 << 10;
 
-    private final FileStore disk;
+    /** No FileStore, which cannot be found in a chroot. */
+    private final File disk;
+
     private final FileChannel file;
     private final long reserveBytes;
     /** {@code readAt <= writeAt} */
@@ -35,7 +36,7 @@ final class BackupSpill implements AutoCloseable {
     /** @param reserveBytes the space of the disk that the file leaves free */
     BackupSpill(Path folder, long backup, long reserveBytes) throws IOException {
         this.reserveBytes = reserveBytes;
-        this.disk = Files.getFileStore(folder);
+        this.disk = folder.toFile();
         this.file = FileChannel.open(
                 folder.resolve("backup-" + backup + ".tmp"),
                 StandardOpenOption.CREATE,

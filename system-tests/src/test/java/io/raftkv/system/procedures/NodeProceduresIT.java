@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Takes a cluster of nodes through its life, while clients write. The commands are those of the manual, word for word. */
 @Tag("full")
+@Tag("alone")
 @Timeout(600)
 class NodeProceduresIT {
     private static final List<String> NODES =
@@ -72,6 +73,7 @@ class NodeProceduresIT {
         startClients();
         assertThat(run(FIRST, Step.CHECK.commands())).endsWith("OK\n");
         awaitWrites("one node");
+        await(FIRST, LOG_IN + "redis-cli save | grep -qx OK"); // Fails only while a save of the node itself runs.
 
         add(NODES.subList(1, 3));
         awaitWrites("three nodes");
