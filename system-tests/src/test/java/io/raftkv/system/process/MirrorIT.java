@@ -541,6 +541,7 @@ class MirrorIT {
     }
 
     @Test
+    @Tag("soak")
     void missesNothingWhileProcessesAreKilledAndAShardSplits() throws Exception {
         RedisServer target = redis(Peer.VALKEY_9);
         Path log = folder.resolve("mirror.log");
