@@ -218,10 +218,10 @@ final class ChangeApplier {
         /** Fetches keys of one database. Those that are not quick go to the lane. The first of several parts ends the request. */
         private void fetch(Set<KeyName> names, Checkpoint between) throws IOException {
             while (!names.isEmpty()) {
-                Fetch fetch = new Fetch(names, false);
+                Fetch fetch = new Fetch(names, false, between);
                 Set<KeyName> passed = new HashSet<>(names);
                 try {
-                    fetch.run(between);
+                    fetch.run();
                 } catch (TooLarge e) {
                     passed.retainAll(fetch.found);
                 }
@@ -287,7 +287,7 @@ final class ChangeApplier {
             return false;
         }
         long beginMs = clockMs.getAsLong();
-        new Fetch(new LinkedHashSet<>(names), true).run(between);
+        new Fetch(new LinkedHashSet<>(names), true, between).run();
         refusedInLane.putAll(target.takeRefusals());
         long restMs = Math.max(LEAST_REST_MS, clockMs.getAsLong() - beginMs);
         for (KeyName name : names) {
@@ -323,13 +323,16 @@ final class ChangeApplier {
         /** The keys that are left to the lane. */
         private final Set<KeyName> skipped = new LinkedHashSet<>();
 
-        Fetch(Set<KeyName> wanted, boolean isInLane) {
+        private final Checkpoint between;
+
+        Fetch(Set<KeyName> wanted, boolean isInLane, Checkpoint between) {
+            this.between = between;
             this.wanted = wanted;
             this.database = wanted.iterator().next().database();
             this.isInLane = isInLane;
         }
 
-        void run(Checkpoint between) throws IOException {
+        void run() throws IOException {
             int inFeed = selection.inFeed(database);
             List<byte[]> keys = wanted.stream().map(KeyName::bytes).toList();
             source.fetch(inFeed, shards.getOrDefault(inFeed, UNKNOWN_SHARD), keys, this, between);
@@ -363,6 +366,9 @@ final class ChangeApplier {
                 sinceMark.add(name);
             }
             target.put(database, value);
+            if (!value.isLast()) {
+                between.pass(); // One piece of a reply may have many parts.
+            }
         }
 
         @Override

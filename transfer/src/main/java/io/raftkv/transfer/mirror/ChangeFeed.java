@@ -1,6 +1,7 @@
 package io.raftkv.transfer.mirror;
 
 import io.raftkv.config.HostPort;
+import io.raftkv.protocol.Change;
 import io.raftkv.protocol.ChangePage;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeedStatus;
@@ -65,6 +66,13 @@ final class ChangeFeed implements AutoCloseable {
     /** Returns whether the reader has all changes that were acknowledged before it asked for this page. */
     static boolean isLast(ChangePage page) {
         return page.changes().isEmpty() && page.untilMs() > 0;
+    }
+
+    /** Returns the changes of two pages that follow one another. */
+    static ChangePage join(ChangePage first, ChangePage second) {
+        List<Change> both = new ArrayList<>(first.changes());
+        both.addAll(second.changes());
+        return new ChangePage(second.cursor(), both, second.untilMs());
     }
 
     /** Returns whether the reader is behind. */
@@ -132,7 +140,11 @@ final class ChangeFeed implements AutoCloseable {
     ChangePage next(int waitMs) throws IOException {
         if (!stored.isEmpty()) {
             readAhead();
-            return ChangePage.of(stored.remove());
+            ChangePage joined = ChangePage.of(stored.remove());
+            while (!stored.isEmpty() && !isFull(joined)) { // Each small page would take a turn of its own.
+                joined = join(joined, ChangePage.of(stored.remove()));
+            }
+            return joined;
         }
         ChangePage page = requested == null ? null : ChangePage.of(reply(requested));
         // An empty page must be from this call, see isLast().

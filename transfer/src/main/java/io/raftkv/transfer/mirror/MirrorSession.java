@@ -10,7 +10,6 @@ import io.raftkv.transfer.text.FailureText;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -235,13 +234,7 @@ final class MirrorSession {
         /** Joins two pages if a RENAME may have one half in each. */
         private ChangePage next(int waitMs) throws IOException {
             ChangePage page = feed.next(waitMs);
-            if (!Moves.isOpen(page.changes())) {
-                return page;
-            }
-            ChangePage more = feed.next(HALF_WAIT_MS);
-            List<Change> both = new ArrayList<>(page.changes());
-            both.addAll(more.changes());
-            return new ChangePage(more.cursor(), both, more.untilMs());
+            return Moves.isOpen(page.changes()) ? ChangeFeed.join(page, feed.next(HALF_WAIT_MS)) : page;
         }
     }
 
