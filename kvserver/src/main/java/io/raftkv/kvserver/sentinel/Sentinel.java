@@ -76,6 +76,9 @@ public final class Sentinel {
         /** Closes their connections at once, and gives up their pending writes. */
         void dismiss();
 
+        /** The same, for those that wait for a reply. */
+        void dismissWaiting();
+
         /** Closes their connections after the due replies. */
         void reconnect();
     }
@@ -171,6 +174,8 @@ public final class Sentinel {
         keeper = null;
         if (port != 0 && ++silentTicks == CUT_OFF_TICKS) {
             cutOff();
+        } else if (port != 0 && isUsed && roster.master() != 0 && silentTicks % CUT_OFF_TICKS == 0) {
+            clients.dismissWaiting(); // Until an election ends, the other Sentinels send clients back here.
         }
     }
 

@@ -13,10 +13,21 @@ record SentinelClients(ServerActivity activity) implements Sentinel.Clients {
     /** Also at the Sentinel port, because node-redis turns to another Sentinel only then. */
     @Override
     public void dismiss() {
-        forEach(Set.of(Port.PLAIN, Port.SENTINEL), (connection, client) -> {
-            client.isDismissed = true;
-            connection.close();
+        forEach(Set.of(Port.PLAIN, Port.SENTINEL), SentinelClients::dismiss);
+    }
+
+    @Override
+    public void dismissWaiting() {
+        forEach(Set.of(Port.PLAIN), (connection, client) -> {
+            if (connection.pendingReplies() > 0) {
+                dismiss(connection, client);
+            }
         });
+    }
+
+    private static void dismiss(RespConnection connection, ClientState client) {
+        client.isDismissed = true;
+        connection.close();
     }
 
     @Override

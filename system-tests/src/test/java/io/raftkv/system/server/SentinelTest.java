@@ -255,6 +255,12 @@ class SentinelTest {
                         .toString())
                 .contains("s_down"));
         await().ignoreException(JedisConnectionException.class).until(() -> master(cluster, master) != master);
+        // A client returns if the other Sentinels have no new master yet.
+        try (Jedis client = connect(cluster, master)) {
+            assertThatThrownBy(() -> client.set("key", "returned"))
+                    .isInstanceOf(JedisConnectionException.class)
+                    .hasMessageContaining("end of stream");
+        }
 
         cluster.start(other);
         await().until(() -> !clients.tryAsk(cluster.plain(master), "SENTINEL", "CKQUORUM", "any")
