@@ -31,10 +31,12 @@ await_lane() { # name
 }
 
 end() {
+    local status=$?
     for lane in "${lanes[@]}"; do kill -- "-$lane" 2> /dev/null || true; done
     wait
-    for name in "${!lanes[@]}"; do echo "== the end of target/$name.log" && tail -n 30 "target/$name.log"; done
-    .ci/times
+    for name in "${!lanes[@]}"; do echo "== the end of target/$name.log" && tail -n 10 "target/$name.log"; done
+    # A build server shows only the end of the output. The table of the classes would push a failure out of it.
+    if [ "$status" = 0 ]; then .ci/times; else .ci/times | sed -n '/  step$/,$p'; fi
     echo "$0 took $SECONDS s"
 }
 trap end EXIT

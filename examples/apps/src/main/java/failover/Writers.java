@@ -28,6 +28,7 @@ import redis.clients.jedis.RedisSentinelClient;
 public final class Writers {
     private static final String MASTER = "mymaster";
     private static final Duration PAUSE = Duration.ofMillis(100);
+    private static final int MAX_FAILED_STARTS = 5;
 
     private Writers() {}
 
@@ -35,13 +36,13 @@ public final class Writers {
     public static void main(String[] sentinels) {
         Set<String> addresses = new LinkedHashSet<>(Arrays.asList(sentinels));
 
-        RedisSentinelClient jedis = RedisSentinelClient.builder()
+        RedisSentinelClient jedis = connect(() -> RedisSentinelClient.builder()
                 .masterName(MASTER)
                 .sentinels(addresses.stream().map(HostAndPort::from).collect(Collectors.toSet()))
-                .build();
+                .build());
         repeat("jedis", () -> jedis.incr("jedis"));
 
-        JedisSentinelPool pool = new JedisSentinelPool(MASTER, addresses);
+        JedisSentinelPool pool = connect(() -> new JedisSentinelPool(MASTER, addresses));
         repeat("jedis-pool", () -> {
             try (Jedis connection = pool.getResource()) {
                 return connection.incr("jedis-pool");
@@ -49,11 +50,12 @@ public final class Writers {
         });
 
         String uri = "redis-sentinel://" + String.join(",", addresses) + "#" + MASTER;
-        RedisCommands<String, String> lettuce = RedisClient.create(uri).connect().sync();
+        RedisCommands<String, String> lettuce = connect(() -> RedisClient.create(uri).connect().sync());
         repeat("lettuce", () -> lettuce.incr("lettuce"));
 
         RedisURI impatient = RedisURI.create(uri.replace("#", "?timeout=3s#"));
-        RedisCommands<String, String> listening = MasterReplica.connect(RedisClient.create(), StringCodec.UTF8, impatient).sync();
+        RedisCommands<String, String> listening =
+                connect(() -> MasterReplica.connect(RedisClient.create(), StringCodec.UTF8, impatient).sync());
         repeat("lettuce-listening", () -> listening.incr("lettuce-listening"));
 
         Config config = new Config();
@@ -61,8 +63,22 @@ public final class Writers {
                 .setMasterName(MASTER)
                 .setSentinelAddresses(
                         addresses.stream().map(address -> "redis://" + address).toList());
-        RAtomicLong redisson = Redisson.create(config).getAtomicLong("redisson");
+        RAtomicLong redisson = connect(() -> Redisson.create(config)).getAtomicLong("redisson");
         repeat("redisson", redisson::incrementAndGet);
+    }
+
+    /** On a busy machine, the first connection can take longer than the default time-outs. */
+    private static <T> T connect(Supplier<T> attempt) {
+        for (int failures = 0; ; failures++) {
+            try {
+                return attempt.get();
+            } catch (RuntimeException e) {
+                if (failures == MAX_FAILED_STARTS) {
+                    throw e;
+                }
+                System.out.println("failed to connect: " + e);
+            }
+        }
     }
 
     private static void repeat(String client, Supplier<Long> write) {
