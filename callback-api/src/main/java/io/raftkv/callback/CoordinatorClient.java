@@ -16,6 +16,7 @@ import io.raftkv.protocol.CoordinatorNodes;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.FeatureLevels;
 import io.raftkv.protocol.Fence;
+import io.raftkv.protocol.FollowedState;
 import io.raftkv.protocol.Genesis;
 import io.raftkv.protocol.KvCommands;
 import io.raftkv.protocol.Member;
@@ -465,6 +466,12 @@ public final class CoordinatorClient implements AutoCloseable {
                 reply -> reply.isNull() ? Optional.empty() : Optional.of(UserLines.of(reply)),
                 "USERS",
                 Long.toString(version));
+    }
+
+    /** Returns the present state, and reads only what differs from the known one. For KV servers; needs feature level 6. */
+    @Internal
+    public FollowedState follow(String service, FollowedState known) {
+        return ask(known::with, known.request(service));
     }
 
     /** Returns the settings that all KV servers share. Needs feature level 4. */

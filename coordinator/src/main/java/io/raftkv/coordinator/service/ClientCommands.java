@@ -215,6 +215,11 @@ public final class ClientCommands implements RespHandler {
         write("activate", args -> new Command.Activate(args.integer(1)));
         write("placed", Parsers::placed);
         read("placement", args -> CoordinatorState::placements);
+        read("state", args -> {
+            List<Long> known =
+                    IntStream.range(2, args.size()).mapToObj(args::number).toList();
+            return named(args, (state, name) -> state.changes(name, known));
+        });
         move("server.replace", args -> new Command.ReplaceServer(args.text(1)));
         read("level", args -> state -> RespValue.integer(state.level()));
         read("upgrade", args -> state -> state.levels().toReply());

@@ -5,6 +5,8 @@ import io.raftkv.coordinator.wire.WireWriter;
 import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.FeatureLevels;
+import io.raftkv.protocol.FollowedState;
+import io.raftkv.protocol.FollowedState.Part;
 import io.raftkv.protocol.Plan;
 import io.raftkv.protocol.SettingValues;
 import io.raftkv.protocol.ShardRouting;
@@ -291,6 +293,22 @@ public final class CoordinatorState implements StateMachine {
      */
     public RespValue routing(String service, boolean isStale) {
         return ShardRouting.reply(isStale, data.shards.current(), slots(service), data.level);
+    }
+
+    /** Returns those parts of the {@link FollowedState} whose versions are not the known ones. */
+    public RespValue changes(String service, List<Long> known) {
+        ShardRegistry registry = data.shards;
+        long lastEvent = lists().lastEvent(service);
+        return FollowedState.reply(
+                known,
+                List.of(
+                        new Part(registry.current().version(), registry.current()::toReply),
+                        new Part(registry.genesisVersion(), registry::genesisReply),
+                        new Part(registry.placementsVersion(), registry::placementsReply),
+                        new Part(registry.serversVersion(), registry::serversReply),
+                        new Part(lastEvent, () -> slots(service)),
+                        new Part(lastEvent, () -> alive(service)),
+                        new Part(data.level, () -> RespValue.integer(data.level))));
     }
 
     /** Returns the server that is bound to each address. */

@@ -412,6 +412,38 @@ final class ShardRegistry {
         return map;
     }
 
+    /** A genesis record never changes, and is never removed. */
+    long genesisVersion() {
+        return opened.size();
+    }
+
+    /** A digest, so that all nodes have the same version without storing it. Only a newer placement replaces one. */
+    long placementsVersion() {
+        long digest = 0;
+        for (Placement placement : placed.values()) {
+            digest = mix(mix(mix(digest, placement.shard()), placement.generation()), placement.index());
+        }
+        return digest;
+    }
+
+    /** A digest, as {@link #placementsVersion}. */
+    long serversVersion() {
+        long digest = 0;
+        for (Map.Entry<String, Long> bound : servers.entrySet()) {
+            String address = bound.getKey();
+            for (int i = 0; i < address.length(); i++) {
+                digest = mix(digest, address.charAt(i));
+            }
+            digest = mix(digest, bound.getValue());
+        }
+        return digest;
+    }
+
+    private static long mix(long digest, long value) {
+        long mixed = (digest + value + 1) * 0x9E3779B97F4A7C15L;
+        return mixed ^ (mixed >>> 32);
+    }
+
     RespValue genesisReply() {
         return RespValue.array(opened.values().stream().map(Genesis::toReply).toList());
     }

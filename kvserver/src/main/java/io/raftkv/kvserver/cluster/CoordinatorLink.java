@@ -10,10 +10,10 @@ import io.raftkv.config.DatabaseLayout;
 import io.raftkv.config.HostPort;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.ClusterInfo;
+import io.raftkv.protocol.Feature;
+import io.raftkv.protocol.FollowedState;
 import io.raftkv.protocol.Genesis;
-import io.raftkv.protocol.Placement;
 import io.raftkv.protocol.ServerReport;
-import io.raftkv.protocol.ShardMap;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +36,7 @@ import org.slf4j.event.Level;
  *
  * <ol>
  *   <li>opens the session, if there is none;
- *   <li>reads the shard map, the slots and the servers;
+ *   <li>reads the shard map, the slots and the servers, as far as they have changed;
  *   <li>opens the shards of this server, and reports the splits and merges that have ended;
  *   <li>moves the shards that this server leads to the servers that the map names;
  *   <li>registers this server as the leader of its shards.
@@ -78,6 +78,7 @@ public final class CoordinatorLink implements AutoCloseable {
     /** Written by the control thread. {@link #close} closes it from another thread, to end blocked calls. */
     private volatile @Nullable RaftClient client;
 
+    private FollowedState followed = FollowedState.NONE;
     private @Nullable ScheduledFuture<?> next;
     private int failures;
     private @Nullable String lastFailure;
@@ -312,6 +313,7 @@ public final class CoordinatorLink implements AutoCloseable {
     private void endSession() {
         RaftClient old = client;
         client = null;
+        followed = FollowedState.NONE; // A recovery of the coordinator ends all sessions, and may use versions again.
         if (old != null) {
             old.close();
         }
@@ -319,22 +321,21 @@ public final class CoordinatorLink implements AutoCloseable {
 
     private void learn(RaftClient session) throws IOException {
         CoordinatorClient coordinator = session.coordinator();
-        ShardMap map = coordinator.query();
-        List<Genesis> genesis = coordinator.genesis();
-        List<Placement> placements = coordinator.placements();
-        int level = coordinator.level();
-        Map<String, Long> servers = servers(coordinator);
-        reporter.describe(coordinator, level);
         slotUpdates.readBegins();
-        List<@Nullable String> slots = coordinator.slots(config.service());
-        List<String> alive = session.getCurrentAlive();
+        followed = read(coordinator);
+        if (!followed.servers().containsKey(table.self().toString())) {
+            reporter.bind(coordinator); // This server was replaced while it runs.
+            followed = read(coordinator);
+        }
+        int level = followed.level();
+        reporter.describe(coordinator, level);
         ClusterState state = table.update(old -> slotUpdates
-                .merge(old.withMap(map), slots)
-                .withServers(servers)
-                .withGenesis(genesis)
-                .withPlacements(placements)
+                .merge(old.withMap(followed.map()), followed.slots())
+                .withServers(followed.servers())
+                .withGenesis(followed.genesis())
+                .withPlacements(followed.placements())
                 .withLevel(level));
-        table.setAlive(alive);
+        table.setAlive(followed.alive());
         registrar.slotsRead();
         file.save(table);
         settings.learn(coordinator); // The first users admit clients, who must not find a disabled command.
@@ -342,14 +343,20 @@ public final class CoordinatorLink implements AutoCloseable {
         opener.start(state.clusterKey());
     }
 
-    /** Returns the ids of the servers by address. Binds the address of this server again if it was replaced while it runs. */
-    private Map<String, Long> servers(CoordinatorClient coordinator) {
-        Map<String, Long> servers = coordinator.servers();
-        if (servers.containsKey(table.self().toString())) {
-            return servers;
+    private FollowedState read(CoordinatorClient coordinator) {
+        int level = Feature.STATE_VERSIONS.isIn(followed.level()) ? followed.level() : coordinator.level();
+        if (Feature.STATE_VERSIONS.isIn(level)) {
+            return coordinator.follow(config.service(), followed);
         }
-        reporter.bind(coordinator);
-        return coordinator.servers();
+        return new FollowedState(
+                List.of(),
+                coordinator.query(),
+                coordinator.genesis(),
+                coordinator.placements(),
+                coordinator.servers(),
+                coordinator.slots(config.service()),
+                coordinator.alive(config.service()),
+                level);
     }
 
     private void openShards(CoordinatorClient coordinator) throws IOException {

@@ -105,6 +105,7 @@ public final class CoordinatorCommands {
         state("genesis", -1, "servers", "Returns the initial configurations of the shards' Raft groups.");
         internal("placed", 7, "servers", "Reports the servers that hold a shard.");
         state("placement", 1, "servers", "Returns the servers that hold each opened shard.");
+        row("state", -2, "servers", "Returns the changed parts of what servers follow.", Set.of(), INTERNAL, ADMIN);
         row("users", 2, "users", "Returns the users, unless they still have this version.", Set.of(), INTERNAL, ADMIN);
         internal("user.set", -3, "users", "Changes the rules of a user.");
         internal("user.delete", -2, "users", "Deletes users.");

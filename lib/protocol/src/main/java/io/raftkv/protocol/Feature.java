@@ -61,7 +61,8 @@ public enum Feature {
     SCRIPT_MARKS(6, "Scripts know the name of the command RKV.MARK."),
     FEED_HISTORY(6, "Shards prove that their history contains a cursor of the feed, also after its record is gone."),
     LOAD_GLOBALS(6, "`FUNCTION LOAD` refuses a library that uses more outside its functions than Redis offers there."),
-    FEED_BUDGET(6, "The default memory of the feed goes to the shards that are in use.");
+    FEED_BUDGET(6, "The default memory of the feed goes to the shards that are in use."),
+    STATE_VERSIONS(6, "Servers read only those parts of the coordinator's state that have changed.");
 
     /** The level of the last row. */
     static final int NEWEST_LEVEL = 6;

@@ -24,8 +24,10 @@ import io.raftkv.resp.RespValue;
 import io.raftkv.system.harness.RoutingClient;
 import io.raftkv.system.harness.TestCluster;
 import io.raftkv.testkit.Patience;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -34,6 +36,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -143,30 +146,103 @@ class CoordinatorLinkTest {
                 return Map.of();
             }
         };
-        Path folder = Files.createDirectory(root.resolve("retries"));
-        ClientConfig config = cluster.clientConfig().withService("kv");
         ScheduledExecutorService control = Executors.newSingleThreadScheduledExecutor();
-        ClusterFile file = new ClusterFile(folder);
-        ClusterUsers users = new ClusterUsers(new Users(), table, file, client, null, fatal::add);
-        ClusterSettings settings = new ClusterSettings(table, file, client, null, fatal::add);
-        try (CoordinatorLink link = new CoordinatorLink(
-                config,
-                table,
-                new RoutingSettings(),
-                file,
-                users,
-                settings,
-                new ServerReporter(table, PlacementSettings.NONE, false, client),
-                opener,
-                (server, command) -> new CompletableFuture<>(),
-                control,
-                fatal::add)) {
+        try (CoordinatorLink link = link(cluster.clientConfig(), client, table, opener, control, fatal)) {
             link.start();
             await().until(() -> attempts.get() >= 4);
             assertThat(fatal).isEmpty();
         } finally {
             control.shutdownNow();
         }
+    }
+
+    @Test
+    void aRoundAtRestTakesAsFewBytesWith300ServersAsWith3() throws Exception {
+        HostPort address = TestCluster.freeAddress();
+        HostPort front = TestCluster.freeAddress();
+        ShardTable table = new ShardTable(1_000, address);
+        List<Exception> fatal = new CopyOnWriteArrayList<>();
+        List<Long> bytesAtRounds = new CopyOnWriteArrayList<>();
+        ScheduledExecutorService control = Executors.newSingleThreadScheduledExecutor();
+        try (TestCluster large = new TestCluster(root.resolve("large"), 0).startCoordinator(1_024);
+                LossyProxy proxy = new LossyProxy(front, large.coordinator().address(), 0)) {
+            ShardOpener opener = new ShardOpener() {
+                @Override
+                public void start(String clusterKey) {
+                    bytesAtRounds.add(proxy.bytes());
+                }
+
+                /** A waiting shard makes the rounds frequent. */
+                @Override
+                public Map<Integer, String> open(List<Genesis> shards) {
+                    return Map.of(0, "waiting for the test");
+                }
+            };
+            try (CoordinatorLink link =
+                    link(ClientConfig.of(List.of(front)), large.control(), table, opener, control, fatal)) {
+                link.start();
+                long[] bytes = new long[2];
+                int bound = 0;
+                for (int step = 0; step < bytes.length; step++) {
+                    int servers = step == 0 ? 3 : 300;
+                    addGroups(large.control(), bound, servers);
+                    bound = servers;
+                    await().until(() -> table.state().map().groups().size() == servers / 3);
+                    assertThat(table.state().servers()).hasSize(servers + 1);
+                    bytes[step] = leastBytesOfARound(bytesAtRounds);
+                }
+                // Only the digits of the versions differ.
+                assertThat(bytes[1]).isBetween(1L, bytes[0] + 10).isLessThan(500);
+                assertThat(fatal).isEmpty();
+            }
+        } finally {
+            control.shutdownNow();
+        }
+    }
+
+    /** Binds servers that never run, and joins them in groups of three. */
+    private static void addGroups(CoordinatorClient coordinator, int from, int to) {
+        TreeMap<Integer, List<String>> groups = new TreeMap<>();
+        for (int server = from; server < to; server++) {
+            HostPort address = new HostPort("127.0.0.2", 7_000 + server);
+            coordinator.bind(address, server + 1);
+            groups.computeIfAbsent(1 + server / 3, gid -> new ArrayList<>()).add(address.toString());
+        }
+        coordinator.join(groups);
+    }
+
+    /** Other rounds contain a heartbeat. */
+    private static long leastBytesOfARound(List<Long> bytesAtRounds) {
+        int first = bytesAtRounds.size();
+        int rounds = 6;
+        await().until(() -> bytesAtRounds.size() > first + rounds);
+        return IntStream.range(first, first + rounds)
+                .mapToLong(round -> bytesAtRounds.get(round + 1) - bytesAtRounds.get(round))
+                .min()
+                .orElseThrow();
+    }
+
+    private static CoordinatorLink link(
+            ClientConfig config,
+            CoordinatorClient coordinator,
+            ShardTable table,
+            ShardOpener opener,
+            ScheduledExecutorService control,
+            List<Exception> fatal)
+            throws IOException {
+        ClusterFile file = new ClusterFile(Files.createTempDirectory(root, "link"));
+        return new CoordinatorLink(
+                config.withService("kv"),
+                table,
+                new RoutingSettings(),
+                file,
+                new ClusterUsers(new Users(), table, file, coordinator, null, fatal::add),
+                new ClusterSettings(table, file, coordinator, null, fatal::add),
+                new ServerReporter(table, PlacementSettings.NONE, false, coordinator),
+                opener,
+                (server, command) -> new CompletableFuture<>(),
+                control,
+                fatal::add);
     }
 
     private static List<String> states(RoutingClient clients, HostPort server) throws Exception {

@@ -26,10 +26,11 @@ final class LossyProxy implements AutoCloseable {
     private final HostPort target;
     private final int oneOf;
     private final AtomicLong lost = new AtomicLong();
+    private final AtomicLong bytes = new AtomicLong();
     private final Set<Socket> open = ConcurrentHashMap.newKeySet();
     private final ExecutorService threads = Executors.newCachedThreadPool();
 
-    /** @param oneOf about one of so many packets with replies is lost */
+    /** @param oneOf about one of so many packets with replies is lost; 0 for none */
     LossyProxy(HostPort address, HostPort target, int oneOf) throws IOException {
         this.socket = new ServerSocket(address.port(), 50, InetAddress.getByName(address.host()));
         this.target = target;
@@ -39,6 +40,11 @@ final class LossyProxy implements AutoCloseable {
 
     long lost() {
         return lost.get();
+    }
+
+    /** Returns the bytes that have passed, in both directions. */
+    long bytes() {
+        return bytes.get();
     }
 
     private void accept() {
@@ -88,6 +94,7 @@ final class LossyProxy implements AutoCloseable {
                 lost.incrementAndGet();
                 return;
             }
+            bytes.addAndGet(count);
             out.write(buffer, 0, count);
         }
     }
