@@ -9,12 +9,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Receives all five callbacks of the client library from real nodes, while the coordinator loses its leader. */
 @Timeout(180)
+@Tag("full")
 class CallbacksClusterTest {
     @TempDir
     private Path folder;

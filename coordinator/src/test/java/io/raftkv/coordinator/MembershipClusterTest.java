@@ -163,6 +163,7 @@ class MembershipClusterTest {
     }
 
     @Test
+    @Tag("soak")
     void growsToFiveNodesShrinksToThreeOthersAndRestarts() {
         int fourth = cluster.newNode();
         int fifth = cluster.newNode();
@@ -260,6 +261,7 @@ class MembershipClusterTest {
     }
 
     @Test
+    @Tag("soak")
     void clientsContinueAfterAllTheirConfiguredNodesAreReplaced() {
         for (int old = 0; old < 3; old++) {
             int fresh = cluster.newNode();
@@ -352,6 +354,7 @@ class MembershipClusterTest {
     }
 
     @Test
+    @Tag("soak")
     void aNodeThatIsNotConfiguredIsSearchedForAtTheAddedAddress() throws IOException {
         try (TestCluster listed = TestCluster.listed(folder.resolve("listed"), 2)) {
             listed.startAll();

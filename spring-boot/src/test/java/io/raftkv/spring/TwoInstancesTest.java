@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("full")
 @Timeout(300)
 @ExtendWith(RaftKvExtension.class)
+@Tag("soak")
 class TwoInstancesTest {
     private static final int RUNS = 4;
 

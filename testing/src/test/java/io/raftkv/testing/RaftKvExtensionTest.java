@@ -20,6 +20,7 @@ import org.junit.platform.launcher.listeners.TestExecutionSummary;
 
 /** Runs the nested classes as JUnit runs the tests of a user. */
 @Timeout(180)
+@Tag("full")
 class RaftKvExtensionTest {
     private static final List<TestingCoordinator> SEEN = new ArrayList<>();
 
@@ -113,7 +114,6 @@ class RaftKvExtensionTest {
     }
 
     @Test
-    @Tag("full")
     void aCoordinatorOfAnotherSizeStartsBesideTheClusterOfTheClass() {
         assertThat(failuresOf(SharedCluster.class)).isEmpty();
         assertThat(SEEN).hasSize(4);

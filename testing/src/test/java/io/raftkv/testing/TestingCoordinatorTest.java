@@ -27,6 +27,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 @Timeout(180)
 @ExtendWith(RaftKvExtension.class)
+@Tag("full")
 class TestingCoordinatorTest {
     /** Returns settings whose time-outs end nothing. */
     private static ClientConfig patient(TestingCoordinator coordinator) {
@@ -59,7 +60,6 @@ class TestingCoordinatorTest {
     }
 
     @Test
-    @Tag("full")
     void anInterruptedJobStartsAgainIfItsSessionSurvives(TestingCoordinator coordinator) {
         List<Long> tokens = new CopyOnWriteArrayList<>();
         try (ServiceClient service = ServiceClient.connect(coordinator.clientConfig())) {

@@ -87,6 +87,7 @@ class BalanceSimulationTest {
     /** Logs the figures of docs/sizing.md. */
     @Test
     @Tag("full")
+    @Tag("soak")
     void balancesThreeHundredServers() {
         int founders = 4_064;
         LoadedCluster cluster = new LoadedCluster(founders, 1);

@@ -12,9 +12,11 @@ import io.raftkv.protocol.SlotRange;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The rules for splits and moves, from the reports to the shard map. */
+@Tag("full")
 class BalanceTest {
     private static LoadedCluster cluster(int shards, long... capacitiesMiB) {
         LoadedCluster cluster = new LoadedCluster(shards, 1);

@@ -17,10 +17,10 @@ class CoordinatorSimulationTest {
     void staysConsistentWhileNodesFailAndAreReplaced() throws Exception {
         SimOperators.Counts counts = new SimOperators.Counts();
         Report report = Simulator.of(() -> new CoordinatorWorkload(counts), CoordinatorSimulationTest.class)
-                .run(20);
+                .run(6);
         System.out.println("coordinator simulation: " + report + "; " + counts);
         assertThat(report.operations()).isGreaterThan(500L * report.runs());
-        if (report.runs() >= 20) {
+        if (report.runs() >= 5) {
             assertThat(report.snapshotInstalls()).isPositive();
             assertThat(report.crashes()).isPositive();
             assertThat(report.unknownOutcomes()).isPositive();

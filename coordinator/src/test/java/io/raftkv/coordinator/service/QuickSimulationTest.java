@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftkv.raft.sim.Simulator;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A few runs for the quick build. {@link CoordinatorSimulationTest} has other seeds, and enough runs to check statistics. */
+@Tag("full")
+@Tag("soak")
 class QuickSimulationTest {
     @Test
     void staysConsistentWhileNodesFailAndAreReplaced() {

@@ -8,7 +8,9 @@ import ch.qos.logback.classic.Logger;
 import io.netty.util.ResourceLeakDetector;
 import io.raftkv.raft.sim.SimFailure;
 import io.raftkv.raft.sim.planted.PlantedClassLoader;
+import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
@@ -16,6 +18,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -28,6 +31,8 @@ import org.slf4j.LoggerFactory;
 /** Runs {@link ServiceSimulation}. {@code -Dsim.seeds=N} sets the number of runs, and {@code -Dsim.seed=N} prints the faults of one. */
 @Tag("simulation")
 class ServiceSimulationTest {
+    private static final Path PLANTED = Path.of("src/test/resources/planted");
+
     private final Logger log = (Logger) LoggerFactory.getLogger("io.raftkv");
     private final Level level = log.getLevel();
     private final ResourceLeakDetector.Level leaks = ResourceLeakDetector.getLevel();
@@ -84,9 +89,16 @@ class ServiceSimulationTest {
                         "emptied folders");
     }
 
+    @Test
+    @Tag("full")
+    void sessionsOutlastQuotasPausesAndSlowSyncs() {
+        onlyTheSilenceOfItsClientEndsASession(SlowNodes.ALL_TOGETHER);
+    }
+
     @ParameterizedTest
     @Tag("full")
-    @EnumSource
+    @Tag("soak")
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "ALL_TOGETHER")
     void onlyTheSilenceOfItsClientEndsASession(SlowNodes kind) {
         Map<String, Long> counts = runSeeds(1, (seed, trace) -> new SessionChecks(seed, trace).run(kind));
         assertThat(counts).containsKeys("wins", "locks");
@@ -111,6 +123,22 @@ class ServiceSimulationTest {
         return counts;
     }
 
+    @Test
+    @Tag("full")
+    void allPlantedTextsMatchTheSources() throws IOException {
+        try (Stream<Path> files = Files.list(PLANTED)) {
+            for (Path bug : files.toList()) {
+                PlantedClassLoader.checkTexts(bug);
+            }
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void findsOnePlantedBug() throws Exception {
+        findsAPlantedBug("lease-from-the-reply", 8, "both");
+    }
+
     /** The search begins at a seed that has found the bug, and goes on if a change of the code has changed the runs. */
     @ParameterizedTest
     @Tag("full")
@@ -118,7 +146,6 @@ class ServiceSimulationTest {
         "session-ids-from-one, 1, both",
         "leave-of-a-shared-address, 19, member",
         "loss-behind-slow-callbacks, 35, both act as the leader by epoch",
-        "lease-from-the-reply, 8, both",
         "heartbeat-of-an-ending-session, 5, both",
         "no-list-after-a-gap, 21, should be",
         "try-without-a-reply, 1, the number of locks",
@@ -126,8 +153,9 @@ class ServiceSimulationTest {
         "resignation-before-the-end-of-work, 1, both run the work",
         "limit-of-the-newcomer-alone, 1, the semaphore has given"
     })
+    @Tag("soak")
     void findsAPlantedBug(String name, long firstSeed, String message) throws Exception {
-        LongConsumer run = (LongConsumer) PlantedClassLoader.with(Path.of("src/test/resources/planted", name + ".txt"))
+        LongConsumer run = (LongConsumer) PlantedClassLoader.with(PLANTED.resolve(name + ".txt"))
                 .loadClass(SeedRun.class.getName())
                 .getConstructor()
                 .newInstance();

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** One write in three shards, with a fault at a chosen entry. */
 @ExtendWith(QuietLog.class)
 @Tag("simulation")
+@Tag("full")
 class AcrossScenariosTest {
     /** Three sessions, two locks, the commit, two ends of locks, and the end of the commit. */
     private static final int ENTRIES = 9;
@@ -51,7 +52,6 @@ class AcrossScenariosTest {
     }
 
     @Test
-    @Tag("full")
     void aCrashAtAnyEntryLeavesAllOrNothing() {
         Set<String> ofLostClients = new TreeSet<>();
         for (int entry = 1; entry <= ENTRIES; entry++) {

@@ -29,6 +29,7 @@ class FeedSimulationTest {
 
     /** Seed 2 flushes. */
     @Test
+    @Tag("soak")
     void aRunWithFlushesRepeats() {
         List<Change> changes = run(2);
 

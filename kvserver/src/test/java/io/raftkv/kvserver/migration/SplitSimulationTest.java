@@ -11,6 +11,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Runs {@link SplitSimulation}. {@code -Dsim.seeds=M -Dsim.first=N} selects the runs, and {@code -Dsim.seed=N} prints the events of one. */
 @ExtendWith(QuietLog.class)
 @Tag("simulation")
+@Tag("full")
 class SplitSimulationTest {
     @Test
     void splitsAndMergesKeepTheKeyspaceLinearizable() {
@@ -24,7 +25,6 @@ class SplitSimulationTest {
     }
 
     @Test
-    @Tag("full")
     void theSameSeedGivesTheSameRun() {
         SplitSimulation run = run(7);
         assertThat(run.mapVersion()).isGreaterThan(6);
@@ -33,7 +33,7 @@ class SplitSimulationTest {
 
     /** Seed 5 has no faults. The others have a single server. */
     @Test
-    @Tag("full")
+    @Tag("soak")
     void furtherRunsPass() {
         LongStream.of(4, 5, 8).forEach(SplitSimulationTest::run);
     }

@@ -100,6 +100,7 @@ class ClientCacheTest {
     /** The server of the client gets the invalidations from the leader. Their connection breaks now and then. */
     @Test
     @Tag("full")
+    @Tag("soak")
     void isNeverOutdatedWithAnotherLeader() throws Exception {
         try (FakeServer leader = new FakeServer(1);
                 FakeServer server = FakeServer.forwardingTo(leader);
@@ -182,6 +183,7 @@ class ClientCacheTest {
     @ParameterizedTest
     @CsvSource({"false,NOLOOP", "false,BCAST", "true,NOLOOP", "true,BCAST"})
     @Tag("full")
+    @Tag("soak")
     void isNotOutdatedByALongRead(boolean isPlain, String option) throws Exception {
         try (FakeServer server = new FakeServer(1, new Limits(1024, 8 << 20));
                 RespClient reader = client(server, isPlain ? server.plainPort() : server.port(), option)) {

@@ -92,6 +92,7 @@ class LargeRequestsTest {
     @ParameterizedTest
     @EnumSource(names = {"CLUSTER", "FORWARDED"})
     @Tag("full")
+    @Tag("soak")
     void manyCommandsAndArguments(Way way) throws Exception {
         RespClient client = connect(way);
         client.send("MULTI");

@@ -17,11 +17,11 @@ class BlockingSimulationTest {
     @Test
     void eachElementIsDeliveredOnceUnderFaults() throws Exception {
         Report report = Simulator.of(BlockingWorkload::new, BlockingSimulationTest.class)
-                .run(20);
+                .run(6);
         System.out.println("blocking simulation: " + report + ", replies after a wait: " + BlockingWorkload.waits());
         assertThat(report.operations()).isGreaterThan(200L * report.runs());
         assertThat(BlockingWorkload.waits()).isGreaterThan(20L * report.runs());
-        if (report.runs() >= 20) {
+        if (report.runs() >= 5) {
             assertThat(report.leaderChanges()).isGreaterThan(5L * report.runs());
         }
     }

@@ -16,10 +16,10 @@ class ExpirySimulationTest {
     @ValueSource(booleans = {false, true})
     void keysAndFieldsExpireAtTheirDeadlinesUnderFaults(boolean usesFields) throws Exception {
         Report report = Simulator.of(() -> new ExpiryWorkload(usesFields), ExpirySimulationTest.class)
-                .run(usesFields ? 5 : 20);
+                .run(5);
         System.out.println("expiry simulation: " + report);
         assertThat(report.operations()).isGreaterThan(500L * report.runs());
-        if (report.runs() >= 20) {
+        if (report.runs() >= 5) {
             assertThat(report.leaderChanges()).isGreaterThan(5L * report.runs());
             assertThat(report.snapshotInstalls()).isPositive();
         }

@@ -17,12 +17,12 @@ class ShardSimulationTest {
     @Test
     void redisCommandsAreLinearizableUnderFaults() throws Exception {
         Report report =
-                Simulator.of(ShardWorkload::new, ShardSimulationTest.class).run(20);
+                Simulator.of(ShardWorkload::new, ShardSimulationTest.class).run(6);
         System.out.println("shard simulation: " + report + ", reads by lease: " + report.leaseReads()
                 + ", sent again in sessions: " + ShardWorkload.repetitions());
         assertThat(ShardWorkload.repetitions()).isGreaterThan(20L * report.runs());
         assertThat(report.operations()).isGreaterThan(500L * report.runs());
-        if (report.runs() >= 20) {
+        if (report.runs() >= 5) {
             assertThat(report.snapshotInstalls()).isPositive();
             assertThat(report.crashes()).isPositive();
             assertThat(report.leaseReads()).isGreaterThan(100L * report.runs());

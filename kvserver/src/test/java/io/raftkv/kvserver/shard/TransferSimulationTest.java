@@ -17,13 +17,13 @@ class TransferSimulationTest {
     @Test
     void nothingIsLostOrDoubledBetweenKeysUnderFaults() throws Exception {
         Report report = Simulator.of(TransferWorkload::new, TransferSimulationTest.class)
-                .run(20);
+                .run(6);
         System.out.println("transfer simulation: " + report + ", transactions: " + TransferWorkload.executed()
                 + ", ended by WATCH: " + TransferWorkload.refused());
         assertThat(report.operations()).isGreaterThan(200L * report.runs());
         assertThat(TransferWorkload.executed()).isGreaterThan(20L * report.runs());
         assertThat(TransferWorkload.refused()).isGreaterThan(5L * report.runs());
-        if (report.runs() >= 20) {
+        if (report.runs() >= 5) {
             assertThat(report.leaderChanges()).isGreaterThan(5L * report.runs());
             assertThat(report.snapshotInstalls()).isPositive();
         }

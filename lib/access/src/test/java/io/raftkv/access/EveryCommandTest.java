@@ -11,11 +11,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Checks the rights to each command of the tables, so that no new command is forgotten. */
+@Tag("full")
 class EveryCommandTest {
     /** These work without any right. REQ, RKV.ONCE and RKV.SESSION are frames of commands that need their own right. */
     private static final Set<String> FREE =

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Lost, copied and moved members. {@link OperationsSimulationTest} combines these cases. */
 @Timeout(120)
+@Tag("full")
 class RepairsTest {
     @TempDir
     Path folder;
@@ -65,7 +66,6 @@ class RepairsTest {
     }
 
     @Test
-    @Tag("full")
     void aRecoveredServiceLeavesTheLostRostersAndSessionsBehind() throws IOException {
         var client = members.found(1);
         client.submit("kept").join();
@@ -102,7 +102,6 @@ class RepairsTest {
     }
 
     @Test
-    @Tag("full")
     void theRosterOfALostMemberDisplacesNoOther() throws Exception {
         var client = members.found(1, 2);
         Roster first = rosterOf(1);
@@ -128,7 +127,6 @@ class RepairsTest {
     }
 
     @Test
-    @Tag("full")
     void aRecoveredCopyDoesNotChangeTheServiceOfItsOriginal() throws IOException {
         var client = members.found(1, 2);
         members.stop(1);
@@ -142,7 +140,6 @@ class RepairsTest {
     }
 
     @Test
-    @Tag("full")
     void originalsThatReturnAfterAMoveDisturbNoMember() throws IOException {
         members.found(1, 2, 3);
         members.stop(1, 2);
@@ -167,7 +164,6 @@ class RepairsTest {
     }
 
     @Test
-    @Tag("full")
     void aMemberThatFindsItsPlaceTakenStopsUsingItsLinks() throws IOException {
         var client = members.found(1, 2);
         members.stop(2);
@@ -265,7 +261,6 @@ class RepairsTest {
     }
 
     @Test
-    @Tag("full")
     void aMemberThatMovesKeepsItsRole() throws IOException {
         var client = members.found(1, 2, 3);
         members.start(4);

@@ -99,6 +99,7 @@ class PressureIT {
 
     /** Plants a fault: the account of the subscriptions counts nothing. */
     @Test
+    @Tag("soak")
     void theBackstopSavesAServerWithAnUncountedAccountAndTheAuditFindsIt() throws IOException, InterruptedException {
         try (Trial trial = new Trial(Setup.smallCache("-Draftkv.uncounted=subscriptions"), folder)) {
             List<String> differences = List.of();

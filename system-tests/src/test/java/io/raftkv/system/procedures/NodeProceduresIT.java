@@ -65,7 +65,22 @@ class NodeProceduresIT {
     }
 
     @Test
+    void aRedisBecomesThreeNodesAndLosesNoWrite() throws Exception {
+        growToThreeNodes();
+        replaceTheFirstNode();
+        assertNothingIsLost(NODES.get(2));
+    }
+
+    @Test
+    @Tag("soak")
     void aRedisBecomesSixNodesAndLosesNoWrite() throws Exception {
+        growToThreeNodes();
+        replaceTheFirstNode();
+        growToSixNodesAndRetireTheFirst();
+        assertNothingIsLost(LAST);
+    }
+
+    private void growToThreeNodes() throws Exception {
         startRedis();
         run(FIRST, Step.INSTALL.commands() + Step.MAKE_KEYS.commands());
         run(FIRST, blocks("install.md", "Begin with the data of a Redis").get(0) + Step.START.commands());
@@ -78,7 +93,9 @@ class NodeProceduresIT {
         add(NODES.subList(1, 3));
         awaitWrites("three nodes");
         assertThat(machines.logs()).doesNotContain(" ERROR ");
+    }
 
+    private void replaceTheFirstNode() throws Exception {
         // The clients use this node, and it has founded the cluster. It must not found another one.
         run(
                 FIRST,
@@ -87,7 +104,9 @@ class NodeProceduresIT {
         run(FIRST, Step.START.commands());
         awaitSafe(FIRST);
         awaitWrites("it is back");
+    }
 
+    private void growToSixNodesAndRetireTheFirst() throws Exception {
         add(NODES.subList(3, 6));
         awaitLog(LAST, "in group 2");
         awaitWrites("six nodes");
@@ -96,15 +115,17 @@ class NodeProceduresIT {
         run(LAST, retire.get(0));
         run(FIRST, retire.get(1));
         awaitWrites("the first node has retired");
+    }
 
+    private void assertNothingIsLost(String node) throws Exception {
         run(CLIENT, "touch /run/stop");
         for (int port : PORTS) {
-            assertHasWrites(port);
+            assertHasWrites(node, port);
         }
-        assertHasDataOfRedis();
-        assertThat(run(LAST, Step.CHECK.commands())).contains("all serving").endsWith("OK\n");
+        assertHasDataOfRedis(node);
+        assertThat(run(node, Step.CHECK.commands())).contains("all serving").endsWith("OK\n");
         // The commands of a machine also find the cluster while its node is stopped.
-        run(LAST, "systemctl stop raftkv-node; systemctl start raftkv-backup");
+        run(node, "systemctl stop raftkv-node; systemctl start raftkv-backup");
     }
 
     /** Returns the output of commands, each of which must succeed. */
@@ -150,13 +171,13 @@ class NodeProceduresIT {
                 """.formatted(KEYS_OF_REDIS));
     }
 
-    private void assertHasDataOfRedis() throws Exception {
-        assertThat(run(LAST, LOG_IN + "redis-cli mget $(seq -f old:%g " + KEYS_OF_REDIS + ")")
+    private void assertHasDataOfRedis(String node) throws Exception {
+        assertThat(run(node, LOG_IN + "redis-cli mget $(seq -f old:%g " + KEYS_OF_REDIS + ")")
                         .lines())
                 .isEqualTo(IntStream.rangeClosed(1, KEYS_OF_REDIS)
                         .mapToObj(String::valueOf)
                         .toList());
-        assertThat(run(LAST, LOG_IN + "redis-cli -n 3 lrange queue 0 -1")).isEqualTo("a\nb\nc\n");
+        assertThat(run(node, LOG_IN + "redis-cli -n 3 lrange queue 0 -1")).isEqualTo("a\nb\nc\n");
     }
 
     private void add(List<String> addresses) throws Exception {
@@ -188,12 +209,12 @@ class NodeProceduresIT {
         System.out.printf("%3d s: %s%n", (System.currentTimeMillis() - begunMs) / 1_000, state);
     }
 
-    private void assertHasWrites(int port) throws Exception {
+    private void assertHasWrites(String node, int port) throws Exception {
         List<String[]> writes = run(CLIENT, "cp /run/written-%d /run/checked; cat /run/checked".formatted(port))
                 .lines()
                 .map(line -> line.split(" "))
                 .toList();
-        String read = "sed 's/ .*//; s/^/get %d:/' /run/checked | redis-cli -c -h %s -p %d".formatted(port, LAST, port);
+        String read = "sed 's/ .*//; s/^/get %d:/' /run/checked | redis-cli -c -h %s -p %d".formatted(port, node, port);
         assertThat(run(CLIENT, LOG_IN + read).lines().filter(line -> !line.startsWith("-> Redirected")))
                 .isEqualTo(writes.stream().map(write -> write[0]).toList());
         long pauseMs = IntStream.range(1, writes.size())

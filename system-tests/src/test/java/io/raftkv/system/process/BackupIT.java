@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Copies a cluster under load, and restores it on other servers with another number of shards. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 @Tag("full")
+@Tag("soak")
 class BackupIT {
     private static final int WRITERS = 4;
 

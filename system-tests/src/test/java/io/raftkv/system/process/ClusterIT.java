@@ -170,6 +170,7 @@ class ClusterIT {
 
     @Test
     @Order(4)
+    @Tag("soak")
     void losesNothingWhenALeaderIsKilledUnderLoad() throws Exception {
         try (KvClient client = client()) {
             write(client, "value:");
@@ -209,6 +210,7 @@ class ClusterIT {
 
     @Test
     @Order(6)
+    @Tag("soak")
     void servesWithoutTheCoordinator() {
         try (KvClient client = client()) {
             client.put("before", "x");
@@ -278,6 +280,7 @@ class ClusterIT {
     /** Executes the steps of docs/operations.md, with a server that does not return. */
     @Test
     @Order(8)
+    @Tag("soak")
     void aRestartOfAllServersStopsBeforeAMajorityIsLost() {
         List<Integer> ports = cluster.serverPorts();
         assertThat(ctl("wait").code()).isZero();
@@ -397,6 +400,7 @@ class ClusterIT {
     /** At the plain port, Jedis stays connected to a server that survives. At the cluster port, it must find the new leader. */
     @Test
     @Order(9)
+    @Tag("soak")
     void theCacheOfJedisShowsNewValuesAfterItsLeaderIsKilled() {
         cluster.awaitShards();
         int leader = cluster.leaders().get(0);

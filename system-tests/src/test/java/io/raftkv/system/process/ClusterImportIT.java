@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Imports a Redis Cluster while an application writes to it, and kills the import. {@code -Dtransfer.megabytes} is the size of its data. */
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 @Tag("full")
+@Tag("soak")
 class ClusterImportIT {
     private static final int MEGABYTES = Integer.getInteger("transfer.megabytes", 10);
     private static final int NODES = 3;

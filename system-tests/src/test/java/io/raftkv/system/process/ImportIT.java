@@ -271,6 +271,7 @@ class ImportIT {
     }
 
     @Test
+    @Tag("soak")
     void aReplicaPassesTheWritesOfItsSelectedDatabase() throws Exception {
         try (RedisServer primary = new RedisServer(Peer.REDIS_7, folder.resolve("primary"));
                 RedisServer replica = new RedisServer(
@@ -290,6 +291,7 @@ class ImportIT {
     }
 
     @Test
+    @Tag("soak")
     void theEndFindsAndRepairsADifference() throws Exception {
         try (RedisServer redis = new RedisServer(Peer.REDIS_7, folder.resolve("redis"))) {
             redis.keys.call("MSET", "a", 1, "b", 2);
@@ -385,6 +387,7 @@ class ImportIT {
     }
 
     @Test
+    @Tag("soak")
     void connectsWithTls12AndAClientCertificate() throws Exception {
         Path certs = folder.resolve("certs");
         Run.with("", "certs", certs.toString(), "--host", "127.0.0.1", "--client", "import")
@@ -500,6 +503,7 @@ class ImportIT {
     }
 
     @Test
+    @Tag("soak")
     void largeKeysBehindSmallOnesNeedLittleHeap() throws Exception {
         try (RedisServer redis = new RedisServer(Peer.REDIS_7, folder.resolve("redis"), "--rdbcompression", "no")) {
             for (int i = 0; i < 3_000; i++) {

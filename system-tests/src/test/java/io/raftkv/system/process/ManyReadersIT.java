@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Readers whose replies together are many times the memory of a coordinator node. */
 @Tag("full")
+@Tag("soak")
 class ManyReadersIT {
     private static final int READERS = 60;
     /** As many as all services may have. */

@@ -316,6 +316,7 @@ class MirrorIT {
     }
 
     @Test
+    @Tag("soak")
     void copiesAgainWhenTheFeedDoesNotSuffice() throws Exception {
         RedisServer target = redis(Peer.REDIS_7);
         String line = "mirror --plain --to " + target.address();
@@ -336,6 +337,7 @@ class MirrorIT {
     }
 
     @Test
+    @Tag("soak")
     void waitsForATargetThatRefusesWritesOrHasLostThem() throws Exception {
         RedisServer target = redis(Peer.REDIS_7);
         Background mirror = start("mirror --plain --to " + target.address()).await(CAUGHT_UP);
@@ -358,6 +360,7 @@ class MirrorIT {
     }
 
     @Test
+    @Tag("soak")
     void aFullTargetShrinksAndThenGetsAllKeys() throws Exception {
         RedisServer target = redis(Peer.VALKEY_9, "--maxmemory", "3mb");
         String line = "mirror --plain --to " + target.address();
@@ -377,6 +380,7 @@ class MirrorIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"", " --rename-command CONFIG HIDDEN"})
+    @Tag("soak")
     void otherKeysPassWhatTheTargetCannotTake(String option) throws Exception {
         RedisServer target = redis(Peer.REDIS_8, (Object[])
                 ("--client-query-buffer-limit 1mb --databases 4 --timeout 1" + option).split(" "));
@@ -463,6 +467,7 @@ class MirrorIT {
     }
 
     @Test
+    @Tag("soak")
     void feedsARedisCluster() throws Exception {
         List<RedisServer> nodes = new ArrayList<>();
         for (int i = 0; i < 2; i++) {

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(1_800)
 @Tag("full")
 @Tag("alone")
+@Tag("soak")
 class MovesIT {
     private static final int SHARDS = 10;
     private static final int KEYS = Integer.getInteger("chaos.keys", 10_000);
@@ -169,7 +170,6 @@ class MovesIT {
     /** Each process transfers its leaderships before it ends. */
     @Test
     @Order(3)
-    @Tag("soak")
     void nobodyNoticesThatProcessesAreRestarted() throws Exception {
         try (CountingLoad load = new CountingLoad(cluster.coordinators());
                 Outages outages = new Outages(cluster.coordinators(), SHARDS);

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code raftkv node} as a user would. */
+@Tag("full")
 class NodeIT {
     @TempDir
     Path folder;
@@ -94,7 +95,6 @@ class NodeIT {
     }
 
     @Test
-    @Tag("full")
     void theUsersAndTheTlsPortOfAFileCountFromTheFirstClientOn() throws Exception {
         Node node = new Node();
         int tlsPort = FreePorts.next();
@@ -113,7 +113,6 @@ class NodeIT {
     }
 
     @Test
-    @Tag("full")
     void theFilesOfPackagesStartUnchanged() throws IOException {
         List<Path> files = List.of(
                 Path.of("/etc/redis/redis.conf"),
@@ -126,7 +125,7 @@ class NodeIT {
     }
 
     @Test
-    @Tag("full")
+    @Tag("soak")
     void anInterruptedImportServesNothingAndBeginsAgain() throws IOException {
         int count = Integer.getInteger("node.keys", 100_000);
         Node node = new Node();
@@ -156,7 +155,7 @@ class NodeIT {
     }
 
     @Test
-    @Tag("full")
+    @Tag("soak")
     void aNodeWithAClusterOfItsOwnJoinsNoOther() throws IOException {
         Node first = new Node().start("--insecure");
         Node second = new Node().start("--insecure");
@@ -178,7 +177,7 @@ class NodeIT {
     }
 
     @Test
-    @Tag("full")
+    @Tag("soak")
     void threePeersSurviveALostFolder() throws IOException {
         List<Node> nodes = List.of(new Node(), new Node(), new Node());
         Path key = folder.resolve("cluster.key");

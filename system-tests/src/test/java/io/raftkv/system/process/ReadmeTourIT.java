@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(300)
 @Tag("full")
+@Tag("soak")
 class ReadmeTourIT {
     private static final String SHELL_PROMPT = "raftkv cli > ";
     private static final Pattern BLOCK = Pattern.compile("(?s)```console\n(.*?)```");

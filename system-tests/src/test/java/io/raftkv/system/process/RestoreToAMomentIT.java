@@ -43,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 @Tag("full")
+@Tag("soak")
 class RestoreToAMomentIT {
     private static final int KEYS = Integer.getInteger("archive.keys", 2_000);
     private static final int WRITERS = 3;

@@ -103,6 +103,7 @@ class RoleCommandsIT {
     }
 
     @Test
+    @Tag("soak")
     void aProgramGetsItsArgumentsAsTheyAreAndReturnsItsCode() throws Exception {
         String file = "@" + Files.writeString(folder.resolve("body"), "expanded");
         Process lock =
@@ -127,6 +128,7 @@ class RoleCommandsIT {
 
     /** The coordinator begins the period for the first client, and never says so. */
     @Test
+    @Tag("soak")
     void aPeriodWhoseReplyIsLostIsNoSuccess() throws Exception {
         ConnectionCommands hello = new ConnectionCommands(Map.of());
         AtomicReference<String> first = new AtomicReference<>();
@@ -157,6 +159,7 @@ class RoleCommandsIT {
     }
 
     @Test
+    @Tag("soak")
     void aJobRunsOnceInItsPeriod() throws Exception {
         String starts = folder.resolve("starts").toString();
         raftkv("lock", "--once-in", "30d", "job", "--", "sh", "-c", STUBBORN, starts);
@@ -167,6 +170,7 @@ class RoleCommandsIT {
     }
 
     @Test
+    @Tag("soak")
     void theLockEndsWithTheParentOfTheProgram() throws Exception {
         String starts = folder.resolve("starts").toString();
         Process lock = raftkv("lock", "job", "--", "sh", "-c", DAEMON + "; kill -9 $PPID", starts);
@@ -194,6 +198,7 @@ class RoleCommandsIT {
     }
 
     @Test
+    @Tag("soak")
     void noProcessEscapesWhileTheProgramStartsMany() throws Exception {
         Path starts = folder.resolve("starts");
         String forks = "while :; do sleep 600 & echo \"0 $!\" >> \"$0\"; sleep 0.005; done";
@@ -213,6 +218,7 @@ class RoleCommandsIT {
     }
 
     @Test
+    @Tag("soak")
     void noProcessOutlivesTheKilledDescendantsOfRaftkv() throws Exception {
         Process lock = stubborn("lock");
         Start start = awaitStarts(1).get(0);
@@ -222,6 +228,7 @@ class RoleCommandsIT {
     }
 
     @Test
+    @Tag("soak")
     void anInnerLockEndsOnlyItsOwnProcessesAndAnOuterLockEndsAll() throws Exception {
         String inner = Build.PRESENT.home().resolve("bin/raftkv") + " lock --coordinators " + cluster.coordinators()
                 + " inner -- ";
@@ -242,6 +249,7 @@ class RoleCommandsIT {
     }
 
     @Test
+    @Tag("soak")
     void theWaitCoversACoordinatorThatIsNotUp() throws Exception {
         cluster.killAll();
         Process patient = raftkv("elect", "--timeout", "3s", "job", "--", "sh", "-c", "exit 5");
@@ -258,6 +266,7 @@ class RoleCommandsIT {
     }
 
     @Test
+    @Tag("soak")
     void withoutACoordinatorALockEndsAndALeaderWaits() throws Exception {
         Process lock = stubborn("lock");
         Process elect = stubborn("elect");

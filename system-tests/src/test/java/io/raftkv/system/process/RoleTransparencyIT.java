@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * and {@code $TOP} is the process that a user would signal after {@code exec}. Needs bash and the programs of util-linux and coreutils.
  */
 @Tag("full")
+@Tag("soak")
 class RoleTransparencyIT {
     private static final String FUNCTIONS = """
             export TOP=$$ AWAIT='await() { until [ -e "$1" ]; do sleep 0.02 & wait; done; }'

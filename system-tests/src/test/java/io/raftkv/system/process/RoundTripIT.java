@@ -150,6 +150,7 @@ class RoundTripIT {
     }
 
     @Test
+    @Tag("soak")
     void aLongStringStaysSparse(@TempDir Path files) throws Exception {
         memory.keys.call("SETBIT", "bits", BITS - 1, 1);
         memory.keys.call("SETBIT", "bits", 100_000_000, 1);
@@ -166,6 +167,7 @@ class RoundTripIT {
     }
 
     @Test
+    @Tag("soak")
     void anElementOfTheHighestLengthComesBack(@TempDir Path files) {
         byte[] longest = new byte
                 [Integer.parseInt(((List<?>) memory.keys.call("CONFIG", "GET", "proto-max-bulk-len"))
@@ -231,6 +233,7 @@ class RoundTripIT {
     }
 
     @Test
+    @Tag("soak")
     void aSeriesKeepsItsLastBackupWithUsers(@TempDir Path files) {
         disk.cluster.raftkv("backup", "--keep", 1, files).succeeded();
         disk.cluster.raftkv("backup", "--keep", 1, "--keys-only", files).succeeded();
@@ -253,6 +256,7 @@ class RoundTripIT {
     }
 
     @Test
+    @Tag("soak")
     void aSeriesKeepsTheNewestBackupsOfItsOwnCluster(@TempDir Path files) throws Exception {
         for (int i = 0; i < 3; i++) {
             memory.keys.call("SET", "number", i);
@@ -268,6 +272,7 @@ class RoundTripIT {
     }
 
     @Test
+    @Tag("soak")
     void wrongDatesAndDamagedBackupsStopNoNewOne(@TempDir Path files) throws Exception {
         memory.cluster
                 .raftkv("backup", "--keys-only", files.resolve("2999-03-01T00-00-00Z"))

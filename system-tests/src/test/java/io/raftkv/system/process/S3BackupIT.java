@@ -231,6 +231,7 @@ class S3BackupIT {
     }
 
     @Test
+    @Tag("soak")
     void anArchiveOutlastsAnOutageOfS3() throws Exception {
         try (Processes cluster = new Processes(folder, 1, 1, 1).startAll();
                 Keys keys = new Keys(cluster.serverPorts().get(0));

@@ -40,6 +40,7 @@ class StartScriptIT {
 
     /** The options of the script only apply to new clusters. An existing cluster may have other groups. */
     @Test
+    @Tag("soak")
     void startsTheClusterWithTheMapThatItHas() throws Exception {
         Process first = start(
                 "--coordinators=1",
@@ -140,6 +141,7 @@ class StartScriptIT {
     }
 
     @Test
+    @Tag("soak")
     void givesUpIfAServerHangs() throws Exception {
         slowDownServers("exec sleep 600");
         Process script = launch(oneServerWithLittlePatience());

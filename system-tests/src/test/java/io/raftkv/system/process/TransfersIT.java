@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(1_800)
 @Tag("full")
+@Tag("soak")
 class TransfersIT {
     private static final int GROUPS = 3;
 

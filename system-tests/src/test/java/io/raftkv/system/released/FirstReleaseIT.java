@@ -48,6 +48,7 @@ class FirstReleaseIT {
 
     @Test
     @Tag("full")
+    @Tag("soak")
     void aClusterOpensWholeWithShardsOnDiskAlsoAfterACrash() throws Exception {
         try (SmallCluster cluster =
                 new SmallCluster(Build.PRESENT, unpack("one-replica"), new Kind("rocksdb", "together"))) {

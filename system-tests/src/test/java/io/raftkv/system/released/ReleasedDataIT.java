@@ -43,8 +43,19 @@ class ReleasedDataIT {
 
     private static final Kind QUICK = new Kind("rocksdb", "together");
 
+    /** These have both engines and both layouts. */
+    private static final List<Kind> MAIN = List.of(QUICK, new Kind("memory", "spread"));
+
+    static Stream<Arguments> mainClusters() {
+        return clusters(MAIN);
+    }
+
     static Stream<Arguments> otherClusters() {
-        return Releases.commits().stream().flatMap(commit -> Kind.ALL.stream()
+        return clusters(Kind.ALL.stream().filter(kind -> !MAIN.contains(kind)).toList());
+    }
+
+    private static Stream<Arguments> clusters(List<Kind> kinds) {
+        return Releases.commits().stream().flatMap(commit -> kinds.stream()
                 .filter(kind -> !(kind.equals(QUICK) && commit.equals(Releases.newest())))
                 .map(kind -> Arguments.of(commit, kind)));
     }
@@ -56,6 +67,14 @@ class ReleasedDataIT {
 
     @ParameterizedTest
     @MethodSource("otherClusters")
+    @Tag("full")
+    @Tag("soak")
+    void theOtherLayoutOfEachEngineOpens(String commit, Kind kind) throws Exception {
+        dataFoldersOpenWholeAndAcceptWrites(commit, kind);
+    }
+
+    @ParameterizedTest
+    @MethodSource("mainClusters")
     @Tag("full")
     void dataFoldersOpenWholeAndAcceptWrites(String commit, Kind kind) throws Exception {
         Path released = unpack(commit, kind.toString());

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The largest writes that a release completes still complete with the same heap, a third of which holds data. */
 @Tag("full")
+@Tag("soak")
 class ReleasedLimitsIT {
     private static final String HEAP = " -Xmx192m";
     private static final String MEGABYTE = "x".repeat(1 << 20);

@@ -13,10 +13,12 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Reads the pages for operators of real servers. */
+@Tag("full")
 class AdminPagesTest {
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 

@@ -160,6 +160,7 @@ class ClientAcrossShardsTest {
     }
 
     @Test
+    @Tag("soak")
     void oneCallTakesManyKeys() {
         String[] keys = IntStream.range(0, 100_000).mapToObj(i -> "many:" + i).toArray(String[]::new);
         client.putAll(Arrays.stream(keys).collect(Collectors.toMap(key -> key, key -> key)));

@@ -42,6 +42,7 @@ import redis.clients.jedis.params.SetParams;
 
 /** Fills servers beyond {@code maxmemory}, through the plain port. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
+@Tag("full")
 class EvictionTest {
     private static final int MAX_BYTES = 4 << 20;
     private static final String VALUE = "x".repeat(2_000);
@@ -133,7 +134,6 @@ class EvictionTest {
 
     @ParameterizedTest
     @EnumSource(value = EvictionPolicy.class, names = "NOEVICTION", mode = EnumSource.Mode.EXCLUDE)
-    @Tag("full")
     void eachPolicyKeepsWhatItValues(EvictionPolicy policy) {
         configure(cache, policy.toString(), "none");
         long before = info(cache, "evicted_keys");
@@ -157,7 +157,7 @@ class EvictionTest {
 
     @ParameterizedTest
     @EnumSource(names = {"ALLKEYS_LRU", "ALLKEYS_LFU", "VOLATILE_TTL"})
-    @Tag("full")
+    @Tag("soak")
     void hotKeysStayWhileAnotherDatabaseHasColdOnes(EvictionPolicy policy) throws Exception {
         configure(cache, policy.toString(), "none");
         try (Jedis sessions = connect(one, 0, 0)) {
@@ -167,8 +167,7 @@ class EvictionTest {
     }
 
     @Test
-    @Tag("full")
-    @Tag("full")
+    @Tag("soak")
     void hotKeysStayWhileAShardOfAnotherLeaderHasColdOnes(@TempDir Path root) throws Exception {
         try (TestCluster three = FixedShards.cluster(root, 3, 4).startAll();
                 RoutingClient routing = new RoutingClient();
@@ -197,7 +196,7 @@ class EvictionTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("soak")
     void aVolatilePolicyFindsItsKeysAmongManyHashesWithFieldDeadlines() {
         int hashes = 5_000;
         cache.eval(
@@ -225,7 +224,7 @@ class EvictionTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("soak")
     void aCacheTakesWritesWhileItsDeletedValuesAreFreed() {
         cache.configSet("maxmemory", "0");
         cache.eval("for i = 1, 200000 do redis.call('SET', i, ARGV[1]) end", 0, "x".repeat(200));
@@ -273,7 +272,6 @@ class EvictionTest {
     }
 
     @Test
-    @Tag("full")
     void aQueueBesideTheCacheLosesNothingWhenTheLeaderStops(@TempDir Path root) throws Exception {
         try (TestCluster three = FixedShards.cluster(root, 3, 1).startAll();
                 RoutingClient routing = new RoutingClient()) {

@@ -100,6 +100,7 @@ class PeerKeyTest {
     }
 
     @Test
+    @Tag("soak")
     void writesSurviveTheLossOfAServer() throws IOException {
         for (String key : List.of("a", "b", "c", "d", "e")) {
             awaitReply("OK", 0, "SET", key, "1" + key);

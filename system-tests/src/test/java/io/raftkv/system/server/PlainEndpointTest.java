@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Clients without cluster support, which use any of three servers as if it were one Redis. */
 @Timeout(180)
+@Tag("full")
 class PlainEndpointTest {
     private static final int JOBS = 200;
 
@@ -102,7 +103,6 @@ class PlainEndpointTest {
     }
 
     @Test
-    @Tag("full")
     void transactionsUseSeveralDatabases() throws Exception {
         try (TestCluster cluster = FixedShards.cluster(folder, 3, 4).startAll();
                 RespClient first = connect(cluster.plain(0));
@@ -125,7 +125,6 @@ class PlainEndpointTest {
 
     /** Then each database has the throughput of a shard, and no command can use two of them. */
     @Test
-    @Tag("full")
     void databasesCanBeSpreadOverTheShards() throws Exception {
         try (TestCluster cluster = FixedShards.cluster(folder, 3, 0, 4, ReadPolicy.STRICT, DatabaseLayout.SPREAD)
                         .startAll();
@@ -167,7 +166,6 @@ class PlainEndpointTest {
     }
 
     @Test
-    @Tag("full")
     void largeValuesReachTheClientsOfAllServers() throws Exception {
         try (TestCluster cluster = FixedShards.cluster(folder, 3, 1).startAll()) {
             String large = "x".repeat(3 << 20);
@@ -271,7 +269,6 @@ class PlainEndpointTest {
 
     /** Workers at all servers wait while the leader stops. Each job goes to one of them, in the order of the list. */
     @Test
-    @Tag("full")
     void workersWaitAtTheNextLeader() throws Exception {
         try (TestCluster cluster = FixedShards.cluster(folder, 3, 1).startAll();
                 RoutingClient routing = new RoutingClient()) {
@@ -314,7 +311,6 @@ class PlainEndpointTest {
 
     /** Often, the time of a worker is over just when a job arrives or when the leader changes. */
     @Test
-    @Tag("full")
     void noJobIsLostOrTakenTwice() throws Exception {
         try (TestCluster cluster = FixedShards.cluster(folder, 3, 1).startAll();
                 RoutingClient routing = new RoutingClient();
@@ -365,7 +361,6 @@ class PlainEndpointTest {
 
     /** The server replies to what it has taken, ends the waiting, and closes. What has no reply was executed once or not at all. */
     @Test
-    @Tag("full")
     void aServerThatStopsLeavesNoErrors() throws Exception {
         try (TestCluster cluster = FixedShards.cluster(folder, 3, 1).startAll();
                 RoutingClient routing = new RoutingClient()) {
@@ -396,7 +391,6 @@ class PlainEndpointTest {
     }
 
     @Test
-    @Tag("full")
     void eventsOfKeysReachAllServers() throws Exception {
         BlockingQueue<RespValue.Push> messages = new LinkedBlockingQueue<>();
         try (TestCluster cluster = FixedShards.cluster(folder, 3, 1).startAll();

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Moves shards between two groups of one server each, which have little memory. Group 1 begins with the shards 0 and 2. */
 @Timeout(180)
+@Tag("full")
 class RoomForMovesTest {
     private static final int MAX_BYTES = 8 << 20;
     private static final String VALUE = "x".repeat(20_000);
@@ -132,7 +133,6 @@ class RoomForMovesTest {
     }
 
     @Test
-    @Tag("full")
     void aMoveThatFitsNoMoreWaitsUntilThereIsRoom() throws Exception {
         configure("maxmemory", MAX_BYTES);
         write(0, 260);
@@ -152,7 +152,7 @@ class RoomForMovesTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("soak")
     void twoFullCachesBecomeOneThatHasKeysOfBoth() throws Exception {
         configure("maxmemory", MAX_BYTES);
         configure("maxmemory-policy", "allkeys-lru");
@@ -170,7 +170,7 @@ class RoomForMovesTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("soak")
     void twoGroupsExchangeShardsThatDoNotFitBesideEachOther() throws Exception {
         configure("maxmemory", 2 * MAX_BYTES);
         HostPort absent = TestCluster.freeAddress();

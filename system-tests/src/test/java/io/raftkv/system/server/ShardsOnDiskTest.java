@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Restarts servers with shards on disk, after damage and with another engine. */
 @Timeout(180)
+@Tag("full")
 class ShardsOnDiskTest {
     private static final int KEYS = 300;
 
@@ -45,7 +46,6 @@ class ShardsOnDiskTest {
     }
 
     @Test
-    @Tag("full")
     void aServerMayChangeItsEngine() throws Exception {
         try (TestCluster cluster = FixedShards.cluster(root, 1, 2);
                 RoutingClient client = new RoutingClient()) {
@@ -64,7 +64,6 @@ class ShardsOnDiskTest {
     }
 
     @Test
-    @Tag("full")
     void aReplicaWithDamagedFilesGetsItsDataFromTheOthers() throws Exception {
         try (TestCluster cluster = FixedShards.cluster(root, 3, 2);
                 RoutingClient client = new RoutingClient()) {

@@ -43,6 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Database 2 is shared among four shards on three servers. A fourth server has no replicas. */
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("full")
 class SharedDatabaseTest {
     private static final int SERVERS = 4;
     /** In the order of their shards. */
@@ -139,7 +140,6 @@ class SharedDatabaseTest {
     }
 
     @Test
-    @Tag("full")
     void repliesEqualThoseOfAWholeDatabase() throws Exception {
         RespClient whole = plain(0, 1);
         for (int seed = 0; seed < 30; seed++) {
@@ -401,7 +401,7 @@ class SharedDatabaseTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("soak")
     void largeValuesAndManyKeysSpanShards() throws Exception {
         String large = "v".repeat(3 << 20);
         assertThat(get(shared.send("MSET", "a", large, "b", large))).isEqualTo(RespValue.ok());

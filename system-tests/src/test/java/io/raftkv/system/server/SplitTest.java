@@ -144,6 +144,7 @@ class SplitTest {
     }
 
     @Test
+    @Tag("soak")
     void aSplitLeavesALargeSlotAndAMergeMovesIt() throws Exception {
         cluster.splitAt(MOVING);
         cluster.awaitMigrations();
@@ -203,6 +204,7 @@ class SplitTest {
     }
 
     @Test
+    @Tag("soak")
     void scansSeeEachKeyAndFlushesMissNone() throws Exception {
         fill(10_000);
         cluster.control.split(0, 100);

@@ -145,6 +145,7 @@ class LivingRestoreTest {
     }
 
     @Test
+    @Tag("soak")
     void aSharedDatabaseHasTwoNamesAndASelectionSharesNone() throws Exception {
         Site shared = new Site(2);
         Path backup = folder.resolve("backup");
@@ -178,6 +179,7 @@ class LivingRestoreTest {
     }
 
     @Test
+    @Tag("soak")
     void usersComeIntoANewClusterOrOnRequest() throws Exception {
         Site first = new Site(WHOLE);
         String restore = "restore " + folder.resolve("backup");
@@ -244,6 +246,7 @@ class LivingRestoreTest {
     }
 
     @Test
+    @Tag("soak")
     void aBackupFailsWithoutTheUsersUnlessThatWasChosenOrTheCoordinatorIsDown() throws Exception {
         Site site = new Site(WHOLE);
         site.plain.call("SET k v", "ACL SETUSER default -acl");

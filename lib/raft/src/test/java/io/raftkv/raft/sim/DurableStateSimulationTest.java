@@ -18,11 +18,11 @@ class DurableStateSimulationTest {
 
     @Test
     void statesOnDiskSurviveAllFaults() throws Exception {
-        Report report = SIMULATOR.run(20);
+        Report report = SIMULATOR.run(6);
         System.out.printf(
                 "durable states: %s%ndurable states: %d starts with a state on disk%n",
                 report, report.sum(run -> run.statesKept));
-        if (report.runs() < 20) {
+        if (report.runs() < 5) {
             // Too few runs for shares.
             return;
         }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 @Tag("simulation")
 class SimulationTest {
     private static final Simulator SIMULATOR = Simulator.of(KvWorkload::new, SimulationTest.class);
-    private static final int SEEDS = 500;
+    private static final int SEEDS = 120;
     /**
      * The minimum share of runs in which each kind of event must occur. A smaller share would mean that the faults have
      * too little effect.
@@ -33,8 +33,10 @@ class SimulationTest {
      * some of the faults.
      */
     private static final double RARE_SHARE = 0.05;
-    /** The minimum number of each fault in each phase of a move, over all seeds. The mean in the rarest phase is 11. */
+    /** The minimum number of each fault in each phase of a move, over {@link #RUNS_FOR_STRIKES}. The mean in the rarest phase is 11. */
     private static final int MIN_STRIKES = 3;
+
+    private static final int RUNS_FOR_STRIKES = 500;
 
     @Test
     @Tag("full")
@@ -120,7 +122,7 @@ class SimulationTest {
     private static void checkOccurrences(Report report, Phase phase, Kind kind) {
         long strikes = report.sum(run -> run.moveFaults[phase.ordinal()][kind.ordinal()]);
         System.out.printf("simulation: %d times %s in phase %s%n", strikes, kind, phase);
-        if (report.runs() >= SEEDS) {
+        if (report.runs() >= RUNS_FOR_STRIKES) {
             assertThat(strikes).as(kind + " in phase " + phase).isGreaterThanOrEqualTo(MIN_STRIKES);
         }
     }

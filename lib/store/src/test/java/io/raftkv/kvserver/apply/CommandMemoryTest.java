@@ -15,11 +15,13 @@ import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A command counts the memory that it keeps, and no other. */
+@Tag("full")
 class CommandMemoryTest {
     private static final Limits LIMITS = new Limits(1024, 8 << 20);
     private static final int SIZE = 2_000;

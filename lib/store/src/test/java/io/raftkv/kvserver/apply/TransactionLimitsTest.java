@@ -19,9 +19,11 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Every replica executes a transaction at once, so its time and its memory must have limits. */
+@Tag("full")
 class TransactionLimitsTest {
     private static final Limits LIMITS = new Limits(64 << 10, 8 << 20);
 

@@ -26,9 +26,11 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Applies each write on two replicas. One of them repeats long writes, as a shard does that moves to another thread. */
+@Tag("full")
 class WholeWritesTest {
     private static final Limits LIMITS = new Limits(64 << 10, 8 << 20);
     private static final long STEPS = 20_000_000;

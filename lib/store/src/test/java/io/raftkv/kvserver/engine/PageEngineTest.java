@@ -24,6 +24,7 @@ class PageEngineTest {
     /** Several frozen states are open. Another thread compares each one with the model at its freeze, while commands are executed. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+    @Tag("full")
     void behavesAsTheModelAndFrozenStatesNeverChange(long seed) throws Exception {
         PageEngine engine = new PageEngine();
         Random random = new Random(seed);

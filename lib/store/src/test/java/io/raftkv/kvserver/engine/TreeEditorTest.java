@@ -84,7 +84,15 @@ class TreeEditorTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9})
+    @ValueSource(longs = {4, 5, 6, 7, 8, 9})
+    @Tag("full")
+    @Tag("soak")
+    void behavesAsASortedMapWithFurtherSeeds(long seed) {
+        behavesAsASortedMap(seed);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3})
     @Tag("full")
     void behavesAsASortedMap(long seed) {
         Random random = new Random(seed);

@@ -241,6 +241,7 @@ class ScriptCommandsTest {
     /** Replicas keep them in memory, and compile them when they load a snapshot. */
     @Test
     @Tag("full")
+    @Tag("soak")
     void theStoredScriptsHaveALimit() throws Exception {
         for (int i = 0; i < 10; i++) {
             run("eval", "return " + i + "--" + "x".repeat(1_000_000), "0");
