@@ -61,18 +61,6 @@ here=$(cd "$(dirname "$0")/.." && pwd)
 . "$here/bench/side-by-side/parts.sh"
 . "$here/bench/side-by-side/large.sh"
 
-# Replaces the text between the two marks of a part.
-write_table() { # part
-    local page=$here/docs/benchmarks.md
-    awk -v part="$1" -v table="$work/table" '
-        $0 == "<!-- end of " part " -->" { skip = 0 }
-        !skip { print }
-        $0 == "<!-- written by bench/side-by-side.sh " part " -->" {
-            skip = 1; print ""; while ((getline line < table) > 0) print line; print ""
-        }' "$page" > "$work/page"
-    cat "$work/page" > "$page"
-}
-
 # The README also follows the tables that were written before a part failed.
 finish() {
     trap '' INT TERM # A second signal must not leave processes or data behind.
@@ -94,7 +82,7 @@ for part in "${all[@]}"; do
     cat "$work/table"
     echo
     if [ "$write" = 1 ]; then
-        write_table "$part"
+        write_table bench/side-by-side.sh "$part" "$here/docs/benchmarks.md"
         has_written=1
     fi
     [ -n "${servers[large]:-}" ] || stop_all

@@ -9,6 +9,8 @@
 //
 //   op=set|get|fill     fill: writes each key once, however long that takes
 //   op=hset|zadd|lpush|xadd|eval|exec    eval: a script that sets a key; exec: a transaction that does
+//   op=record|numbers|del    a hash with eight fields; a set of twenty numbers; all with the keys of `set`
+//   each=N              sends the command for N different keys in a scattered order, however long that takes
 //   connections=50  pipeline=1  size=100  keys=100000  warmup=0  seconds=10
 //   wait=1              sends `WAIT 1 0` after the commands, for Valkey; waitaof=1 sends `WAITAOF 1 1 0`
 //   readonly=1          begins each connection with READONLY
@@ -50,13 +52,17 @@ struct connection {
 static struct connection connections[MAX_CONNECTIONS];
 static uint64_t latencies[64 * STEPS], operations, errors, longest;
 static long count = 50, pipeline = 1, size = 100, keys = 100000, seconds = 10, warmup = 0, wait_for = 0;
-static long wait_aof = 0, readonly = 0, rate = 0, may_fail = 0, next_keys[MAX_CONNECTIONS];
+static long wait_aof = 0, readonly = 0, rate = 0, may_fail = 0, each = 0, scatter = 1, next_keys[MAX_CONNECTIONS];
 static const char *op = "set", *pids = "";
 
 // The words of each command. K: key, V: value, S: script; a point begins the next command. `lines`: lines of the replies.
-static const struct operation { const char *name; int lines; const char *words; } operations_known[] = {
-    {"get", 1, "GET K"}, {"set", 1, "SET K V"}, {"fill", 1, "SET K V"}, {"hset", 1, "HSET K field V"}, {"zadd", 1, "ZADD K 1 V"},
-    {"lpush", 1, "LPUSH K V"}, {"xadd", 1, "XADD K * field V"}, {"eval", 1, "EVAL S 1 K V"}, {"exec", 4, "MULTI . SET K V . EXEC"}};
+// `prefix` gives a type keys of its own.
+static const struct operation { const char *name, *prefix; int lines; const char *words; } operations_known[] = {
+    {"get", "", 1, "GET K"}, {"set", "", 1, "SET K V"}, {"fill", "", 1, "SET K V"}, {"del", "", 1, "DEL K"},
+    {"record", "", 1, "HSET K name V mail V city V street V phone V role V since V token V"},
+    {"numbers", "", 1, "SADD K 3 17 204 310 977 1024 1850 2301 4096 5150 7777 9001 10240 12345 16000 20480 23456 27182 30000 31415"},
+    {"hset", "h", 1, "HSET K field V"}, {"zadd", "z", 1, "ZADD K 1 V"}, {"lpush", "l", 1, "LPUSH K V"},
+    {"xadd", "x", 1, "XADD K * field V"}, {"eval", "e", 1, "EVAL S 1 K V"}, {"exec", "e", 4, "MULTI . SET K V . EXEC"}};
 static const struct operation *operation;
 static const char script[] = "return redis.call('SET', KEYS[1], ARGV[1])";
 static int poll_fd, timer_fd;
@@ -114,7 +120,7 @@ static void send_request(struct connection *to) {
 static void send_next(struct connection *to, uint64_t due_at) {
     to->sent_at = due_at;
     for (long i = 0; i < pipeline; i++) {
-        long key = *op == 'f' ? (*to->next_key)++ % keys : (long)(random_number() % keys);
+        long key = each ? (*to->next_key)++ % each * scatter % keys : (long)(random_number() % keys);
         for (int digit = 7; digit >= 0; digit--, key /= 10) to->first_key[i * to->command_bytes + digit] = '0' + key % 10;
     }
     send_request(to);
@@ -129,9 +135,8 @@ static char *write_commands(char *at, const char *tag, char **digits) {
         at += sprintf(at, "*%d\r\n", words);
         for (const char *word = command; word < end;) {
             int length = strcspn(word, " ");
-            if (length == 1 && *word == 'K') {                        // Each type has keys of its own.
-                const char *type = strchr("gsf", *op) ? "" : op;
-                at += sprintf(at, "$%zu\r\n{%s}%.1s00000000\r\n", strlen(tag) + 10 + (*type != 0), tag, type);
+            if (length == 1 && *word == 'K') {
+                at += sprintf(at, "$%zu\r\n{%s}%s00000000\r\n", strlen(tag) + 10 + strlen(operation->prefix), tag, operation->prefix);
                 *digits = at - 10;
             } else if (length == 1 && *word == 'V') {
                 at += sprintf(at, "$%ld\r\n", size);
@@ -149,7 +154,7 @@ static char *write_commands(char *at, const char *tag, char **digits) {
 }
 
 static void prepare(struct connection *of, const char *tag) {
-    char *digits = NULL, *at = of->request = malloc(pipeline * (size + 512) + 64);
+    char *digits = NULL, *at = of->request = malloc(pipeline * (8 * size + 512) + 64);
     for (long i = 0; i < pipeline; i++) {
         char *begin = at;
         at = write_commands(at, tag, &digits);
@@ -211,7 +216,7 @@ static double quantile(double part) {
 static void set_option(const char *name, const char *value) {
     struct { const char *name; long *number; } numbers[] = {{"connections", &count}, {"pipeline", &pipeline}, {"size", &size},
         {"keys", &keys}, {"warmup", &warmup}, {"seconds", &seconds}, {"wait", &wait_for}, {"waitaof", &wait_aof},
-        {"readonly", &readonly}, {"rate", &rate}, {"mayfail", &may_fail}};
+        {"readonly", &readonly}, {"rate", &rate}, {"mayfail", &may_fail}, {"each", &each}};
     for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
         if (strncmp(name, numbers[i].name, value - name - 1) == 0) {
             *numbers[i].number = atol(value);
@@ -239,7 +244,7 @@ static void measure(void) {
     struct connection *idle[MAX_CONNECTIONS];
     long idle_count = 0;
     uint64_t time = now(), next_due = time, replied_at = time, cpu_before = warmup ? 0 : cpu();
-    uint64_t begin = time + warmup * 1000000000ull, end = *op == 'f' ? UINT64_MAX : begin + seconds * 1000000000ull;
+    uint64_t begin = time + warmup * 1000000000ull, end = each ? UINT64_MAX : begin + seconds * 1000000000ull;
     for (long i = 0; i < count; i++)
         if (rate) idle[idle_count++] = &connections[i];
         else send_next(&connections[i], now());
@@ -257,7 +262,7 @@ static void measure(void) {
             if (!from || !receive(from)) continue;
             replied_at = time;
             if (time >= begin) record_latency(now() - from->sent_at);
-            if (*op == 'f' && *from->next_key >= keys) filling--;
+            if (each && *from->next_key >= each) filling--;
             else if (rate) idle[idle_count++] = from;
             else send_next(from, now());
         }
@@ -278,11 +283,14 @@ int main(int argc, char **args) {
     for (size_t i = 0; i < sizeof operations_known / sizeof *operations_known; i++)
         if (strcmp(op, operations_known[i].name) == 0) operation = &operations_known[i];
     if (!operation || targets == 0 || count < 1 || count > MAX_CONNECTIONS || pipeline < 1) errx(2, "usage: load [option=value ...] PORT[:TAG] ...");
-    if (*op == 'f') {
+    if (each) scatter = 982451653;                                    // A prime above the number of keys.
+    if (strcmp(op, "fill") == 0) {
+        each = keys;
         count = count < targets ? targets : count;
         pipeline = 20;
     }
     keys = (keys + targets - 1) / targets;
+    each = (each + targets - 1) / targets;
     poll_fd = epoll_create1(0);
     for (long i = 0; i < count; i++) {
         char *tag = strchr(target[i % targets], ':');

@@ -43,3 +43,14 @@ header() { # cells
     printf '|--:%.0s' "${@:2}"
     echo '|'
 }
+
+# Replaces the text between the two marks of a part by the file `table`.
+write_table() { # script, part, page
+    awk -v script="$1" -v part="$2" -v table="$work/table" '
+        $0 == "<!-- end of " part " -->" { skip = 0 }
+        !skip { print }
+        $0 == "<!-- written by " script " " part " -->" {
+            skip = 1; print ""; while ((getline line < table) > 0) print line; print ""
+        }' "$3" > "$work/page"
+    cat "$work/page" > "$3"
+}
