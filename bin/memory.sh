@@ -67,7 +67,7 @@ heap_flags() { # command, MiB of heap that maxmemory needs
     elif $has_tuning || [ $heap -lt 512 ]; then
         echo "-Xms$((least < 64 ? least : 64))m"
     else
-        # With its defaults, G1 lets a large heap grow to more than three times the data.
-        echo "-Xms${least}m -XX:MaxNewSize=200m -XX:GCTimeRatio=3 -XX:MinHeapFreeRatio=10"
+        echo "-Xms${least}m -XX:MaxNewSize=200m -XX:GCTimeRatio=3 -XX:MinHeapFreeRatio=1 -Draftkv.heap.elastic=true"
+        echo "-XX:G1HeapRegionSize=2m -XX:G1ExpandByPercentOfAvailable=0 -XX:-G1UseAdaptiveIHOP -XX:InitiatingHeapOccupancyPercent=88 -XX:G1MixedGCLiveThresholdPercent=95 -XX:G1HeapWastePercent=1 -XX:G1ReservePercent=5 -XX:G1MixedGCCountTarget=4"
     fi
 }

@@ -40,6 +40,10 @@ public final class ServerMemory {
     private static final int PAGES_PART = 3;
     /** With fewer pages in memory, a command would wait for the disk at each step. */
     private static final long LEAST_PAGES_BYTES = 2 << 20;
+    /** See {@link #pressure}. */
+    private static final int ELASTIC_PART = 2;
+
+    private static final long LEAST_ELASTIC_BYTES = 64 << 20;
     /** The leaders of this server get so long to make room, before the other servers are asked. */
     private static final long OWN_EVICTION_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
@@ -266,9 +270,16 @@ public final class ServerMemory {
         return oldPages.usedBytes();
     }
 
-    /** Returns how urgently frozen states should end: from 0, to 1 when the passing memory is half of the free memory. */
+    /**
+     * Returns how urgently frozen states should end: from 0, to 1 when the passing memory is half of the free memory. An elastic heap counts only
+     * as much as free as a part of its data takes.
+     */
     public double pressure() {
-        return isShort() ? 1 : Math.min(1, 2.0 * passingBytes() / Math.max(1, ledger.freeBytes()));
+        long free = ledger.freeBytes();
+        if (ledger.isElastic()) {
+            free = Math.min(free, Math.max(LEAST_ELASTIC_BYTES, dataBytes() / ELASTIC_PART));
+        }
+        return isShort() ? 1 : Math.min(1, 2.0 * passingBytes() / Math.max(1, free));
     }
 
     private long passingBytes() {

@@ -24,6 +24,8 @@ import org.slf4j.LoggerFactory;
  * <p>Work that waits because of the estimate allocates nothing, so no collection would correct the estimate. Then this class forces one, with
  * growing pauses.
  *
+ * <p>For an {@linkplain Ledger#isElastic elastic} heap, this class also runs the {@link HeapSteering}.
+ *
  * <p>Threads: any. The virtual machine reports collections on one thread.
  */
 public final class HeapWatch implements AutoCloseable {
@@ -64,6 +66,10 @@ public final class HeapWatch implements AutoCloseable {
         HeapWatch watch = new HeapWatch(ledger);
         watch.collectors.forEach(collector -> collector.addNotificationListener(watch.listener, null, null));
         watch.checkAfter(FIRST_PAUSE_MS);
+        if (ledger.isElastic()) {
+            HeapSteering steering = new HeapSteering(ledger, new G1Collector());
+            watch.timer.scheduleWithFixedDelay(steering::step, 0, 1, TimeUnit.SECONDS);
+        }
         return watch;
     }
 

@@ -29,6 +29,8 @@ public final class Ledger {
 
     /** The system property by which tests name an account that counts nothing. */
     private static final String UNCOUNTED = "raftkv.uncounted";
+    /** The system property by which {@code bin/raftkv} leaves the size of the heap to the ledger. */
+    private static final boolean IS_ELASTIC = Boolean.getBoolean("raftkv.heap.elastic");
     /** G1 keeps this part of the heap free, to copy objects into. */
     private static final int COLLECTOR_PART = 10;
 
@@ -88,6 +90,11 @@ public final class Ledger {
 
     public long heapBytes() {
         return heapBytes;
+    }
+
+    /** Returns whether the heap grows and shrinks with the accounts. Then their memory is taken from other programs. */
+    public boolean isElastic() {
+        return IS_ELASTIC;
     }
 
     /** Returns the part of the heap that the accounts may use together. */

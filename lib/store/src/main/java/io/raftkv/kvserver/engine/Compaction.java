@@ -34,8 +34,8 @@ final class Compaction {
     }
 
     /** Returns whether a pass is running or would release memory. A frozen state would keep the old pages, so no pass runs meanwhile. */
-    boolean isUseful() {
-        return !pages.holdsAny() && (isRunning || pages.needsCompaction());
+    boolean isUseful(boolean isResting) {
+        return !pages.holdsAny() && (isRunning || pages.needsCompaction(isResting));
     }
 
     /** Visits up to {@code maxSteps} leaves. */

@@ -27,10 +27,13 @@ final class HeapPages extends Pages {
 
     /** Smaller changes of the size are reported only by {@link #settle}. */
     private static final int GRAIN_BYTES = 16 << 10;
-    /** Without a shortage, a compaction returns at least this part of the used bytes; with one, the second part. */
+    /** A compaction returns at least this part of the used bytes beside writes. */
     private static final int COMPACTED_PART = 4;
+    /** The same without writes, or if memory is short. */
+    private static final int LEAST_COMPACTED_PART = 64;
 
-    private static final int COMPACTED_PART_IF_SHORT = 64;
+    /** Without a shortage, fewer bytes are not worth a pass. */
+    private static final int LEAST_COMPACTED_BYTES = 1 << 20;
 
     private final Slabs slabs = new Slabs();
     private final HeapRoom room;
@@ -150,7 +153,7 @@ final class HeapPages extends Pages {
         countedBytes = usedBytes();
         countedOldBytes = oldBytes();
         leftBytes = Math.min(leftBytes, freeBytes());
-        long returnable = returnableBytes() > countedBytes / COMPACTED_PART_IF_SHORT ? returnableBytes() : 0;
+        long returnable = returnableBytes() > countedBytes / LEAST_COMPACTED_PART ? returnableBytes() : 0;
         room.count(countedBytes - countedOldBytes, freeBytes() - returnable, countedOldBytes + returnable);
     }
 
@@ -164,10 +167,11 @@ final class HeapPages extends Pages {
     }
 
     @Override
-    boolean needsCompaction() {
+    boolean needsCompaction(boolean isResting) {
         long returnable = returnableBytes();
         return returnable > usedBytes() / COMPACTED_PART
-                || returnable > usedBytes() / COMPACTED_PART_IF_SHORT && room.isShort();
+                || returnable > usedBytes() / LEAST_COMPACTED_PART && room.isShort()
+                || returnable > Math.max(usedBytes() / LEAST_COMPACTED_PART, LEAST_COMPACTED_BYTES) && isResting;
     }
 
     @Override

@@ -38,6 +38,8 @@ public final class PageEngine implements Engine {
     private int featureLevel;
     /** The steps of all commands until now, and their number. */
     private long work;
+    /** {@link #work} at the last call of {@link #tidy}. */
+    private long workAtTidy;
 
     /** Creates an engine in the heap. */
     public PageEngine() {
@@ -313,14 +315,16 @@ public final class PageEngine implements Engine {
     public boolean tidy(int maxSteps) {
         end();
         pages.settle();
+        boolean isResting = work == workAtTidy;
+        workAtTidy = work;
         int steps = free(maxSteps);
         pages.dropSpares();
-        if (steps > 0 && compaction.isUseful()) {
+        if (steps > 0 && compaction.isUseful(isResting)) {
             compaction.run(databases, pages.room().isShort() ? steps : Math.max(1, steps / STEPS_PER_LEAF));
             pages.dropSpares();
         }
         pages.settle();
-        return !deleted.isEmpty() || !pages.isTidy() || compaction.isUseful();
+        return !deleted.isEmpty() || !pages.isTidy() || compaction.isUseful(isResting);
     }
 
     /** Frees pages that are no longer in use. Returns the steps that are left. */

@@ -106,8 +106,12 @@ abstract class Pages {
         free(place);
     }
 
-    /** Returns whether a compaction would return enough memory to be worth its work. */
-    boolean needsCompaction() {
+    /**
+     * Returns whether a compaction would return enough memory to be worth its work.
+     *
+     * @param isResting whether no writes arrive, which would use the free slots
+     */
+    boolean needsCompaction(boolean isResting) {
         return false;
     }
 
