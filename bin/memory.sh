@@ -15,6 +15,12 @@ short_java() (
 serial=-XX:+UseSerialGC
 g1="-XX:+UseG1GC -XX:+UnlockExperimentalVMOptions -XX:G1NewSizePercent=1"
 
+# The class HeapSteering sizes the heap by the ledger (docs/adr/0051). G1 itself grows it only as far as it must, marks only when garbage has taken
+# the free room, and leaves little garbage behind. The two ratios hold until the server has opened its shards.
+elastic="-Draftkv.heap.elastic=true -XX:MaxNewSize=200m -XX:MinHeapFreeRatio=30 -XX:MaxHeapFreeRatio=40
+    -XX:GCTimeRatio=3 -XX:G1ExpandByPercentOfAvailable=0 -XX:G1ReservePercent=5 -XX:-G1UseAdaptiveIHOP -XX:InitiatingHeapOccupancyPercent=88
+    -XX:G1MixedGCLiveThresholdPercent=95 -XX:G1HeapWastePercent=1 -XX:G1MixedGCCountTarget=4"
+
 has_largest=false has_initial=false has_tuning=false size_flags=
 note_options() { # the text of variables or of a file
     for option in $1; do
@@ -28,7 +34,7 @@ note_options() { # the text of variables or of a file
             -Xms* | -XX:InitialHeapSize=* | -XX:MinHeapSize=*) has_initial=true size_flags="$size_flags $option" ;;
             -XX:InitialRAM*) has_initial=true ;;
             -XX:MaxRAM=* | -XX:?UseContainerSupport) size_flags="$size_flags $option" ;;
-            -Xmn* | -XX:*New[SR]*) has_tuning=true ;;
+            -Xmn* | -XX:*New[SR]* | -XX:M??HeapFreeRatio=* | -Xm??f* | -XX:*G1* | -XX:Initiating*) has_tuning=true ;;
         esac
     done
 }
@@ -53,8 +59,14 @@ heap_flags() { # command, MiB of heap that maxmemory needs
     memory=${sizes% *} initial=${sizes#* }
     heap=$((memory / 4)) least=256
     if [ "$1" = node ] && [ "$memory" -gt 0 ]; then
-        room=$((memory - memory / 20 - 200)) # The rest is for the tables of the collector, and for code, threads and buffers.
-        heap=$(($2 < room ? $2 : room))
+        outside=200 # For code, threads and buffers. A twentieth is for the tables of the collector.
+        if [ "$memory" -lt 448 ]; then
+            outside=100
+            echo -XX:TieredStopAtLevel=1 # The optimizing compiler alone can take 60 MiB.
+        fi
+        room=$((memory - memory / 20 - outside))
+        heap=$(($2 > 144 ? $2 : 144))
+        heap=$((heap < room ? heap : room))
         heap=$((heap > memory / 2 ? heap : memory / 2))
         heap=$((heap > initial ? heap : initial))
         missing=$((($2 > heap ? $2 : heap) - room))
@@ -67,7 +79,7 @@ heap_flags() { # command, MiB of heap that maxmemory needs
     elif $has_tuning || [ $heap -lt 512 ]; then
         echo "-Xms$((least < 64 ? least : 64))m"
     else
-        echo "-Xms${least}m -XX:MaxNewSize=200m -XX:GCTimeRatio=3 -XX:MinHeapFreeRatio=1 -Draftkv.heap.elastic=true"
-        echo "-XX:G1HeapRegionSize=2m -XX:G1ExpandByPercentOfAvailable=0 -XX:-G1UseAdaptiveIHOP -XX:InitiatingHeapOccupancyPercent=88 -XX:G1MixedGCLiveThresholdPercent=95 -XX:G1HeapWastePercent=1 -XX:G1ReservePercent=5 -XX:G1MixedGCCountTarget=4"
+        echo "-Xms${least}m $elastic"
+        [ $heap -le 4096 ] || [ $heap -gt 32768 ] || echo -XX:G1HeapRegionSize=2m # In place of up to 16 MiB.
     fi
 }

@@ -170,7 +170,9 @@ final class InfoCommand implements CommandHandler {
         long resident = ProcessFacts.residentBytes();
         text.bytes("used_memory", used);
         if (resident > 0) {
-            text.bytes("used_memory_rss", resident);
+            text.bytes("used_memory_rss", resident)
+                    .line("mem_fragmentation_ratio", decimals((double) resident / Math.max(1, used), 2))
+                    .line("mem_fragmentation_bytes", resident - used);
         }
         text.bytes("used_memory_peak", peak)
                 .line("used_memory_peak_perc", decimals(100.0 * used / Math.max(1, peak), 2) + "%")

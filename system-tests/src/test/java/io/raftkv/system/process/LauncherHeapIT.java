@@ -36,7 +36,8 @@ class LauncherHeapIT {
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            -XX:MaxRAM=256m,                       node,                    128,  true
+            -XX:MaxRAM=200m,                       node,                    100,  true
+            -XX:MaxRAM=256m,                       node,                    144,  false
             -XX:MaxRAM=2g,                         node,                    1024, false
             -XX:MaxRAM=2g,                         node --maxmemory 1500mb, 1746, true
             -XX:MaxRAM=2g -Xms128m,                node --maxmemory 1gb,    1572, false
@@ -48,6 +49,19 @@ class LauncherHeapIT {
         String flags = flags("JAVA_TOOL_OPTIONS", options, line);
         assertThat(flags).contains("-XX:MaxHeapSize=" + (heapMib << 20) + " ");
         assertThat(flags.contains("raftkv.missing.mib")).isEqualTo(warns);
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            -XX:MaxRAM=2g,                         true
+            -XX:MaxRAM=2g -Xmx1g,                  false
+            -XX:MaxRAM=2g -Xms600m,                false
+            -XX:MaxRAM=2g -XX:MaxHeapFreeRatio=20, false
+            -XX:MaxRAM=2g -XX:+UseSerialGC,        false
+            """)
+    void onlyTheHeapOfTheLauncherIsElastic(String options, boolean isElastic) throws Exception {
+        assertThat(flags("RAFTKV_JAVA_OPTS", options, "node").contains("raftkv.heap.elastic"))
+                .isEqualTo(isElastic);
     }
 
     @ParameterizedTest

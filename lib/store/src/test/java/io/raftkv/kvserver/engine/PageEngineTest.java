@@ -147,6 +147,22 @@ class PageEngineTest {
         assertThat(engine.heapBytes() + engine.freeBytes()).isLessThan(full / 5);
     }
 
+    @Test
+    void givesAFewFreeSlotsBackWhenTheWritesHaveEnded() {
+        PageEngine engine = new PageEngine();
+        for (int i = 0; i < 30_000; i++) {
+            engine.begin(0, i + 1, 0).set(Key.of("k" + i), new byte[900]);
+        }
+        for (int i = 0; i < 30_000; i += 8) {
+            engine.begin(0, 30_001 + i, 0).remove(Key.of("k" + i));
+            assertThat(engine.tidy(1_000)).isFalse();
+        }
+        assertThat(engine.freeBytes()).isGreaterThan(engine.heapBytes() / 10);
+
+        while (engine.tidy(1_000)) {}
+        assertThat(engine.freeBytes()).isLessThan(engine.heapBytes() / 40);
+    }
+
     /** Commands change the trees between the steps of the passes, and read the pages that have moved. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2})
