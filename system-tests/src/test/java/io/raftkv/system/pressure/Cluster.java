@@ -94,10 +94,14 @@ final class Cluster implements AutoCloseable {
                         .formatted(addresses(group), setup.shards(), setup.databases(), address(port), plainPort(port))
                 : "server --coordinators %s --listen %s --plain %d"
                         .formatted(coordinators(), address(port), plainPort(port));
+        // The launcher gives a node half of the memory, and a server a quarter.
+        String heap = Boolean.getBoolean("pressure.launcher")
+                ? "-XX:MaxRAM=" + heapMb * (command.startsWith("node") ? 2 : 4) + "m"
+                : "-Xmx" + heapMb + "m";
         launch(
                 port,
-                "-Xmx%dm -XX:ActiveProcessorCount=%d -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=%s %s"
-                        .formatted(heapMb, setup.processors(), heapDump(port), setup.javaOptions()),
+                "%s -XX:ActiveProcessorCount=%d -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=%s %s"
+                        .formatted(heap, setup.processors(), heapDump(port), setup.javaOptions()),
                 command
                         + " --engine %s --maxdisk-mb %d --maxmemory-policy %s --maxmemory-policy-overrides %d=noeviction"
                                 .formatted(setup.engine(), setup.diskMb(), setup.policy(), Place.PROTECTED));

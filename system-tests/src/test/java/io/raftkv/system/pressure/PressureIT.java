@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  *   <li>{@code -Dpressure.nodeSeeds=0..199} selects those for {@code raftkv node}.
  *   <li>{@code -Dpressure.users=TRACKING,BACKUP} replaces the users of each seed.
  *   <li>{@code -Dpressure.seconds=20} lets the users work longer.
+ *   <li>{@code -Dpressure.launcher=true} lets {@code bin/raftkv} choose the heap. That of the seeds 130 to 139 is then elastic.
  *   <li>{@code -Dpressure.home=FOLDER} runs another build.
  * </ul>
  */
