@@ -52,6 +52,7 @@ import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.WrongPort;
 import io.raftkv.raft.log.FileDisk;
 import io.raftkv.raft.server.ServerFolder;
+import io.raftkv.raft.transport.netty.NettyLoop;
 import io.raftkv.raft.transport.netty.NettyTransport;
 import io.raftkv.resp.RespServer;
 import java.io.IOException;
@@ -279,7 +280,7 @@ public final class KvServer implements AutoCloseable {
 
     private void selectEvents(KvHandler handler) {
         handler.usePeerLoop(loops.next());
-        handler.startRelief(loops.next());
+        handler.notifier().startRelief(new NettyLoop(loops.next()));
         if (config.shareKeyspaceEvents()) {
             handler.notifier().shareEvents();
         }
@@ -396,6 +397,12 @@ public final class KvServer implements AutoCloseable {
     @Internal
     public CompletableFuture<Optional<List<String>>> configDifferences() {
         return Objects.requireNonNull(settingChanges).differences();
+    }
+
+    /** Returns whether the cluster has no other server, as far as this one knows. */
+    @Internal
+    public boolean isOnlyServer() {
+        return table.state().servers().size() == 1;
     }
 
     /** Returns whether this server has a replica of a shard. */

@@ -426,6 +426,11 @@ final class ReplicaManager implements ShardOpener {
         }
 
         @Override
+        public void applied() {
+            table.dataChanged();
+        }
+
+        @Override
         public void removed(ShardGroup shard) {
             drop(shard);
         }

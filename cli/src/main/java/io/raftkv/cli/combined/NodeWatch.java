@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 final class NodeWatch {
     private static final int USUAL_FAILURES = 3;
 
+    /** A node that is the only server of its cluster leaves out so many checks. A second server ends that at once. */
+    private static final int SKIPPED_ALONE = 9;
+
     private final NodePlan plan;
     private final NodeFolder folder;
     private final NodeCoordinator coordinator;
@@ -34,6 +37,7 @@ final class NodeWatch {
     private volatile HostPort member;
     private @Nullable String said;
     private int failures;
+    private int toSkip;
 
     /** @param said what the node says anyway at its start, or null */
     NodeWatch(
@@ -62,6 +66,11 @@ final class NodeWatch {
     /** @param isListening whether the node has said where it listens. That comes before its place in the cluster */
     void check(boolean isListening) throws IOException {
         coordinator.count();
+        if (toSkip > 0 && server.isOnlyServer()) {
+            toSkip--;
+            return;
+        }
+        toSkip = 0;
         List<String> missing = coordinator.missingFounders();
         if (!missing.isEmpty()) {
             sayWaiting("waiting for " + String.join(" and ", missing) + " to found the cluster");
@@ -76,7 +85,9 @@ final class NodeWatch {
                 failed();
                 return;
             } else if (isListening) {
-                say(NodeStatus.of(plan.founding().address(), client.clusterNodes()));
+                String status = NodeStatus.of(plan.founding().address(), client.clusterNodes());
+                say(status);
+                toSkip = NodeStatus.ALONE.equals(status) ? SKIPPED_ALONE : 0;
             }
             failures = 0;
         } catch (CoordinatorException e) {

@@ -14,6 +14,7 @@ import io.raftkv.raft.GroupFailure;
 import io.raftkv.raft.GroupStatus;
 import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.ReplicaId;
+import io.raftkv.raft.pace.Rounds;
 import io.raftkv.raft.session.SessionExpiry;
 import io.raftkv.raft.session.SessionMachine;
 import io.raftkv.resp.RespValue;
@@ -52,6 +53,7 @@ public final class ClientService implements AutoCloseable {
     private final DiscoveredPeers peers;
     private final Sender sender;
     private final StateMemory memory;
+    private final Rounds ticks;
     private final NodeChangePlanner nodeChanges;
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
     private volatile @Nullable Opened opened;
@@ -85,6 +87,7 @@ public final class ClientService implements AutoCloseable {
         this.random = random;
         this.peers = peers;
         this.sender = sender;
+        ticks = new Rounds(loop, ListeningClock.TICK_NANOS, this::tick);
         memory = new StateMemory(ledger);
         requests = new ClientRequests(loop, random, peers::whyNoLeader, memory);
         heartbeats = new Heartbeats(
@@ -164,21 +167,21 @@ public final class ClientService implements AutoCloseable {
         if (status.leader() != null && !group.isLeader()) {
             leaderChanged(status.leader(), status.term(), false);
         }
-        scheduleTick(parts);
+        state.onChange(ticks::wake);
+        ticks.start();
     }
 
-    private void scheduleTick(Opened parts) {
-        loop.schedule(ListeningClock.TICK_NANOS, () -> {
-            if (!closed) {
-                Guard.run("the expiry of sessions", parts.sessions()::tick);
-                Guard.run("a change of the coordinator's nodes", parts.members()::tick);
-                Guard.run("the end of an upgrade", parts.upgrades()::tick);
-                Guard.run("the planner", parts.planner()::tick);
-                Guard.run(
-                        "the count of memory", () -> memory.count(parts.state().size()));
-                scheduleTick(parts);
-            }
-        });
+    /** Returns the pause until the next tick. */
+    private long tick() {
+        Opened parts = Objects.requireNonNull(opened);
+        Guard.run("the expiry of sessions", parts.sessions()::tick);
+        Guard.run("a change of the coordinator's nodes", parts.members()::tick);
+        Guard.run("the end of an upgrade", parts.upgrades()::tick);
+        Guard.run("the planner", parts.planner()::tick);
+        Guard.run("the count of memory", () -> memory.count(parts.state().size()));
+        return parts.members().isBusy()
+                ? ListeningClock.TICK_NANOS
+                : Math.min(parts.sessions().pauseNanos(), parts.planner().pauseNanos());
     }
 
     private final class LeaderListener implements RaftGroup.GroupListener {
@@ -214,6 +217,7 @@ public final class ClientService implements AutoCloseable {
             opened.upgrades().leading(leads);
             opened.planner().leading(leads);
             opened.leaderRequests().leaderChanged();
+            ticks.wake();
         }
         long before = leader;
         leader = replica == null || (replica.server() == self && !isReady) ? 0 : replica.server();
@@ -410,6 +414,7 @@ public final class ClientService implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
+        ticks.close();
         if (opened != null) {
             opened.requestClients().close();
         }

@@ -26,17 +26,25 @@ final class Heartbeats {
     private final BiConsumer<List<Long>, Consumer<RespValue>> leader;
 
     private TreeMap<Long, List<Consumer<RespValue>>> waiting = new TreeMap<>();
-    private boolean isCollecting;
+    private long sentNanos;
 
     Heartbeats(EventLoop loop, BiConsumer<List<Long>, Consumer<RespValue>> leader) {
         this.loop = loop;
         this.leader = leader;
+        sentNanos = loop.nowNanos() - BATCH_NANOS;
     }
 
     /** Calls {@code done} with PONG when the leader has noted the heartbeat, or with an error if the session has ended. */
     void add(long session, Consumer<RespValue> done) {
+        boolean isPlanned = !waiting.isEmpty();
         waiting.computeIfAbsent(session, id -> new ArrayList<>()).add(done);
-        if (!isCollecting) {
+        if (isPlanned) {
+            return;
+        }
+        long pauseNanos = sentNanos + BATCH_NANOS - loop.nowNanos();
+        if (pauseNanos > 0) {
+            loop.schedule(pauseNanos, this::send);
+        } else {
             send();
         }
     }
@@ -44,13 +52,7 @@ final class Heartbeats {
     private void send() {
         TreeMap<Long, List<Consumer<RespValue>>> sent = waiting;
         waiting = new TreeMap<>();
-        isCollecting = true;
-        loop.schedule(BATCH_NANOS, () -> {
-            isCollecting = false;
-            if (!waiting.isEmpty()) {
-                send();
-            }
-        });
+        sentNanos = loop.nowNanos();
         leader.accept(List.copyOf(sent.keySet()), reply -> {
             Set<Long> ended = reply.isError()
                     ? Set.of()

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the group's loop.
  */
 final class ListeningClock {
-    /** The time between two calls of {@link #tick}. */
+    /** The shortest time between two calls of {@link #tick}, and the time by which one may be late. */
     static final long TICK_NANOS = 50_000_000L;
 
     /** A probe that takes longer has been delayed, however far apart the nodes are. */
@@ -29,6 +29,11 @@ final class ListeningClock {
     private long listenedNanos;
     /** The usual time of a probe. It rises slowly, so that a pause does not count as distance. */
     private long roundTripNanos;
+
+    /** The longest time until the next tick. */
+    private long pauseNanos = TICK_NANOS;
+    /** For how long the last proof holds, without the round trip. */
+    private long validNanos = 2 * TICK_NANOS;
 
     private boolean isProbing;
 
@@ -44,11 +49,20 @@ final class ListeningClock {
     }
 
     private long at(long realNanos) {
-        return listenedNanos + Math.min(realNanos - provedAtNanos, 2 * TICK_NANOS + roundTripNanos);
+        return listenedNanos + Math.min(realNanos - provedAtNanos, validNanos + roundTripNanos);
     }
 
-    /** @param isInDoubt whether a heartbeat is overdue */
-    void tick(boolean isInDoubt) {
+    /** Returns the time within which the next tick must come. */
+    long pauseNanos() {
+        return pauseNanos;
+    }
+
+    /**
+     * @param isInDoubt whether a heartbeat is overdue
+     * @param restNanos the pause until the next tick if there is no doubt. A pause of the process counts for that long
+     */
+    void tick(boolean isInDoubt, long restNanos) {
+        pauseNanos = isInDoubt ? TICK_NANOS : Math.max(TICK_NANOS, restNanos);
         if (!isInDoubt) {
             proved();
         } else if (!isProbing) {
@@ -78,5 +92,6 @@ final class ListeningClock {
         long now = loop.nowNanos();
         listenedNanos = at(now);
         provedAtNanos = now;
+        validNanos = pauseNanos + TICK_NANOS;
     }
 }

@@ -55,7 +55,12 @@ final class MembersReconciler {
         lastFailure = "";
     }
 
-    /** Takes the next step. To be called often. */
+    /** Returns whether a change is under way, whose steps the state does not show. */
+    boolean isBusy() {
+        return leading && state.coordinatorMembers().change() != null;
+    }
+
+    /** Takes the next step. To be called after each change of the state, often while {@link #isBusy}, and otherwise each second. */
     void tick() {
         if (!leading || writing) {
             return;

@@ -151,7 +151,15 @@ final class PlanExecutor {
         return figures;
     }
 
-    /** To be called often. */
+    /** Returns the time until {@link #tick} has work. */
+    long pauseNanos() {
+        if (!Feature.ZONES.isIn(state.level())) {
+            return TimeUnit.MILLISECONDS.toNanos(INTERVAL_MS);
+        }
+        return state.awaitsFirstGroup() ? 0 : TimeUnit.MILLISECONDS.toNanos(lastCheckMs + INTERVAL_MS - nowMs());
+    }
+
+    /** To be called after {@link #pauseNanos}, or earlier. */
     void tick() {
         // A new cluster of nodes serves only when it has its first group.
         boolean isDue = nowMs() - lastCheckMs >= INTERVAL_MS || state.awaitsFirstGroup();

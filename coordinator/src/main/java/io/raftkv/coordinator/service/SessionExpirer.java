@@ -40,6 +40,11 @@ final class SessionExpirer {
     /** The protocol demands so many of a client. */
     private static final int HEARTBEATS_PER_TIMEOUT = 3;
 
+    /** While no heartbeat is overdue. So a pause of this process takes little more than this part of a time-out. */
+    private static final int TICKS_PER_TIMEOUT = 8;
+
+    private static final long LONGEST_PAUSE_NANOS = 1_000_000_000L;
+
     private final RaftGroup group;
     private final CoordinatorState state;
     private final ListeningClock clock;
@@ -82,23 +87,30 @@ final class SessionExpirer {
                 .toList());
     }
 
-    /** Ends the sessions that have timed out. To be called every {@link ListeningClock#TICK_NANOS}. */
+    /** Returns the time within which {@link #tick} must be called again. */
+    long pauseNanos() {
+        return leading ? clock.pauseNanos() : LONGEST_PAUSE_NANOS;
+    }
+
+    /** Ends the sessions that have timed out. Must also be called soon after a new session, and after a new leader. */
     void tick() {
         if (!leading) {
             return;
         }
         long now = clock.nowNanos();
         boolean isOverdue = false;
+        long restNanos = LONGEST_PAUSE_NANOS;
         List<Long> silent = new ArrayList<>();
         for (ServiceSession session : state.sessions()) {
             long silentNanos = now - lastHeartbeatNanos.computeIfAbsent(session.id(), id -> now);
             long timeoutNanos = session.timeoutMs() * 1_000_000L;
+            restNanos = Math.min(restNanos, timeoutNanos / TICKS_PER_TIMEOUT);
             isOverdue |= silentNanos > timeoutNanos / HEARTBEATS_PER_TIMEOUT;
             if (silentNanos > timeoutNanos || ending.contains(session.id())) {
                 silent.add(session.id());
             }
         }
-        clock.tick(isOverdue);
+        clock.tick(isOverdue || !silent.isEmpty(), restNanos);
         lastHeartbeatNanos.keySet().removeIf(id -> state.session(id) == null);
         ending.removeIf(id -> state.session(id) == null);
         if (!silent.isEmpty() && !expiring) {

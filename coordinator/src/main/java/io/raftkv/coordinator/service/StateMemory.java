@@ -28,7 +28,7 @@ final class StateMemory {
         state = ledger.open("state", Account.Kind.LASTING, 0);
     }
 
-    /** Brings the account up to date. To be called often. */
+    /** Brings the account up to date. To be called soon after each change of the state. */
     void count(StateSize size) {
         long now = size.heapBytes();
         state.add(now - counted - ended);

@@ -38,7 +38,7 @@ final class UpgradeFinisher {
         lastCheckNanos = group.loop().nowNanos();
     }
 
-    /** To be called often. */
+    /** To be called each second. */
     void tick() {
         long now = group.loop().nowNanos();
         if (!leading || now - lastCheckNanos < INTERVAL_NANOS) {

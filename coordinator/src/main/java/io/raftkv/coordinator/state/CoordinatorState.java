@@ -42,6 +42,7 @@ public final class CoordinatorState implements StateMachine {
     private final int ownLevel;
     private final Observer observer;
     private StateData data;
+    private Runnable onChange = () -> {};
     /** A copy for other threads. */
     private volatile long lastBackupMs;
 
@@ -89,6 +90,11 @@ public final class CoordinatorState implements StateMachine {
         checkLevel(data.level);
     }
 
+    /** Sets what runs after each command and each loaded snapshot. */
+    public void onChange(Runnable listener) {
+        onChange = listener;
+    }
+
     /** Stops this replica if the cluster has a higher level than this process: later commands could not be read. */
     private void checkLevel(int level) {
         if (level > ownLevel) {
@@ -117,6 +123,7 @@ public final class CoordinatorState implements StateMachine {
         checkLevel(data.level);
         lastBackupMs = data.lastBackupMs;
         applier.finish(observer);
+        onChange.run();
         return result;
     }
 
@@ -390,6 +397,7 @@ public final class CoordinatorState implements StateMachine {
             List.copyOf(read.services.keySet()).forEach(observer::eventsAdded);
             observer.membersChanged();
             observer.usersChanged(read.users);
+            onChange.run();
         };
     }
 }

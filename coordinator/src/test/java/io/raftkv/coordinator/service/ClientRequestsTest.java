@@ -10,6 +10,7 @@ import io.raftkv.coordinator.state.Refusal;
 import io.raftkv.ledger.Ledger;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.RaftException;
+import io.raftkv.raft.sim.world.ManualLoop;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;

@@ -14,6 +14,7 @@ import io.raftkv.net.tls.CertificateBuilder;
 import io.raftkv.net.tls.PeerKey;
 import io.raftkv.protocol.CoordinatorCommands;
 import io.raftkv.protocol.UserLines;
+import io.raftkv.raft.sim.world.ManualLoop;
 import io.raftkv.resp.CommandGate;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.RespClient;

@@ -6,6 +6,7 @@ import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.ledger.Ledger;
 import io.raftkv.raft.GroupFailure;
 import io.raftkv.raft.RaftGroup;
+import io.raftkv.raft.sim.world.ManualLoop;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;

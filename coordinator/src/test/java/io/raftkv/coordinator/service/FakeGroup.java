@@ -12,6 +12,7 @@ import io.raftkv.raft.RaftGroup;
 import io.raftkv.raft.ReadMode;
 import io.raftkv.raft.ReplicaId;
 import io.raftkv.raft.session.SessionMachine;
+import io.raftkv.raft.sim.world.ManualLoop;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;

@@ -8,6 +8,7 @@ import io.raftkv.protocol.ServerReport;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.ReplicaId;
+import io.raftkv.raft.sim.world.ManualLoop;
 import io.raftkv.resp.RespValue;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

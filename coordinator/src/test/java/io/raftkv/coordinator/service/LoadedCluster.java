@@ -19,6 +19,7 @@ import io.raftkv.protocol.ShardMap;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.EntryInfo;
+import io.raftkv.raft.sim.world.ManualLoop;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -17,6 +17,7 @@ import io.raftkv.raft.Configuration;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.ReplicaId;
+import io.raftkv.raft.sim.world.ManualLoop;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

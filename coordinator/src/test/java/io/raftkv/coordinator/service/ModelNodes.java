@@ -26,6 +26,7 @@ import io.raftkv.protocol.ShardRouting;
 import io.raftkv.raft.Bytes;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.memory.MemoryDisk;
+import io.raftkv.raft.sim.world.ManualLoop;
 import io.raftkv.resp.RespValue;
 import java.io.IOException;
 import java.util.ArrayList;

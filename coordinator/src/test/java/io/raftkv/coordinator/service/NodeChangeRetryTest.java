@@ -13,6 +13,7 @@ import io.raftkv.coordinator.state.Node;
 import io.raftkv.ledger.Ledger;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.RaftException;
+import io.raftkv.raft.sim.world.ManualLoop;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;

@@ -7,6 +7,7 @@ import io.raftkv.coordinator.state.CommandCodec;
 import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.raft.EntryInfo;
 import io.raftkv.raft.RaftException;
+import io.raftkv.raft.sim.world.ManualLoop;
 import io.raftkv.resp.RespValue;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -100,6 +101,24 @@ class SessionExpirerTest {
         assertThat(state.session(session)).isNotNull();
         pass(200);
         assertThat(state.session(session)).isNull();
+    }
+
+    /** Each pause begins just before a heartbeat, which the leader reads only after its tick. */
+    @Test
+    void pausesOfALeaderThatTicksRarelyEndNoSession() {
+        expirer.leading(true);
+        for (int i = 0; i < 20; i++) {
+            expirer.tick();
+            assertThat(expirer.pauseNanos()).isEqualTo(125_000_000L);
+            loop.advanceMs(125);
+            for (int pause = 0; pause < 5; pause++) {
+                expirer.tick();
+                loop.advanceMs(10_000);
+            }
+            expirer.tick();
+            expirer.noteHeartbeats(List.of(session));
+        }
+        assertThat(state.session(session)).isNotNull();
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.raftkv.coordinator.state.Role;
 import io.raftkv.ledger.Ledger;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.raft.Bytes;
+import io.raftkv.raft.sim.world.ManualLoop;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;

@@ -7,6 +7,7 @@ import io.raftkv.coordinator.state.CommandCodec;
 import io.raftkv.coordinator.state.CoordinatorState;
 import io.raftkv.coordinator.state.Node;
 import io.raftkv.raft.EntryInfo;
+import io.raftkv.raft.sim.world.ManualLoop;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -10,6 +10,7 @@ import io.raftkv.ledger.Ledger;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.ReadMode;
+import io.raftkv.raft.sim.world.ManualLoop;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.List;

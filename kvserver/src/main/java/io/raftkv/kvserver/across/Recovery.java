@@ -5,6 +5,8 @@ import io.raftkv.kvserver.apply.OpenTransactions;
 import io.raftkv.kvserver.apply.TransactionPart.Terms;
 import io.raftkv.kvserver.cluster.ShardTable;
 import io.raftkv.kvserver.shard.ShardGroup;
+import io.raftkv.raft.pace.Rounds;
+import io.raftkv.raft.transport.netty.NettyLoop;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -15,7 +17,7 @@ import java.util.concurrent.TimeUnit;
  * <p>Threads: one event loop.
  */
 public final class Recovery {
-    private static final int CHECK_MS = 250;
+    private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private final ShardTable table;
     private final EventLoop loop;
@@ -32,27 +34,28 @@ public final class Recovery {
 
     /** Checks until the loop ends. Threads: any. */
     public static void start(ShardTable table, EventLoop loop, ClusterKeys keys, SharedDatabase shared) {
-        new Recovery(table, loop, keys, shared).checkLater();
+        Rounds rounds = new Rounds(new NettyLoop(loop), CHECK_NANOS, new Recovery(table, loop, keys, shared)::check);
+        table.wakeOnChange(rounds);
+        rounds.start();
     }
 
-    private void checkLater() {
-        loop.schedule(this::check, CHECK_MS, TimeUnit.MILLISECONDS);
-    }
-
-    private void check() {
-        checkLater();
+    /** Returns the pause until the next check. */
+    private long check() {
         if (!isCatchingUp) {
             isCatchingUp = true;
             shared.catchUp(keys, () -> isCatchingUp = false);
         }
+        boolean isBusy = isCatchingUp;
         for (int shard = 0; shard < table.shards(); shard++) {
             ShardGroup group = table.group(shard);
             if (group != null
                     && group.view().ready()
                     && hasAny(group.transactions().counts())) {
+                isBusy = true;
                 group.execute(() -> settleOverdue(group));
             }
         }
+        return isBusy ? CHECK_NANOS : Rounds.REST_NANOS;
     }
 
     private static boolean hasAny(OpenTransactions.Counts open) {

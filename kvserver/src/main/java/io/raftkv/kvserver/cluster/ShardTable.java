@@ -11,6 +11,7 @@ import io.raftkv.protocol.Genesis;
 import io.raftkv.protocol.KeySlot;
 import io.raftkv.protocol.SlotOwners;
 import io.raftkv.raft.ReplicaId;
+import io.raftkv.raft.pace.Rounds;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -72,6 +73,7 @@ public final class ShardTable implements ShardFinder {
     private final List<Consumer<ShardGroup>> slotListeners = new CopyOnWriteArrayList<>();
     private final List<Runnable> mapListeners = new CopyOnWriteArrayList<>();
     private final List<Runnable> sharingListeners = new CopyOnWriteArrayList<>();
+    private final List<Rounds> sleepers = new CopyOnWriteArrayList<>();
     private final AtomicLong changes = new AtomicLong();
     private volatile @Nullable Topology topology;
 
@@ -492,6 +494,17 @@ public final class ShardTable implements ShardFinder {
 
     private void changed() {
         changes.incrementAndGet();
+        dataChanged();
+    }
+
+    /** Notes that the state of a replica may have changed. */
+    public void dataChanged() {
+        sleepers.forEach(Rounds::wake);
+    }
+
+    /** Wakes these rounds after each change of this table, or of the state of a replica. */
+    public void wakeOnChange(Rounds rounds) {
+        sleepers.add(rounds);
     }
 
     /**

@@ -9,8 +9,11 @@ import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.FeedSettings;
 import io.raftkv.raft.Completion;
 import io.raftkv.raft.RaftException;
+import io.raftkv.raft.pace.Rounds;
+import io.raftkv.raft.transport.netty.NettyLoop;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -24,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FeedLimits {
 
-    private static final int ROUND_MS = 250;
+    private static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private final ShardTable table;
     private final long heapBytes;
@@ -37,11 +40,13 @@ public final class FeedLimits {
 
     /** Ends with the loop. */
     public static void start(ShardTable table, long heapBytes, EventLoop loop) {
-        FeedLimits limits = new FeedLimits(table, heapBytes);
-        loop.scheduleWithFixedDelay(limits::round, ROUND_MS, ROUND_MS, TimeUnit.MILLISECONDS);
+        Rounds rounds = new Rounds(new NettyLoop(loop), ROUND_NANOS, new FeedLimits(table, heapBytes)::round);
+        table.wakeOnChange(rounds);
+        rounds.start();
     }
 
-    private void round() {
+    /** Returns the pause until the next round. */
+    private long round() {
         List<FeedBudget.Use> uses = new ArrayList<>();
         long bytes = 0;
         long maxBytes = 0;
@@ -57,12 +62,14 @@ public final class FeedLimits {
                 isInHeap |= group.isInHeap();
             }
         }
-        if (!uses.isEmpty()) {
-            // The even share has regarded the heaps of other servers. Splits and moves may have added shards since
-            // then.
-            long budget = isInHeap ? Math.min(bytes, heapBytes / FeedOptions.DEFAULT_PART) : bytes;
-            new FeedBudget(budget, maxBytes, uses).changes().forEach(this::propose);
+        if (uses.isEmpty()) {
+            return Rounds.REST_NANOS;
         }
+        // The even share has regarded the heaps of other servers. Splits and moves may have added shards since then.
+        long budget = isInHeap ? Math.min(bytes, heapBytes / FeedOptions.DEFAULT_PART) : bytes;
+        Map<Integer, Long> changes = new FeedBudget(budget, maxBytes, uses).changes();
+        changes.forEach(this::propose);
+        return changes.isEmpty() ? Rounds.REST_NANOS : ROUND_NANOS;
     }
 
     private static long keys(ShardGroup group, FeedSettings settings) {

@@ -8,10 +8,13 @@ import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.kvserver.shard.request.ShardRead;
 import io.raftkv.ledger.Account;
 import io.raftkv.raft.Bytes;
+import io.raftkv.raft.EventLoop;
+import io.raftkv.raft.pace.Rounds;
 import io.raftkv.resp.RespValue;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: any.
  */
 public final class ChangeNotifier {
+    private static final long RELIEF_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
     private final ShardTable table;
     private final PubSub pubsub;
     private final ScriptEffects scripts;
@@ -76,11 +81,18 @@ public final class ChangeNotifier {
         }
     }
 
-    /** Drops tracked keys if the ledger needs their memory, also in shards that no client reads now. */
-    public void relieve() {
+    /** Drops tracked keys whenever the ledger needs their memory, also in shards that no client reads now. Ends with the loop. */
+    public void startRelief(EventLoop loop) {
+        Rounds rounds = new Rounds(loop, RELIEF_NANOS, this::relieve);
+        caches.onFirstKey(rounds::wake);
+        rounds.start();
+    }
+
+    private long relieve() {
         if (caches.isFull()) {
             shards.forEach((group, changes) -> group.execute(changes::relieve));
         }
+        return caches.items() > 0 ? RELIEF_NANOS : Rounds.REST_NANOS;
     }
 
     /** Notes that clients without cluster support may have subscribed to events at any server. */

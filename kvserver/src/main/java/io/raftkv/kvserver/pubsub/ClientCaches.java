@@ -32,19 +32,28 @@ final class ClientCaches {
     /** 0 for no limit. */
     private volatile int maxKeys;
 
+    private volatile Runnable onFirstKey = () -> {};
+
     ClientCaches(Account account) {
         this.account = account;
     }
 
     /** Counts the change of the number of readers of a key. */
     void count(Key key, int before, int after) {
-        items.addAndGet(after - before);
+        if (items.getAndAdd(after - before) == 0) {
+            onFirstKey.run();
+        }
         keys.addAndGet(Integer.signum(after) - Integer.signum(before));
         account.add(bytesOf(key, after) - bytesOf(key, before));
     }
 
     private static long bytesOf(Key key, int readers) {
         return readers == 0 ? 0 : KEY_BYTES + key.bytes().length + (readers - 1L) * READER_BYTES;
+    }
+
+    /** Sets what runs when the server begins to remember keys. */
+    void onFirstKey(Runnable listener) {
+        onFirstKey = listener;
     }
 
     void setMaxKeys(int most) {

@@ -11,6 +11,8 @@ import io.raftkv.kvserver.pubsub.SentinelChannel;
 import io.raftkv.kvserver.pubsub.Subscriptions;
 import io.raftkv.kvserver.shard.ShardGroup;
 import io.raftkv.protocol.Feature;
+import io.raftkv.raft.pace.Rounds;
+import io.raftkv.raft.transport.netty.NettyLoop;
 import io.raftkv.resp.Reply;
 import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
@@ -96,6 +98,7 @@ public final class Sentinel {
     /** Completes when this server knows a master, or is cut off. */
     private final CompletableFuture<Void> settled = new CompletableFuture<>();
 
+    private volatile @Nullable Rounds rounds;
     private Roster roster = Roster.NONE;
 
     /** Null while this server does not lead. */
@@ -124,7 +127,28 @@ public final class Sentinel {
     /** Starts the reports. They end with the loop. */
     public void start(EventLoop loop) {
 
-        loop.scheduleWithFixedDelay(() -> tick(loop), 0, TICK_MS, TimeUnit.MILLISECONDS);
+        Rounds started = new Rounds(new NettyLoop(loop), TimeUnit.MILLISECONDS.toNanos(TICK_MS), () -> {
+            tick(loop);
+            return isAtRest() ? Rounds.REST_NANOS : 0;
+        });
+        rounds = started;
+        table.wakeOnChange(started);
+        loop.execute(() -> tick(loop));
+        started.start();
+    }
+
+    /** Returns whether no silence is to be noticed: this server is the only one of its roster, or takes no part. */
+    private synchronized boolean isAtRest() {
+        return keeper == null
+                ? port == 0
+                : roster.master() == table.serverId() && roster.servers().size() == 1;
+    }
+
+    private void wake() {
+        Rounds started = rounds;
+        if (started != null) {
+            started.wake();
+        }
     }
 
     /** Returns whether a client waits for the messages of this Sentinel. */
@@ -231,6 +255,7 @@ public final class Sentinel {
                         hasPort ? (int) Decimal.parse(args[6]) : 0,
                         hasPort && Decimal.parse(args[7]) != 0);
                 keeper.report(server, Decimal.parse(args[3]), Decimal.parse(args[4]) != 0);
+                wake();
                 reply.send(digest == roster.digest() ? RespValue.nil() : roster.toReply());
             }
         } catch (CommandException e) {
@@ -346,6 +371,7 @@ public final class Sentinel {
     synchronized void asked(String used) {
         isUsed = true;
         announcements.alsoFor(used);
+        wake();
     }
 
     /** Returns the present view. A server that has just started first waits for the leader. */

@@ -37,7 +37,6 @@ import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespHandler;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -47,7 +46,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: the loops of the connections.
  */
 public final class KvHandler implements RespHandler {
-    private static final int RELIEF_MS = 50;
     private static final byte[] READ_SETTINGS = "RKV.SETTINGS".getBytes(StandardCharsets.US_ASCII);
 
     private final CommandStatistics statistics = new CommandStatistics();
@@ -137,11 +135,6 @@ public final class KvHandler implements RespHandler {
     /** Returns the source of keyspace events. */
     public ChangeNotifier notifier() {
         return messages.notifier();
-    }
-
-    /** Lets the caches of clients give way when the ledger needs their memory. Ends with the loop. */
-    public void startRelief(EventLoop loop) {
-        loop.scheduleWithFixedDelay(messages.notifier()::relieve, RELIEF_MS, RELIEF_MS, TimeUnit.MILLISECONDS);
     }
 
     /** Lets the shards of this server end the transactions of servers that have failed. Ends with the loop. */

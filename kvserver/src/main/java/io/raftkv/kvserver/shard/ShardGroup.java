@@ -91,6 +91,9 @@ public final class ShardGroup {
         /** The replica has left its group for good, so that its data can be deleted. Called at least once. */
         default void removed(ShardGroup shard) {}
 
+        /** The state of the replica may have changed. Called after each command, so it must be very cheap. */
+        default void applied() {}
+
         /** {@link ShardGroup#ownership} has changed. Called before the next command is applied, so it must not use the data. */
         default void slotsChanged(ShardGroup shard) {}
 
@@ -135,6 +138,10 @@ public final class ShardGroup {
         execute(() -> {
             sessionExpiry = SessionExpiry.start(group, sessions, sessionTtlMs);
             keyExpiry.start();
+            state.onChange(() -> {
+                keyExpiry.wake();
+                listener.applied();
+            });
             eviction.start(service::retrySoon);
             comparison.start();
             LongWriteThread longWrites = state.longWrites();
@@ -189,6 +196,7 @@ public final class ShardGroup {
         private void become(LeaderView next) {
             view = next;
             stamps.clear();
+            keyExpiry.wake();
             eviction.leaderChanged();
             service.leaderChanged(next);
         }

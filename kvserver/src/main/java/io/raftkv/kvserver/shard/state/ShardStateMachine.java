@@ -55,6 +55,7 @@ public final class ShardStateMachine implements StateMachine {
     private volatile boolean isReleased;
     private volatile long neededBytes;
     private LongSupplier besideEngine = () -> 0;
+    private volatile Runnable onChange = () -> {};
     private long countedRest;
     private long countedFeed;
     private final @Nullable ShardLoop loop;
@@ -118,6 +119,11 @@ public final class ShardStateMachine implements StateMachine {
     /** Sets the source of the memory that belongs to this state, and that others keep: the sessions, and the table of uses. */
     public void countAlso(LongSupplier bytes) {
         besideEngine = bytes;
+    }
+
+    /** Sets what runs after each command and each loaded snapshot, also on the thread of a long write. It must be very cheap. */
+    public void onChange(Runnable listener) {
+        onChange = listener;
     }
 
     private void countRest(int grainBytes) {
@@ -269,6 +275,7 @@ public final class ShardStateMachine implements StateMachine {
             if (isLarge) {
                 room.countCommand(0);
             }
+            onChange.run();
         }
     }
 
@@ -354,6 +361,7 @@ public final class ShardStateMachine implements StateMachine {
             if (isReleased) {
                 release();
             }
+            onChange.run();
         };
     }
 

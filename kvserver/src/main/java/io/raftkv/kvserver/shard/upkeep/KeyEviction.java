@@ -15,6 +15,7 @@ import io.raftkv.raft.Completion;
 import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
+import io.raftkv.raft.pace.Rounds;
 import io.raftkv.resp.RespValue;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
@@ -82,7 +83,8 @@ public final class KeyEviction implements CacheShare, KeyUsage.Source {
     }
 
     private void planCheck() {
-        next = group.loop().schedule(budget.isOn() ? CHECK_NANOS : IDLE_NANOS, () -> {
+        long pauseNanos = budget.isOn() ? CHECK_NANOS : Rounds.untilMultiple(group.loop(), IDLE_NANOS);
+        next = group.loop().schedule(pauseNanos, () -> {
             if (!isClosed) {
                 planCheck();
                 check();

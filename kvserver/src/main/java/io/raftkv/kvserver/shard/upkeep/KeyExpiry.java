@@ -2,13 +2,12 @@ package io.raftkv.kvserver.shard.upkeep;
 
 import io.raftkv.kvserver.apply.CommandEncoder;
 import io.raftkv.kvserver.apply.CommandLog;
-import io.raftkv.kvserver.engine.View;
 import io.raftkv.kvserver.shard.state.ShardIds;
 import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.raft.Completion;
-import io.raftkv.raft.EventLoop;
 import io.raftkv.raft.RaftException;
 import io.raftkv.raft.RaftGroup;
+import io.raftkv.raft.pace.Rounds;
 import io.raftkv.resp.RespValue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -24,7 +23,7 @@ public final class KeyExpiry {
     /** How long the memory of an expired key may remain in use, when the leader has nothing else to do. */
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** The interval while no key has a deadline and no memory is to be freed. A server may have thousands of idle shards. */
+    /** The interval while nothing changes or is due. Snapshots and long reads still free memory when they end. */
     private static final long IDLE_NANOS = 5 * CHECK_NANOS;
 
     /** Steps by which the memory of deleted values is freed at each check. */
@@ -33,13 +32,12 @@ public final class KeyExpiry {
     private final RaftGroup group;
     private final ShardStateMachine state;
     private final ClockLead lead;
-    private EventLoop.@Nullable Scheduled next;
+    private final Rounds rounds;
     private final AtomicLong expired = new AtomicLong();
     private final AtomicLong expiredFields = new AtomicLong();
-    /** Whether the leader has seen a deadline at its last check. */
-    private boolean hasDeadlines;
+    /** The time until the next deadline, as the leader has seen it at its last check. */
+    private long dueInMs;
 
-    private boolean trimsFeed;
     private boolean isTidy = true;
     private boolean isUnderWay;
     private boolean isClosed;
@@ -47,21 +45,27 @@ public final class KeyExpiry {
     public KeyExpiry(RaftGroup group, ShardStateMachine state) {
         this.group = group;
         this.state = state;
+        this.rounds = new Rounds(group.loop(), CHECK_NANOS, this::round);
         this.lead = new ClockLead(ShardIds.shardOf(group.id()));
     }
 
     /** Starts the periodic check. It continues while the group hibernates. */
     public void start() {
-        boolean isIdle = isTidy && !hasDeadlines && !trimsFeed && state.engine().expiringKeys() == 0;
-        next = group.loop().schedule(isIdle ? IDLE_NANOS : CHECK_NANOS, () -> {
-            if (!isClosed) {
-                try {
-                    check();
-                } finally {
-                    start(); // Also if the data is damaged.
-                }
-            }
-        });
+        rounds.start();
+    }
+
+    /** Must be called after each change of the data or of the leader. Threads: any. */
+    public void wake() {
+        rounds.wake();
+    }
+
+    private long round() {
+        dueInMs = Long.MAX_VALUE;
+        check();
+        if (!isTidy || isUnderWay) {
+            return CHECK_NANOS;
+        }
+        return Math.min(Rounds.untilMultiple(group.loop(), IDLE_NANOS), TimeUnit.MILLISECONDS.toNanos(dueInMs));
     }
 
     private void check() {
@@ -98,11 +102,11 @@ public final class KeyExpiry {
 
     private boolean isDue() {
         long deadlineMs = state.engine().nextDeadlineMs();
-        hasDeadlines = deadlineMs != View.NO_DEADLINE;
         long nowMs = group.clusterTimeMs();
         lead.measure(nowMs, group.loop().wallClockMs());
-        trimsFeed = state.log().feed().needsTrim(state.engine(), nowMs);
-        return deadlineMs <= nowMs || trimsFeed;
+        boolean isDue = deadlineMs <= nowMs || state.log().feed().needsTrim(state.engine(), nowMs);
+        dueInMs = isDue ? 0 : deadlineMs - nowMs;
+        return isDue;
     }
 
     /** Returns the number of fields that this server has removed as a leader. A hash that expires whole counts as one. Threads: any. */
@@ -122,8 +126,6 @@ public final class KeyExpiry {
 
     public void close() {
         isClosed = true;
-        if (next != null) {
-            next.cancel();
-        }
+        rounds.close();
     }
 }

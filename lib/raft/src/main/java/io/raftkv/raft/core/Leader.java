@@ -72,7 +72,12 @@ final class Leader {
     }
 
     long nextDeadline() {
-        return Math.min(heartbeatDue, quorumCheckDue);
+        return needsNoHeartbeats() ? quorumCheckDue : Math.min(heartbeatDue, quorumCheckDue);
+    }
+
+    /** A leader without followers does the rest of the work of a heartbeat at its check of the quorum. */
+    private boolean needsNoHeartbeats() {
+        return replication.followers().isEmpty() && rounds.isEmpty() && change.isAtRest() && !transfer.isUnderWay();
     }
 
     /** Returns why this leader has to step down, or null if it remains the leader. */

@@ -90,6 +90,18 @@ class LeaseTest {
         }
     }
 
+    @Test
+    void aLeaderWithoutFollowersHasNoTimerForHeartbeats() {
+        Group group = new Group(() -> 0L, 1);
+        RaftCore core = group.cores.get(0);
+        while (core.role() != Role.LEADER) {
+            group.tick(0);
+        }
+        group.tick(0);
+
+        assertThat(core.nextDeadlineNanos() - group.clock(0)).isGreaterThanOrEqualTo(600_000_000L);
+    }
+
     /** The lease is a tenth shorter than the promise of the voters, see {@link Lease}. This is what the tenth is for. */
     @Test
     void endsBeforeAnotherElectionIfClocksAreRightWithinFivePercent() {
