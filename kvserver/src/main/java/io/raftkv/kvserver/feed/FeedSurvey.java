@@ -7,6 +7,8 @@ import io.raftkv.kvserver.plain.FeedWork.Description;
 import io.raftkv.kvserver.plain.ShardClient;
 import io.raftkv.protocol.Bookmark;
 import io.raftkv.protocol.FeedStatus;
+import io.raftkv.protocol.SlotOwners;
+import io.raftkv.protocol.SlotRange;
 import io.raftkv.resp.RespValue;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -15,6 +17,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The feeds and the bookmarks of all shards.
@@ -65,6 +68,28 @@ record FeedSurvey(List<Description> shards) {
                 .filter(shard -> shard.readers().feed().version() < feed.version())
                 .map(shard -> shard.records().shard())
                 .toList();
+    }
+
+    /**
+     * Returns whether a shard lacks slots that another one had already given to it in an earlier survey. Its log has then lost their keys. One
+     * survey does not show that, because a target may reply before an arrival, and the source after it.
+     */
+    boolean lacksMoveOf(FeedSurvey earlier) {
+        return earlier.shards.stream()
+                .flatMap(shard -> Stream.ofNullable(shard.owners()))
+                .reduce(SlotOwners::merge)
+                .stream()
+                .flatMap(owners -> owners.moved().stream())
+                .anyMatch(this::lacks);
+    }
+
+    /** Counts only what the target will learn from the shard map. Any other difference of epochs would remain for ever. */
+    private boolean lacks(SlotRange slots) {
+        if (slots.shard() >= shards.size()) {
+            return true;
+        }
+        SlotOwners ofTarget = shards.get(slots.shard()).owners();
+        return ofTarget != null && !ofTarget.with(slots).runsOf(slots.shard()).equals(ofTarget.runsOf(slots.shard()));
     }
 
     /** Returns the least {@link Description#heapShare}. */

@@ -50,7 +50,21 @@ final class HistoryCheck {
                     if (cursor.feed() > survey.newest().version() || cursor.lastReadShard() >= shards) {
                         result.accept(Containment.LOST.toReply());
                     } else {
-                        new HistoryCheck(leaders, cursor, shards, result).askForRecords();
+                        new HistoryCheck(leaders, cursor, shards, result).askForMoves(survey);
+                    }
+                },
+                result);
+    }
+
+    /** Comes before the eras. A shard that learns of a lost move no longer lacks it, but gives up its eras in the same entry. */
+    private void askForMoves(FeedSurvey first) {
+        FeedSurvey.take(
+                leaders,
+                second -> {
+                    if (second.lacksMoveOf(first)) {
+                        result.accept(Containment.LOST.toReply());
+                    } else {
+                        askForRecords();
                     }
                 },
                 result);

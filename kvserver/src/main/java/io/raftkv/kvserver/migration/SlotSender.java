@@ -72,7 +72,7 @@ final class SlotSender extends Stepper {
         if (own.outgoing() != null) {
             dropIfAttached(own.outgoing(), map);
         } else if (hasLostEntries(own, map.owners())) {
-            shard.propose(SlotEntries.learn(map.owners()), begin());
+            shard.propose(SlotEntries.learn(map.owners(), table.state().level()), begin());
         } else if (migration != null && own.closed() < migration.id()) {
             continueWith(migration, own);
         }

@@ -36,8 +36,10 @@ public final class FeedReads {
             long count = end.last() - log.trimmed();
             FeedStatus.Shard kept =
                     new FeedStatus.Shard(slots.shard(), count, log.bytes(), log.sinceMs(), readers.feedBytes());
-            FeedEnd known = new FeedEnd(end.feed(), end.last(), Math.max(end.shards(), FeedArrivals.shards(records)));
-            return new FeedWork.Description(known, readers, kept, records.timeMs(), heapShare).toReply();
+            int sources = Math.max(FeedArrivals.shards(records), log.history().shards());
+            FeedEnd known = new FeedEnd(end.feed(), end.last(), Math.max(end.shards(), sources));
+            return new FeedWork.Description(known, readers, kept, records.timeMs(), heapShare, slots.owners())
+                    .toReply();
         } else if (work instanceof FeedWork.Prove prove) {
             return log.contains(prove.position()).toReply();
         } else if (end.feed() == FeedEnd.UNUSED) {

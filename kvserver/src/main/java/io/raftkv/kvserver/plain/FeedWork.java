@@ -15,6 +15,7 @@ import io.raftkv.protocol.Bookmark;
 import io.raftkv.protocol.FeedSettings;
 import io.raftkv.protocol.FeedStatus;
 import io.raftkv.protocol.KeySlot;
+import io.raftkv.protocol.SlotOwners;
 import io.raftkv.resp.CommandSpec;
 import io.raftkv.resp.RespValue;
 import java.nio.charset.StandardCharsets;
@@ -149,8 +150,15 @@ public sealed interface FeedWork extends ShardWork {
     /**
      * @param timeMs the present cluster time
      * @param heapShare the heap of the leader, divided by its replicas in memory; {@link Long#MAX_VALUE} without any
+     * @param owners as the log of the shard has them; null from a server of release 0.4
      */
-    record Description(FeedEnd end, Readers readers, FeedStatus.Shard records, long timeMs, long heapShare) {
+    record Description(
+            FeedEnd end,
+            Readers readers,
+            FeedStatus.Shard records,
+            long timeMs,
+            long heapShare,
+            @Nullable SlotOwners owners) {
 
         public RespValue toReply() {
             FeedSettings settings = readers.feed().settings();
@@ -162,7 +170,8 @@ public sealed interface FeedWork extends ShardWork {
                             readers.bookmarks().stream().map(Bookmark::toReply).toList()),
                     records.toReply(),
                     RespValue.integer(timeMs),
-                    RespValue.integer(heapShare));
+                    RespValue.integer(heapShare),
+                    owners == null ? RespValue.nil() : owners.toReply());
         }
 
         public static Description of(RespValue reply) {
@@ -175,7 +184,8 @@ public sealed interface FeedWork extends ShardWork {
                     new Readers(feed, row.get(3).asList(Bookmark::of), records.maxBytes()),
                     records,
                     row.get(5).asLong(),
-                    row.get(6).asLong());
+                    row.get(6).asLong(),
+                    row.size() < 8 || row.get(7).isNull() ? null : SlotOwners.of(row.get(7)));
         }
     }
 

@@ -16,7 +16,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Whether shards can tell a cursor of their own past from one of a past that they have lost. */
 class FeedHistoryTest {
@@ -162,7 +165,8 @@ class FeedHistoryTest {
         byte[] copy = shards.shard(1).snapshot();
         shards.move("k", 0, 1);
         shards.shard(1).load(copy);
-        shards.shard(1).apply(SlotEntries.learn(shards.shard(0).log.ownership().owners()));
+        assertThat(history(cursor)).isEqualTo(LOST);
+        learnSlots(1);
 
         assertThat(history(cursor)).isEqualTo(UNKNOWN);
         String later = shards.now();
@@ -171,8 +175,103 @@ class FeedHistoryTest {
         assertThat(history(later)).isEqualTo(CONTAINED);
     }
 
+    private void learnSlots(int shard) {
+        shards.shard(shard)
+                .apply(SlotEntries.learn(shards.shard(0).log.ownership().owners(), shards.level));
+    }
+
     @Test
-    void onlyTermsWithRecordsTakeRoomAndTheOldestAreForgotten() throws CommandException, IOException {
+    void aNewShardThatLosesItsWholeLogEndsTheProof() throws CommandException, IOException {
+        byte[] empty = shards.shard(1).snapshot();
+        String cursor = write(0, 1);
+        shards.move("k", 0, 1);
+        shards.shard(1).load(empty);
+        assertThat(history(cursor)).isEqualTo(LOST);
+
+        learnSlots(1);
+        restart(1);
+        assertThat(history(cursor)).isEqualTo(UNKNOWN);
+        shards.feed("on restart");
+        assertThat(List.of(cursor, shards.now())).map(this::history).containsExactly(UNKNOWN, CONTAINED);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, false", "10000, false", "10000, true"})
+    void aMachineThatReturnsWithItsMemoryHasLostTheLaterCursors(long lostMs, boolean returnsClock) throws Exception {
+        String kept = write(0, 3);
+        byte[] copy = shards.shard(0).snapshot();
+        long timeMs = shards.timeMs;
+        shards.timeMs += lostMs;
+        String lost = write(0, 2);
+
+        shards.shard(0).resume(copy);
+        shards.timeMs = returnsClock ? timeMs : timeMs + 30_000;
+        for (int second = 0; second < 30; second++) {
+            write(0, 1);
+            shards.timeMs += 1_000;
+        }
+        trimAll();
+        assertThat(List.of(kept, lost)).map(this::history).containsExactly(CONTAINED, LOST);
+    }
+
+    @Test
+    void aReaderThatLagsLosesNothingWithTheChangesThatItHasNotRead() throws CommandException, IOException {
+        for (int era = 0; era < 5; era++) {
+            shards.timeMs += 10_000;
+            write(0, 9);
+        }
+        shards.feed("on restart");
+        List<String> cursors = new ArrayList<>(List.of(shards.now()));
+        List<byte[]> copies = new ArrayList<>();
+        for (int record = 0; record < 9; record++) {
+            shards.timeMs += 4_000;
+            write(0, 1);
+            copies.add(shards.shard(0).snapshot());
+        }
+        while (cursors.size() <= copies.size()) {
+            cursors.add(
+                    shards.page(cursors.get(cursors.size() - 1) + " COUNT 1").cursor());
+        }
+
+        for (int kept = 1; kept <= copies.size(); kept++) {
+            shards.shard(0).load(copies.get(kept - 1));
+            write(0, 9);
+            trimAll();
+            for (int read = 0; read < cursors.size(); read++) {
+                assertThat(history(cursors.get(read))).isEqualTo(read <= kept ? CONTAINED : LOST);
+            }
+        }
+    }
+
+    @Test
+    void aMoveDuringTheQuestionIsNoLoss() throws CommandException {
+        for (int step = 1; step < 8; step++) {
+            shards = new FeedShards(2).on();
+            shards.move("k", 0, 1);
+            String cursor = write(1, 1);
+            AtomicInteger repliesLeft = new AtomicInteger(step);
+            shards.afterReply = shard -> {
+                if (repliesLeft.decrementAndGet() == 0) {
+                    shards.move("k", 1, 0);
+                }
+            };
+            assertThat(history(cursor)).isEqualTo(CONTAINED);
+            assertThat(repliesLeft).hasValueLessThanOrEqualTo(0);
+        }
+    }
+
+    @Test
+    void aServerThatHasMissedASplitAndItsMergeFindsTheShard() throws CommandException {
+        shards.now();
+        shards.move("k", 0, 1);
+        String cursor = write(1, 1);
+        shards.move("k", 1, 0);
+        shards.feed("on restart");
+        assertThat(history(cursor)).isEqualTo(CONTAINED);
+    }
+
+    @Test
+    void onlyErasWithRecordsTakeRoomAndTheyCoverTwoDaysOfWrites() throws CommandException, IOException {
         String first = shards.now();
         for (int term = 0; term < 300; term++) {
             restart(0);
@@ -181,10 +280,11 @@ class FeedHistoryTest {
         trimAll();
         assertThat(history(first)).isEqualTo(CONTAINED);
 
-        for (int term = 0; term < 99; term++) {
-            restart(0);
-            write(0, 1);
+        for (long ms = 10_000; ms < 2 * FeedShards.DAY_MS; ms += 10_000) {
+            shards.timeMs += 10_000;
+            shards.shard(0).run("set k v");
         }
+        restart(0);
         trimAll();
         assertThat(List.of(first, second)).map(this::history).containsExactly(UNKNOWN, CONTAINED);
     }

@@ -110,10 +110,15 @@ final class FeedShards implements Leaders {
         }
 
         void load(byte[] snapshot) throws IOException {
+            resume(snapshot);
+            log.feed().endEra(); // As the election after each start does.
+        }
+
+        /** Continues without an election, as a virtual machine that is restored with its memory. */
+        void resume(byte[] snapshot) throws IOException {
             InputStream in = new ByteArrayInputStream(snapshot);
             log.read(in).run();
             engine = PageEngine.read(in, level);
-            log.feed().endEra(); // As the election after each start does.
         }
     }
 

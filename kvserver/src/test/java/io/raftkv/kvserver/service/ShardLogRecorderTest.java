@@ -446,7 +446,7 @@ class ShardLogRecorderTest {
         add("the drop of a batch", SlotEntries.drop(batch.id()));
         add("the end of a split", SlotEntries.close(migration));
         add("a report", SlotEntries.reporting(CommandEncoder.time(), new BitSet()));
-        add("the owners", SlotEntries.learn(replica.log().ownership().owners()));
+        add("the owners", SlotEntries.learn(replica.log().ownership().owners(), FeatureLevel.NEWEST));
         Ownership.Batch back = new Ownership.Batch(batch.id(), upperSlots(0), timeMs);
         SlotEntries.SourceFeed feed = SlotEntries.SourceFeed.of(1, replica.log().feed());
         parts.forEach(part -> add("a part of a batch", SlotEntries.part(back, part, null, feed)));

@@ -129,7 +129,8 @@ public final class ShardStateMachine implements StateMachine {
     private void countRest(int grainBytes) {
         long bytes = besideEngine.getAsLong()
                 + log.scripts().heapBytes()
-                + log.transactions().heapBytes();
+                + log.transactions().heapBytes()
+                + log.feed().historyBytes();
         if (Math.abs(bytes - countedRest) > grainBytes) {
             countedRest = bytes;
             room.countRest(bytes);

@@ -506,7 +506,7 @@ public final class CommandLog {
                         feed,
                         received -> takeScripts(received, level),
                         ofSource -> setStops(stops.withAll(ofSource, entry)))
-                .apply(args);
+                .apply(args, level);
         checksum.add(RespValue.ok(), engine.size(), engine.bytes());
         own(next);
         return RespValue.ok();

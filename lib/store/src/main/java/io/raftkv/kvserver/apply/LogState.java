@@ -68,10 +68,10 @@ record LogState(
                 out.writeInt(WITH_READERS);
                 readers.writeTo(out);
                 records.writeTo(out);
-                if (records.history().isKept()) {
-                    out.writeInt(WITH_HISTORY);
-                    records.history().writeTo(out);
-                }
+            }
+            if (records.history().isKept()) {
+                out.writeInt(WITH_HISTORY);
+                records.history().writeTo(out);
             }
             if (open != null) {
                 out.writeInt(WITH_TRANSACTIONS);

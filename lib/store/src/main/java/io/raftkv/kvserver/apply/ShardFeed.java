@@ -11,6 +11,7 @@ import io.raftkv.kvserver.engine.Engine;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.Tx;
 import io.raftkv.kvserver.engine.View;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeedSettings;
 import io.raftkv.protocol.SlotSets;
 import io.raftkv.raft.EntryInfo;
@@ -45,6 +46,8 @@ public final class ShardFeed implements CommandLog.Observer {
     /** The halves of commands between two shards have the names of the whole commands. */
     private static final Map<String, String> EVENTS =
             Map.of("rkv.renamed", "rename", "rkv.renameto", "rename", "rkv.copyto", "copy");
+
+    private static final byte[] NO_RECORD = {};
 
     private final Supplier<Ownership> ownership;
 
@@ -137,6 +140,11 @@ public final class ShardFeed implements CommandLog.Observer {
         return log.bytes();
     }
 
+    /** Returns the heap of the {@link FeedHistory}, which {@link #bytes} leaves out. */
+    public long historyBytes() {
+        return log.history().heapBytes();
+    }
+
     public FeedEnd end() {
         return FeedEnd.of(readers.feed(), ownership.get(), log);
     }
@@ -184,7 +192,7 @@ public final class ShardFeed implements CommandLog.Observer {
             boolean hasServed = end().feed() != FeedEnd.UNUSED;
             long timeMs = applied().entry.clusterTimeMs();
             unobserved(() -> tx().clear());
-            FeedHistory history = log.history().end(log.last());
+            FeedHistory history = log.history().endFeed(log.last());
             log = new FeedLog(next.settings() == null ? 0 : timeMs);
             log.setHistory(history);
             if (hasServed && next.settings() != null) {
@@ -199,6 +207,7 @@ public final class ShardFeed implements CommandLog.Observer {
     /** Slots have arrived from a shard with these settings. A new shard gets its first settings this way, before its first write. */
     void attached(Readers.Feed ofSource, FeedRecord.Source source) {
         configure(ofSource);
+        log.setHistory(log.history().withSource(source.shard()));
         if (settings != null && settings.id() == ofSource.id()) {
             beginsWrite = true;
             unobserved(() -> {
@@ -216,21 +225,24 @@ public final class ShardFeed implements CommandLog.Observer {
     }
 
     private void breakOff() {
-        continueEra();
+        continueEra(NO_RECORD);
         unobserved(() -> log.breakOff(tx(), applied().entry.clusterTimeMs()));
         hasChanged = true;
     }
 
     /** The log has lost a move of slots. So keys may be gone whose records another shard still has, and no cursor may count as contained. */
-    void lostMove() {
+    void lostMove(int level) {
         breakOff(0);
-        log.setHistory(log.history().forget(applied().entry, log.last()));
+        // Also without a history until now: the log may have lost that too, or no reader has reached this shard yet.
+        if (log.history().isKept() || Feature.FEED_HISTORY.isIn(level)) {
+            log.setHistory(log.history().forget(applied().entry, log.last()));
+        }
     }
 
     /** Keeps eras from now on. The first one has all records until now. */
     void keepHistory() {
         if (!log.history().isKept()) {
-            log.setHistory(log.history().begin(applied().entry, 0));
+            log.setHistory(log.history().begin(applied().entry, 0, NO_RECORD));
         }
     }
 
@@ -239,9 +251,9 @@ public final class ShardFeed implements CommandLog.Observer {
         log.setHistory(log.history().end(log.last()));
     }
 
-    private void continueEra() {
-        if (log.history().needsEra()) {
-            log.setHistory(log.history().begin(applied().entry, log.last() + 1));
+    private void continueEra(byte[] record) {
+        if (log.history().needsEra(applied().entry)) {
+            log.setHistory(log.history().begin(applied().entry, log.last(), record));
         }
     }
 
@@ -341,7 +353,7 @@ public final class ShardFeed implements CommandLog.Observer {
 
     private void append(byte[] record) {
         FeedSettings limits = Objects.requireNonNull(settings);
-        continueEra();
+        continueEra(record);
         log.append(records, record, Math.min(maxBytes, affordableBytes()), limits.maxAgeMs() / AGE_SLACK);
         steps += record.length / BYTES_PER_STEP;
         hasChanged = true;

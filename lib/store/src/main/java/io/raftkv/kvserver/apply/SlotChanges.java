@@ -68,7 +68,7 @@ final class SlotChanges {
     }
 
     /** Returns the new state. */
-    Ownership apply(byte[][] args) {
+    Ownership apply(byte[][] args, int level) {
         engine.listen(null);
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(args[1]));
         try {
@@ -79,7 +79,7 @@ final class SlotChanges {
                 case SlotEntries.PART, SlotEntries.ATTACH -> receive(in, subcommand == SlotEntries.ATTACH, args);
                 case SlotEntries.DROP -> drop(SlotCodec.id(in));
                 case SlotEntries.CLOSE -> before.outgoing() == null ? before.withClosed(in.readLong()) : before;
-                case SlotEntries.LEARN -> learn(SlotCodec.owners(in));
+                case SlotEntries.LEARN -> learn(SlotCodec.owners(in), level);
                 default -> throw new IOException("it has subcommand " + subcommand);
             };
         } catch (IOException e) {
@@ -157,7 +157,7 @@ final class SlotChanges {
         return before.withOutgoing(null).withOwners(before.owners().with(batch.slots()));
     }
 
-    private Ownership learn(SlotOwners known) {
+    private Ownership learn(SlotOwners known, int level) {
         SlotOwners merged = before.owners().merge(known);
         boolean hasLostMove =
                 !merged.runsOf(before.shard()).equals(before.owners().runsOf(before.shard()));
@@ -171,7 +171,7 @@ final class SlotChanges {
                 .toList();
         run(engine.size(0), () -> changed.forEach(this::remove));
         if (hasLostMove) {
-            feed.lostMove();
+            feed.lostMove(level);
         }
         return before.withOwners(merged);
     }

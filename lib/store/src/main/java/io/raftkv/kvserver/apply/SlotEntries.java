@@ -173,8 +173,10 @@ public final class SlotEntries {
         return encode(CLOSE, out -> out.writeLong(migration));
     }
 
-    public static Bytes learn(SlotOwners owners) {
-        return encode(LEARN, out -> SlotCodec.write(out, owners));
+    /** @param level of the cluster */
+    public static Bytes learn(SlotOwners owners, int level) {
+        Feature needed = Feature.FEED_HISTORY.isIn(level) ? Feature.FEED_HISTORY : Feature.SPLITS;
+        return encode(needed, LEARN, out -> SlotCodec.write(out, owners));
     }
 
     /**

@@ -11,6 +11,7 @@ import io.raftkv.kvserver.command.feed.FeedRecord;
 import io.raftkv.kvserver.engine.Key;
 import io.raftkv.kvserver.engine.PageEngine;
 import io.raftkv.protocol.Bookmark;
+import io.raftkv.protocol.Feature;
 import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.protocol.FeedSettings;
 import io.raftkv.protocol.SlotOwners;
@@ -103,7 +104,7 @@ class ReleasedEntriesTest {
                         null));
         forms.put("drop", SlotEntries.drop(batch));
         forms.put("close", SlotEntries.close(17));
-        forms.put("learn", SlotEntries.learn(SlotOwners.founding(2).with(slots)));
+        forms.put("learn", SlotEntries.learn(SlotOwners.founding(2).with(slots), Feature.SPLITS.level()));
         forms.put("report", SlotEntries.reporting(CommandEncoder.flush(), BitSet.valueOf(new long[] {5})));
     }
 
