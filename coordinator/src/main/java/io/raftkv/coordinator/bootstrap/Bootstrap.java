@@ -398,7 +398,7 @@ public final class Bootstrap {
         for (NodeAnnouncement peer : peers()) {
             if (peer.stage() == Stage.MEMBER && !Objects.equals(peer.cluster(), promised)) {
                 return settings.isPlaced()
-                        ? "a place among the coordinator's nodes, which are "
+                        ? "this node is no member of the coordinator; ask "
                                 + peer.members().addresses()
                         : "this " + notAMember(self, peer);
             }

@@ -95,6 +95,7 @@ public final class ClientCommands implements RespHandler {
                 new ConnectionCommands(Map.of("server", "raftkv-coordinator", "mode", "standalone"));
         gate.authenticate(connections);
         gate.onChange(this::rightsChanged);
+        gate.withoutUsers(this::rejection); // Only members receive the users.
         table.register(connections);
         table.register(new AclCommands(gate, table).table());
         sessions();
@@ -405,10 +406,16 @@ public final class ClientCommands implements RespHandler {
         }
     }
 
+    /** Returns the error of a node that is no member, or null. */
+    private @Nullable String rejection() {
+        String why = service.rejection();
+        return why == null ? null : "NOLEADER " + why;
+    }
+
     private void run(Operation operation, RespConnection connection, Args args, @Nullable RequestId id, Reply reply) {
-        String rejection = service.rejection();
+        String rejection = rejection();
         if (rejection != null && !SERVED_BY_ANY.contains(args.text(0).toLowerCase(Locale.ROOT))) {
-            reply.error("NOLEADER " + rejection);
+            reply.error(rejection);
             return;
         }
         try {

@@ -155,6 +155,23 @@ class CoordinatorRightsTest {
     }
 
     @Test
+    void aNodeThatIsNoMemberGetsNoUsersAndNamesTheMembers() throws Exception {
+        ClientService service =
+                new ClientService(new ManualLoop(), 1, 1, new FakePeers(), (node, frame) -> {}, new Ledger(1 << 30));
+        service.reject("ask the others");
+        try (RespServer spare = serve(Users.unknown(""), service);
+                RespClient client = RespClient.connect(LOOPS, "127.0.0.1", spare.port(), RespClient.Options.DEFAULT)
+                        .get(30, TimeUnit.SECONDS)) {
+            for (String request : List.of("ACL LIST", "AUTH x", "HELLO 3 AUTH ada x", "QUERY")) {
+                assertThat(client.send(request.split(" "))
+                                .get(30, TimeUnit.SECONDS)
+                                .errorMessage())
+                        .isEqualTo("NOLEADER ask the others");
+            }
+        }
+    }
+
+    @Test
     void eventsEndWithTheRightToThem() throws Exception {
         Users users = new Users();
         ClientService service =

@@ -10,12 +10,14 @@ import io.raftkv.resp.RespConnection;
 import io.raftkv.resp.RespValue;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +56,7 @@ public final class UserGate implements Authenticator {
     private Predicate<RespConnection> isInTransaction = connection -> false;
     private ToIntFunction<RespConnection> database = connection -> User.NO_DATABASE;
     private Consumer<RespConnection> onChange = connection -> {};
+    private Supplier<@Nullable String> withoutUsers = () -> null;
     private @Nullable ConnectionCommands descriptions;
 
     public UserGate(AccessControl control) {
@@ -89,6 +92,15 @@ public final class UserGate implements Authenticator {
     /** Sets what is called when the rules of a connection's user have changed, on the loop of the connection. */
     public void onChange(Consumer<RespConnection> listener) {
         onChange = listener;
+    }
+
+    /** Sets the error of a process that has no users and expects none. While that is null, clients are asked to try again. */
+    public void withoutUsers(Supplier<@Nullable String> error) {
+        withoutUsers = error;
+    }
+
+    private String usersUnknown() {
+        return Objects.requireNonNullElse(withoutUsers.get(), UNKNOWN);
     }
 
     /** Must be called when the server listens. */
@@ -201,7 +213,7 @@ public final class UserGate implements Authenticator {
         if (connection.isMember() || command.isPublic()) {
             return null;
         } else if (!users.areKnown()) {
-            return UNKNOWN;
+            return usersUnknown();
         } else if (user == null) {
             User now = newUser(connection);
             return now != null
@@ -249,7 +261,7 @@ public final class UserGate implements Authenticator {
     public @Nullable String authenticate(
             RespConnection connection, byte[][] args, @Nullable String name, byte[] password) {
         if (!users.areKnown()) {
-            return UNKNOWN;
+            return usersUnknown();
         }
         if (name == null && users.defaultUser().needsNoPassword()) {
             return ConnectionCommands.NO_PASSWORDS;
