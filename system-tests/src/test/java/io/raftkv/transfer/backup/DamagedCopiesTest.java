@@ -126,6 +126,31 @@ class DamagedCopiesTest {
         assertThat(cluster.ok("ctl feed status")).doesNotContain(alert);
     }
 
+    @Test
+    void theVerdictEndsWithTheLastRoundThatIsThere() throws Exception {
+        Thread thread = new Thread(() -> cluster.run("backup --follow --interval 100ms " + folder), "archiver");
+        thread.start();
+        try {
+            Processes.patiently().until(() -> verify().code() == 0);
+            int rounds = files("log-").size();
+            Processes.patiently().until(() -> files("log-").size() > rounds + 2);
+        } finally {
+            thread.interrupt();
+            thread.join();
+        }
+        String whole = lastTime(verify().succeeded());
+        List<Path> rounds = files("log-");
+        Files.delete(rounds.get(rounds.size() - 1));
+
+        String shortened = verify().succeeded();
+        assertThat(lastTime(shortened)).isLessThan(whole);
+        assertThat(shortened).contains(", up to " + lastTime(shortened), "cannot show");
+    }
+
+    private static String lastTime(String report) {
+        return report.replaceFirst("(?s).*  to  ([^\\n]*).*", "$1");
+    }
+
     /** Does what {@code backup --keep} does, an hour after the last call. */
     private void backup(BackupStore store, int count, boolean hasOnlyKeys, Step beforeDeletion) throws IOException {
         now = now.plusSeconds(3_600);

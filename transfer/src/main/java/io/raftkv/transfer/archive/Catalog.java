@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -209,13 +210,21 @@ public final class Catalog {
         return objects.getOrDefault(name, 0L);
     }
 
-    /** Returns the beginnings of the names of rounds that are missing between others. Of several in a row, it returns the last. */
+    /**
+     * Returns the beginnings of the names of rounds that are missing before a later object. Of several in a row, it returns the last. Nothing
+     * shows the loss of the rounds that follow the last remaining object.
+     */
     public List<String> missing() {
         long first = firstRound().orElse(Long.MAX_VALUE);
-        return rounds.values().stream()
+        LongStream beforeRounds = rounds.values().stream()
                 .filter(round ->
                         round.number() > first && !round.previous().equals(Round.NONE) && previousOf(round) == null)
-                .map(round -> String.format(Locale.ROOT, "log-%010d", round.number() - 1))
+                .mapToLong(round -> round.number() - 1);
+        long last = rounds.values().stream().mapToLong(Round::number).max().orElse(0);
+        // A snapshot has the number of the round that follows its beginning.
+        LongStream beforeSnapshots = LongStream.of(nextNumber() - 2).filter(number -> number > last);
+        return LongStream.concat(beforeRounds, beforeSnapshots)
+                .mapToObj(number -> String.format(Locale.ROOT, "log-%010d", number))
                 .distinct()
                 .toList();
     }

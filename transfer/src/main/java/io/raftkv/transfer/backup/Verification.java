@@ -94,7 +94,13 @@ public final class Verification {
                 }
             }
         }
-        listener.result((faults.isEmpty() ? "sound: " : "NOT SOUND: ") + "the archive " + archive.location(""));
+        String name = "the archive " + archive.location("");
+        if (faults.isEmpty()) {
+            listener.result("sound: " + name + ", up to " + moments.describe(sound.lastCoveredMs()));
+            lines.add("if the archiver ran after that time, its last objects are lost; an archive cannot show that");
+        } else {
+            listener.result("NOT SOUND: " + name);
+        }
         faults.forEach(fault -> listener.result("  " + fault));
         lines.forEach(line -> listener.result("  " + line));
         return faults.isEmpty();

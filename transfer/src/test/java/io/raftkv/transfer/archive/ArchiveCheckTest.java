@@ -128,6 +128,20 @@ class ArchiveCheckTest {
         }
     }
 
+    @Test
+    void snapshotsShowTheLossOfTheRoundsBeforeThem() throws IOException {
+        archive(1);
+        BaseRun run = archiver.dueBases(0);
+        run.step(cluster, store);
+        verify();
+        assertThat(faults).isEmpty();
+
+        String lost = last("log");
+        damage(lost, Damage.MISSING);
+        verify();
+        assertThat(faults).containsExactly("memory/" + lost.substring(0, 15) + "* is missing");
+    }
+
     @ParameterizedTest
     @CsvSource({"log-0000000003, 1, 1", "base, 1, 1", "set, 1, 1", "base, 2, 0", "set, 2, 0"})
     void theArchiverMakesThePresentRestorableAgain(String prefix, int sets, int expectedGaps) throws IOException {
