@@ -5,6 +5,8 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.callback.ClientConfig;
 import io.raftkv.config.HostPort;
 import io.raftkv.net.SocketIo;
+import io.raftkv.overview.ClusterView;
+import io.raftkv.overview.ReplicaReader;
 import io.raftkv.protocol.ShardRouting;
 import io.raftkv.resp.RespClient;
 import io.raftkv.resp.RespValue;
@@ -96,6 +98,13 @@ public final class ClusterServers implements AutoCloseable {
             throw new IOException("the cluster has no servers; add some with: raftkv ctl join");
         }
         return servers;
+    }
+
+    /** Reads the status of all replicas. A server that does not reply, or refuses the command, counts as silent. */
+    public ClusterView view() throws IOException {
+        try (ReplicaReader servers = new ReplicaReader(loops, options)) {
+            return ClusterView.read(routing(), servers).join();
+        }
     }
 
     /** Asks one server. */

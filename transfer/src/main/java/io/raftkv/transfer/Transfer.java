@@ -2,11 +2,14 @@ package io.raftkv.transfer;
 
 import static io.raftkv.transfer.ServerLink.word;
 
+import io.raftkv.kvserver.ScriptTrial;
+import io.raftkv.protocol.FeatureLevel;
 import io.raftkv.rdb.RdbRecord;
 import io.raftkv.resp.RespValue;
 import io.raftkv.transfer.KeyUploader.Outcome;
 import io.raftkv.transfer.WriteOrder.Stage;
 import java.io.IOException;
+import java.util.Collection;
 import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
@@ -90,26 +93,53 @@ public final class Transfer implements AutoCloseable {
         target.requireRoomFor(source, databases);
     }
 
-    /** Stores the functions and scripts. Only the cluster can check them, so this comes before any key is written or deleted. */
+    /** Stores the functions and scripts. The cluster may refuse one, so this comes before any key is written or deleted. */
     public void writeScripts() throws IOException {
         for (byte[] library : inspection.libraries()) {
             RespValue reply = uploader.ask(0, word("FUNCTION"), word("LOAD"), word("REPLACE"), library);
             if (reply.isError()
                     && uploader.ask(0, PayloadCommands.restoreLibrary(library)).isError()) {
-                throw refused("library", library, reply);
+                throw refused("library", library, reply.errorMessage());
             }
         }
         for (byte[] script : inspection.scripts()) {
             RespValue reply = uploader.ask(0, word("SCRIPT"), word("LOAD"), script);
             if (reply.isError()) {
-                throw refused("script", script, reply);
+                throw refused("script", script, reply.errorMessage());
             }
         }
     }
 
-    private static IOException refused(String what, byte[] text, RespValue reply) {
-        return new IOException("the " + what + " " + ServerLink.shown(text) + " was refused, and no key was changed: "
-                + reply.errorMessage());
+    /** Returns whether a source that was checked has functions or scripts. */
+    public boolean hasScripts() {
+        return !inspection.libraries().isEmpty() || !inspection.scripts().isEmpty();
+    }
+
+    /**
+     * Throws where {@link #writeScripts} would, but loads the texts in this process.
+     *
+     * @param present the libraries of the cluster
+     */
+    public void tryScripts(Collection<byte[]> present) throws IOException {
+        ScriptTrial trial = new ScriptTrial(Math.min(capacity.level(), FeatureLevel.NEWEST));
+        for (byte[] library :
+                Stream.concat(present.stream(), inspection.libraries().stream()).toList()) {
+            String error = trial.loadLibrary(library);
+            if (error != null) {
+                throw refused("library", library, error);
+            }
+        }
+        for (byte[] script : inspection.scripts()) {
+            String error = trial.loadScript(script);
+            if (error != null) {
+                throw refused("script", script, error);
+            }
+        }
+    }
+
+    private static IOException refused(String what, byte[] text, String error) {
+        return new IOException(
+                "the " + what + " " + ServerLink.shown(text) + " was refused, and no key was changed: " + error);
     }
 
     /** Changes a value on its way. */

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -67,6 +68,10 @@ class LivingRestoreTest {
 
         String ok(String line) {
             return run(line).succeeded();
+        }
+
+        String ctl(String line) {
+            return cluster.run("ctl --peer-key " + key + " " + line).succeeded();
         }
 
         List<String> keysOf(int database) {
@@ -256,6 +261,12 @@ class LivingRestoreTest {
         assertThat(Run.with("", "backup", "verify", folder.resolve("a").toString())
                         .succeeded())
                 .contains("1 keys", "without users");
+        assertThat(archive(() -> site.cluster.run("backup --follow " + folder.resolve("refused")), "refused")
+                        .failed(1))
+                .contains("--peer-key", "--keys-only");
+        assertThat(archive(() -> site.cluster.run("backup --follow --keys-only " + folder.resolve("keys")), "keys")
+                        .err())
+                .contains("archiving to");
         site.cluster.run("backup --keys-only " + folder.resolve("b")).succeeded();
         assertThat(site.ok("backup " + folder.resolve("c"))).contains("and 1 users");
 
@@ -264,5 +275,73 @@ class LivingRestoreTest {
         assertThat(Run.with("", "backup", server, folder.resolve("d").toString())
                         .succeeded())
                 .contains("WITHOUT users");
+        assertThat(archive(
+                                () -> Run.with(
+                                        "",
+                                        "backup",
+                                        "--follow",
+                                        server,
+                                        folder.resolve("down").toString()),
+                                "down")
+                        .err())
+                .contains("WARNING: the archive lacks the present users", "archiving to");
+    }
+
+    /** Runs an archiver until it ends, or until it has written a round into a folder. */
+    private Run archive(Callable<Run> command, String name) throws Exception {
+        FutureTask<Run> archiver = new FutureTask<>(command);
+        Thread thread = new Thread(archiver);
+        thread.start();
+        try {
+            await().until(() -> archiver.isDone()
+                    || Run.with("", "backup", "list", folder.resolve(name).toString())
+                            .out()
+                            .contains("archive "));
+        } finally {
+            thread.interrupt();
+        }
+        return archiver.get();
+    }
+
+    @Test
+    void anArchiverThatLosesItsRightToTheUsersRaisesTheAlert() throws Exception {
+        Site site = new Site(WHOLE);
+        Path archive = folder.resolve("archive");
+        FutureTask<Run> archiver =
+                new FutureTask<>(() -> site.cluster.run("backup --follow --interval 100ms " + archive));
+        Thread thread = new Thread(archiver);
+        thread.start();
+        try {
+            await().until(() -> site.ctl("feed status").contains("archive:"));
+            await().until(() ->
+                    Run.with("", "backup", "verify", archive.toString()).code() == 0);
+            site.plain.call("ACL SETUSER default -acl");
+            await().until(() -> site.ctl("feed status").contains(archive + ":damaged"));
+        } finally {
+            thread.interrupt();
+        }
+        assertThat(archiver.get().err()).containsOnlyOnce("--peer-key");
+    }
+
+    @Test
+    void aDryRunFailsWhereTheRestoreWould() throws Exception {
+        Site site = new Site(WHOLE);
+        String restore = "restore " + folder.resolve("backup");
+        site.plain.call("SET k v", library("f", 1));
+        site.ok("backup " + folder.resolve("backup"));
+        site.plain.call("DEL k", "FUNCTION DELETE f", library("f", 2).replace("name=f", "name=other"));
+        for (String command : List.of(restore, restore + " --dry-run")) {
+            assertThat(site.run(command).failed(1)).contains("was refused", "Function f already exists");
+        }
+
+        site.plain.call("FUNCTION DELETE other");
+        site.ctl("writes stop");
+        for (String command : List.of(restore + " --dry-run", restore)) {
+            assertThat(site.run(command).failed(1)).contains("ctl writes resume");
+        }
+        assertThat(site.run(restore + " --dry-run").out()).contains("would add 1,");
+        site.ctl("writes resume");
+        site.ok(restore + " --dry-run");
+        assertThat(site.plain.call("FUNCTION LIST").asList()).isEmpty();
     }
 }

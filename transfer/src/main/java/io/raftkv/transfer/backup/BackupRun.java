@@ -244,9 +244,7 @@ public final class BackupRun {
         wasRefused = isRunning && Feature.TRANSFERS.isIn(cluster.level());
         listener.message((wasRefused ? "ERROR" : "WARNING") + ": users, settings and services are not in this backup: "
                 + why.getMessage()
-                + (wasRefused
-                        ? ". If ACL or CONFIG is disabled or forbidden, add --peer-key FILE; to do without them, add --keys-only"
-                        : ""));
+                + (wasRefused ? CoordinatorBackup.REMEDY : ""));
     }
 
     /** Returns the end of the last message. */

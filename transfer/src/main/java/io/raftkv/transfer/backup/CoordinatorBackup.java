@@ -42,6 +42,10 @@ public record CoordinatorBackup(
         Map<String, Service> services) {
     static final String NAME = "coordinator.json";
 
+    /** Ends the message about a coordinator that runs, but does not give its state. */
+    static final String REMEDY =
+            ". If ACL or CONFIG is disabled or forbidden, add --peer-key FILE; to do without them, add --keys-only";
+
     /** Only a file with {@link #SHARED_POLICY_CHOSEN} has this format. The others have format 1, and do not name it. */
     private static final long FORMAT = 2;
 

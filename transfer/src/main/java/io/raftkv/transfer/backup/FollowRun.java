@@ -4,6 +4,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftkv.protocol.Bookmark;
 import io.raftkv.protocol.Feature;
 import io.raftkv.transfer.ClusterServers;
+import io.raftkv.transfer.Destination;
 import io.raftkv.transfer.Poll;
 import io.raftkv.transfer.ShardLogs;
 import io.raftkv.transfer.TransferListener;
@@ -13,6 +14,7 @@ import io.raftkv.transfer.archive.Archiver;
 import io.raftkv.transfer.archive.BaseRun;
 import io.raftkv.transfer.text.FailureText;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.OptionalLong;
@@ -22,6 +24,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,6 +62,9 @@ public final class FollowRun {
     private final Trouble snapshotUploads = new Trouble("failed uploads of snapshots stay open");
     private final Trouble coordinator = new Trouble("the archive lacks the present users, settings and services");
 
+    /** Whether the coordinator has refused its state since the alert was last raised. */
+    private final AtomicBoolean wasRefused = new AtomicBoolean();
+
     private @Nullable BaseRun bases;
     /** Completes with the snapshots of {@link #bases}. */
     private CompletableFuture<Boolean> saved = CompletableFuture.completedFuture(false);
@@ -86,6 +92,9 @@ public final class FollowRun {
         } else if (ArchiveFolder.isArchive(ofRounds) || Manifest.read(ofRounds) != null) {
             throw new IllegalArgumentException(
                     ofRounds.location("") + " is one archive or backup; name the folder around it, or another one");
+        }
+        if (!hasOnlyKeys) {
+            requireNoRefusal();
         }
         String id = cluster.id();
         ArchiveFolder folder = ArchiveFolder.of(ofRounds, id);
@@ -219,6 +228,9 @@ public final class FollowRun {
                         }
                     });
                 }
+                if (wasRefused.getAndSet(false)) {
+                    alarm.raise();
+                }
                 alert.attempt(alarm::publish);
                 hasNewSnapshots = expires.tryAcquire(pause.toNanos(), TimeUnit.NANOSECONDS);
             }
@@ -234,6 +246,35 @@ public final class FollowRun {
                 + alarm.name());
     }
 
+    /** Throws where {@link BackupRun#wasRefused} is true. The keys are worth an archive while the coordinator is only down. */
+    private void requireNoRefusal() throws IOException {
+        Destination reached;
+        try {
+            reached = cluster.coordinator();
+        } catch (IOException e) {
+            if (!cluster.isCoordinatorDown()) {
+                throw refusal(e);
+            }
+            coordinator.report(e);
+            return;
+        }
+        try (Uploader nodes = new Uploader(reached)) {
+            CoordinatorBackup.of(nodes);
+        } catch (Uploader.Refused e) {
+            throw refusal(e);
+        } catch (InterruptedIOException e) {
+            throw e;
+        } catch (IOException e) {
+            coordinator.report(e);
+        }
+    }
+
+    private static IOException refusal(IOException why) {
+        return new IOException("users, settings and services cannot be archived, so the archiver has not started: "
+                + why.getMessage() + CoordinatorBackup.REMEDY);
+    }
+
+    /** A refusal at this time raises the alert. To end the command would lose the writes too. */
     private byte[] readCoordinator() {
         if (hasOnlyKeys) {
             return new byte[0];
@@ -242,6 +283,10 @@ public final class FollowRun {
             byte[] state = CoordinatorBackup.of(nodes).toJson().getBytes(StandardCharsets.UTF_8);
             coordinator.ended();
             return state;
+        } catch (Uploader.Refused e) {
+            wasRefused.set(true);
+            coordinator.report(new IOException(e.getMessage() + CoordinatorBackup.REMEDY));
+            return new byte[0];
         } catch (IOException e) {
             if (!Thread.currentThread().isInterrupted()) {
                 coordinator.report(e);

@@ -2,6 +2,9 @@ package io.raftkv.transfer.backup;
 
 import io.raftkv.config.DatabasePolicies;
 import io.raftkv.config.DatabaseSet;
+import io.raftkv.overview.ClusterView;
+import io.raftkv.protocol.StopText;
+import io.raftkv.protocol.WriteStop;
 import io.raftkv.transfer.ClusterServers;
 import io.raftkv.transfer.Keyspace;
 import io.raftkv.transfer.Preview;
@@ -58,9 +61,18 @@ public final class RestoreRun {
             if (used.isEmpty() && !hasClusterKeys && !options.selection().isWhole()) {
                 listener.message("WARNING: the backup has no key in this selection");
             }
+            boolean writes = !used.isEmpty() || hasClusterKeys || keys.hasScripts();
+            if (writes && !isDry) {
+                requireNoWriteStop(cluster.view());
+            }
             sharing.prepare(content, used, isDry);
             if (isDry) {
+                keys.tryScripts(content.librariesOfCluster());
                 preview(!used.isEmpty(), hasClusterKeys, coordinator);
+                if (writes) {
+                    tryWrites(); // Last, because the counts help to decide whether to end a stop.
+                }
+                listener.result("this was a dry run; nothing was changed");
                 return true;
             }
             return restore(databases, keys, coordinator);
@@ -95,7 +107,23 @@ public final class RestoreRun {
         if (coordinator != null) {
             coordinator.preview(sharing.settings());
         }
-        listener.result("this was a dry run; nothing was changed");
+    }
+
+    private void tryWrites() throws IOException {
+        ClusterView view = cluster.view();
+        requireNoWriteStop(view);
+        if (!view.shards().stream().allMatch(ClusterView.Shard::serves)) {
+            listener.message("WARNING: could not check that all shards accept writes; see: raftkv ctl status");
+        }
+    }
+
+    /** A pause only delays the restore. */
+    private static void requireNoWriteStop(ClusterView view) throws IOException {
+        for (WriteStop stop : view.writeStops()) {
+            if (stop.isLasting()) {
+                throw new IOException("nothing was changed, and no restore is possible: " + StopText.of(stop));
+            }
+        }
     }
 
     private boolean restore(@Nullable Transfer databases, Transfer keys, @Nullable CoordinatorRestore coordinator)

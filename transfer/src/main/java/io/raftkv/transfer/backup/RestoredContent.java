@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -110,6 +111,11 @@ final class RestoredContent {
             }
         }
         return present;
+    }
+
+    /** Returns the texts of the cluster's libraries; none unless a source that was read has a library. */
+    Collection<byte[]> librariesOfCluster() {
+        return present == null ? List.of() : present.values();
     }
 
     /** Returns what happens to the libraries of the sources that were read. */
