@@ -102,13 +102,7 @@ record NodeSaveTarget(RedisFiles files, long serverId) implements SaveTarget {
     private void replaceKept(Path aside) throws IOException {
         Path link = Path.of(file() + "." + id() + ".link");
         Files.deleteIfExists(link); // After a crash. The file still has this content, or a later save has kept it.
-        Path source = link;
-        try {
-            Files.createLink(link, file());
-        } catch (FileSystemException | UnsupportedOperationException noLinks) {
-            source = file();
-        }
-        Files.move(source, aside, StandardCopyOption.ATOMIC_MOVE);
+        Files.move(linkAs(link) ? link : file(), aside, StandardCopyOption.ATOMIC_MOVE);
         Files.deleteIfExists(link); // A rename does nothing if both names are links to one file.
         WholeFile.syncFolderOf(aside);
     }
@@ -127,14 +121,30 @@ record NodeSaveTarget(RedisFiles files, long serverId) implements SaveTarget {
     /** Returns false if that name is taken. */
     private boolean keepAs(Path aside) throws IOException {
         try {
-            Files.createLink(aside, file()); // So the name never lacks a file.
+            if (!linkAs(aside)) {
+                Files.move(file(), aside);
+            }
         } catch (FileAlreadyExistsException taken) {
             return false;
-        } catch (FileSystemException | UnsupportedOperationException noLinks) {
-            Files.move(file(), aside);
         }
         WholeFile.syncFolderOf(aside);
         return true;
+    }
+
+    /**
+     * Gives the file a second name, so that its own name never lacks a file. Returns false if no hard link can be made: FAT and some network
+     * file systems have none, and Linux may refuse one to the file of another user. The caller then renames the file, and its name is vacant
+     * until the new save takes it.
+     */
+    private boolean linkAs(Path name) throws IOException {
+        try {
+            Files.createLink(name, file());
+            return true;
+        } catch (FileAlreadyExistsException taken) {
+            throw taken;
+        } catch (FileSystemException | UnsupportedOperationException noLinks) {
+            return false;
+        }
     }
 
     private static long savedAt(Path rdb) {

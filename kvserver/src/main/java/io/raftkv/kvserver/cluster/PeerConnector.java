@@ -61,7 +61,10 @@ public class PeerConnector {
         return !ConnectionCount.OF_PROCESS.isScarce();
     }
 
-    /** Returns whether a message says that one of two servers has no room for their connection. Only an operator or leaving clients make room. */
+    /**
+     * Returns whether a connection between two servers has failed because one of them is at its limit of open files or of clients. Such a failure
+     * lasts until clients disconnect, or an operator raises the limit.
+     */
     public static boolean isAboutRoom(String message) {
         return message.endsWith(TOO_FEW_FILES) || message.endsWith("max number of clients reached");
     }
