@@ -7,7 +7,6 @@ import io.raftkv.protocol.SlotSets;
 import io.raftkv.rdb.RdbRecord;
 import io.raftkv.resp.RespValue;
 import io.raftkv.transfer.Ledger.Name;
-import io.raftkv.transfer.PlainDatabase.Checkpoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

@@ -4,7 +4,6 @@ import io.raftkv.config.DatabasePolicies;
 import io.raftkv.config.EvictionSettings;
 import io.raftkv.rdb.RdbRecord;
 import io.raftkv.transfer.KeyUploader.Outcome;
-import io.raftkv.transfer.PlainDatabase.Checkpoint;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.Set;

@@ -16,12 +16,6 @@ import java.util.List;
  * @param checkpoint passed before each part that is read
  */
 public record PlainDatabase(ClusterServers cluster, int number, Checkpoint checkpoint) implements Source {
-    /** Ends long work by an exception. */
-    @FunctionalInterface
-    public interface Checkpoint {
-        void pass() throws IOException;
-    }
-
     @Override
     public String name() {
         return "database " + number;

@@ -40,7 +40,7 @@ public final class Surplus implements AutoCloseable {
      *
      * @param checkpoint passed for each key of both sides
      */
-    public void read(Receiver receiver, PlainDatabase.Checkpoint checkpoint) throws IOException {
+    public void read(Receiver receiver, Checkpoint checkpoint) throws IOException {
         ledger.read((name, notes) -> {
             checkpoint.pass();
             if (isOnlyOld(notes)) {

@@ -73,7 +73,7 @@ public final class MirrorCommand implements Callable<Integer> {
             @Option(
                             names = "--partial",
                             description =
-                                    "Without --plain or --database: switch although databases of the plain port have keys. These stay behind.")
+                                    "Switch although the cluster has keys that this mirror leaves out. These stay behind.")
                     boolean isPartial,
             @Option(
                             names = "--wait",

@@ -518,7 +518,7 @@ class MirrorIT {
             plain.call("RPUSH", "parts without a deadline", "x".repeat(100_000));
         }
         new RandomData(7, across, Set.of(RandomData.Feature.values())).write("cluster", 3, 600);
-        assertThat(start("mirror switch" + databases).ended(0))
+        assertThat(start("mirror switch --partial" + databases).ended(0))
                 .contains("leaves out the keys of the databases cluster");
         start("mirror switch --partial" + keys).ended(0);
         Keys.assertEqual(contents(secondPlain, 0), plain.contents(0));

@@ -24,6 +24,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What the exit code 0 of {@code mirror switch} promises, for three servers in this process. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
@@ -54,6 +56,7 @@ class SwitchTest {
     void reset() throws Exception {
         cluster.run("ctl writes resume").succeeded();
         plain(0).call("FLUSHALL");
+        clusterKeys().call("FLUSHDB");
         while (!opened.isEmpty()) {
             opened.pop().close();
         }
@@ -66,6 +69,12 @@ class SwitchTest {
 
     private Keys plain(int server) {
         return open(new Keys(cluster.plain(server).port()));
+    }
+
+    private Keys clusterKeys() {
+        Keys keys = open(new Keys(cluster.address(0).port()));
+        keys.call("RKV.ACROSS");
+        return keys;
     }
 
     private RedisServer redis(Object... options) throws IOException {
@@ -138,7 +147,18 @@ class SwitchTest {
         assertThat(plain(0).call("INCR", "forgotten")).isEqualTo(2L);
         assertThat(start("mirror switch --partial" + sides).ended(0))
                 .contains("leaves out the keys of the databases 0");
-        start("mirror switch" + mirror(" --database 1", redis())).ended(0);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"--plain, cluster", "--database 1, 'cluster,0'"})
+    void aSelectionOfTheMirrorIsNoChoiceToLeaveOtherKeys(String selection, String omitted) throws Exception {
+        plain(0).call("SET", "of the plain port", 1);
+        clusterKeys().call("SET", "of cluster clients", 1);
+        String sides = mirror(" " + selection, redis());
+        assertThat(start("mirror switch" + sides).ended(2))
+                .contains("databases " + omitted + " would stay behind", "--partial");
+        assertThat(plain(0).call("INCR", "of the plain port")).isEqualTo(2L);
+        start("mirror switch --partial" + sides).ended(0);
     }
 
     @Test

@@ -1,7 +1,7 @@
 package io.raftkv.transfer.mirror;
 
 import io.raftkv.rdb.RdbRecord;
-import io.raftkv.transfer.PlainDatabase.Checkpoint;
+import io.raftkv.transfer.Checkpoint;
 import io.raftkv.transfer.Surplus;
 import io.raftkv.transfer.TransferListener;
 import io.raftkv.transfer.TransferProgress;

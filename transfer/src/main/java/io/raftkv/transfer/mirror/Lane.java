@@ -118,7 +118,10 @@ final class Lane {
         return overflow != null;
     }
 
-    /** Lets a key wait until others have arrived. A key that waits for others already keeps these, so that it does not wait for ever. */
+    /**
+     * Adds a key that must wait until {@code others} have arrived. If the key already waits for some keys, {@code others} is ignored. Otherwise
+     * repeated renames could delay the key for ever.
+     */
     void addAfter(KeyName name, Origin origin, Set<KeyName> others) {
         add(name, origin, AT_ONCE);
         Entry entry = waiting.get(name);

@@ -42,7 +42,7 @@ public final class Mirror {
         IOException earlier = null;
         while (true) {
             MirrorSession session = null;
-            try (Target target = Target.forMirror(Site.of(pairing))) {
+            try (Target target = Target.forMirror(pairing.site())) {
                 Marker marker = new Marker(target);
                 // Before any request to the source, which may have been stopped after the switch.
                 if (owner == 0 || !marker.read().is(Marker.SWITCHED)) {

@@ -2,8 +2,8 @@ package io.raftkv.transfer.mirror;
 
 import io.raftkv.protocol.Change;
 import io.raftkv.protocol.ChangePage;
+import io.raftkv.transfer.Checkpoint;
 import io.raftkv.transfer.NamedKeys;
-import io.raftkv.transfer.PlainDatabase.Checkpoint;
 import io.raftkv.transfer.Poll;
 import io.raftkv.transfer.TransferListener;
 import io.raftkv.transfer.text.FailureText;

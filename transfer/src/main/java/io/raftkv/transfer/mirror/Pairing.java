@@ -58,17 +58,16 @@ public record Pairing(
 
     /** Returns the name of the target for messages. */
     public String name() {
-        return seeds.get(0).address() + (databaseFor(0) == 0 ? "" : "/" + database);
+        return site().name();
+    }
+
+    Site site() {
+        return new Site(seeds, database, clusterId, cluster().loops());
     }
 
     /** Returns the database of the target for a database that {@link Keyspace#read} names. */
     int databaseFor(int ofSource) {
         return database == null ? ofSource : database;
-    }
-
-    /** Returns whether a database of the target belongs to the mirror. */
-    boolean owns(int ofTarget) {
-        return database == null || database == ofTarget;
     }
 
     /** Returns the name under which the servers report the lag. */

@@ -11,14 +11,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: immutable.
  */
 record Site(List<RedisSource> seeds, @Nullable Integer database, String clusterId, EventLoopGroup loops) {
-    static Site of(Pairing pairing) {
-        return new Site(
-                pairing.seeds(),
-                pairing.database(),
-                pairing.clusterId(),
-                pairing.cluster().loops());
-    }
-
     /** Returns the database of the marker. */
     int home() {
         return database == null ? 0 : database;

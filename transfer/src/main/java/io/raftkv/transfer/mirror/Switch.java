@@ -42,7 +42,7 @@ public final class Switch {
     private final ChangeFeed feed;
     private final Duration patience;
     private final boolean compares;
-    private final boolean mayOmit;
+    private final boolean isPartial;
     private final String id = UUID.randomUUID().toString();
 
     /**
@@ -50,17 +50,13 @@ public final class Switch {
      *
      * @param patience for each wait for the mirror
      * @param isDrill whether the writes and the mirror continue also after a success
-     * @param isPartial whether databases with keys may stay behind, although no option has selected the others
+     * @param isPartial whether databases with keys may stay behind
      */
-    public record Options(Duration patience, boolean compares, boolean isDrill, boolean isPartial) {
-        private boolean mayOmit(Pairing pairing) {
-            return isPartial || pairing.source().isPlain();
-        }
-    }
+    public record Options(Duration patience, boolean compares, boolean isDrill, boolean isPartial) {}
 
     private Switch(TransferListener listener, Pairing pairing, Target target, ChangeFeed feed, Options options) {
         this.compares = options.compares;
-        this.mayOmit = options.mayOmit(pairing);
+        this.isPartial = options.isPartial;
         this.listener = listener;
         this.pairing = pairing;
         this.target = target;
@@ -72,7 +68,7 @@ public final class Switch {
     /** Connects to both sides, and switches. Returns false if they differ. */
     public static boolean execute(TransferListener listener, Pairing pairing, Options options) throws IOException {
         Selection selection = Selection.of(pairing);
-        if (options.mayOmit(pairing)) {
+        if (options.isPartial) {
             pairing.warnOfOmissions(selection, listener);
         }
         try (Target target = Target.forSwitch(pairing);
@@ -118,10 +114,12 @@ public final class Switch {
     }
 
     private void requireAllDatabases() throws IOException {
-        DatabaseSet omitted = mayOmit ? DatabaseSet.NONE : pairing.omissions(Selection.of(pairing));
+        DatabaseSet omitted = isPartial ? DatabaseSet.NONE : pairing.omissions(Selection.of(pairing));
         if (!omitted.isEmpty()) {
-            throw new IllegalArgumentException("the keys of the databases " + omitted + " would stay behind, so this"
-                    + " command does not switch. Mirror them with --plain, or add --partial to leave them out");
+            throw new IllegalArgumentException(
+                    "the keys of the databases " + omitted + " would stay behind, so this"
+                            + " command does not switch. Add --partial if they have a mirror of their own, or if you do without them."
+                            + " A mirror with --plain has all numbered databases, and one without an option the keys of cluster clients");
         }
     }
 
@@ -192,7 +190,7 @@ public final class Switch {
 
     private Comparison.Result compare() throws IOException {
         Keyspace source = pairing.source();
-        Source copy = new RedisScan(target.nodes(), pairing.cluster().loops(), pairing::owns);
+        Source copy = new RedisScan(target.nodes(), pairing.cluster().loops(), target.site()::owns);
         try (Comparison comparison = new Comparison("the target")) {
             // Both at once, because the writes wait. The target is slower, so its progress is shown.
             Visitor ofTarget = comparison.cluster(source);

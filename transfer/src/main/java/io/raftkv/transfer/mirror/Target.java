@@ -181,7 +181,7 @@ final class Target implements AutoCloseable {
     }
 
     static Target forSwitch(Pairing pairing) throws IOException {
-        return new Target(Site.of(pairing), false);
+        return new Target(pairing.site(), false);
     }
 
     Site site() {
