@@ -11,6 +11,7 @@ import io.raftkv.protocol.SettingValues;
 import io.raftkv.protocol.SharedPolicy;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntSupplier;
 import java.util.function.ToLongFunction;
@@ -24,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: any.
  */
 public final class CacheBudget {
+    /** For so long the bytes that a leader has asked for are due. */
+    private static final long ASKED_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private final List<CacheShare> shares = new CopyOnWriteArrayList<>();
     private final ShardScores scores = new ShardScores();
     /** The logical bytes that leaders have asked for, and that were not evicted since. */
@@ -52,12 +56,16 @@ public final class CacheBudget {
     }
 
     public synchronized void change(EvictionSettings next) {
+        boolean wasOff = !isOn();
         settings = next;
         EvictionSettings inForce = sharedPolicy().inForce();
         List<EvictionPolicy> all = IntStream.rangeClosed(0, PlainDatabases.COUNT)
                 .mapToObj(database -> inForce.policyOf(PlainDatabases.forClients(database)))
                 .toList();
         policies = all.stream().allMatch(EvictionPolicy.NOEVICTION::equals) ? List.of() : all;
+        if (wasOff && isOn()) {
+            shares.forEach(CacheShare::policyBegins);
+        }
     }
 
     /** Sets what decides the {@link #sharedPolicy} besides the settings of this server. */
@@ -141,7 +149,7 @@ public final class CacheBudget {
 
     /** Returns the part of the {@link #neededBytes}, or of those that another server has asked for, that a shard should evict now. */
     public long quotaOf(CacheShare share, long neededBytes, long nowNanos) {
-        long bytes = Math.max(neededBytes, nowNanos - askedNanos < ShardScores.PATIENCE_NANOS ? askedBytes.get() : 0);
+        long bytes = Math.max(neededBytes, nowNanos - askedNanos < ASKED_NANOS ? askedBytes.get() : 0);
         if (bytes == 0 || !hasCandidates()) {
             return 0;
         }
@@ -149,14 +157,14 @@ public final class CacheBudget {
         return (long) Math.ceil((double) bytes * share.evictableBytes() / Math.max(1, giving));
     }
 
-    /** Notes whether a leader has found that keys must be evicted. */
-    public void look(boolean isShort, long nowNanos) {
-        scores.look(isShort, nowNanos);
+    /** Notes that a leader has evicted nothing, because its keys have this worth and other shards have worse ones. */
+    public void await(Shortage shortage, Scale scale, long worth, long nowNanos) {
+        scores.await(shortage, scale, worth, nowNanos);
     }
 
     /** Returns the most that a key of a shard may be worth, to be evicted before those of the other shards. */
-    public long barFor(CacheShare share, Scale scale) {
-        ShardScores.Lowest lowest = comparesShards() && scale != Scale.NONE ? scores.lowest(scale, share) : null;
+    public long barFor(Shortage shortage, Scale scale) {
+        ShardScores.Lowest lowest = comparesShards() && scale != Scale.NONE ? scores.lowest(shortage, scale) : null;
         return lowest == null ? Long.MAX_VALUE : lowest.worth();
     }
 
@@ -171,7 +179,7 @@ public final class CacheBudget {
             askedNanos = nowNanos;
         }
         scores.put(share, score.scale(), score.worth(), nowNanos);
-        ShardScores.Lowest other = scores.lowest(score.scale(), share);
+        ShardScores.Lowest other = scores.lowest(new Shortage(share, nowNanos, false), score.scale());
         if (other != null && other.worth() <= score.worth()) {
             other.share().giveWay();
         } else if (score.worth() < Long.MAX_VALUE) {

@@ -27,6 +27,9 @@ public interface CacheShare {
     /** Returns whether its last entry removed nothing: other shards had worse keys, or all its victims were written meanwhile. */
     boolean isSpared();
 
+    /** Some database has a policy from now on, so the uses of keys matter. */
+    void policyBegins();
+
     /** Its keys are the worst now. If this server leads it, it evicts soon. */
     void giveWay();
 }

@@ -77,6 +77,7 @@ final class WriteProposer {
         eviction.beforeWrite();
         MemoryState room = memoryState();
         if (room != MemoryState.FREE && request.task.blocking() == null && canEvictionHelp()) {
+            eviction.writeWaits();
             return AFTER_EVICTION; // Also a script, which may need memory.
         } else if (takesMemory && room != MemoryState.FREE) {
             Bytes refused = CommandEncoder.noMemoryInPlaceOf(write);

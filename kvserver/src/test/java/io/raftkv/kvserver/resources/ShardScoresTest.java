@@ -13,6 +13,9 @@ class ShardScoresTest {
     private final ShardScores scores = new ShardScores();
     private final Shard hot = new Shard("hot");
     private final Shard cold = new Shard("cold");
+    private final Shortage calm = new Shortage(hot, 100 * PATIENCE, false);
+    private final Shortage urgent = new Shortage(hot, 100 * PATIENCE, true);
+    private long now = calm.sinceNanos();
 
     private record Shard(String name) implements CacheShare {
         @Override
@@ -37,13 +40,16 @@ class ShardScoresTest {
 
         @Override
         public boolean hasCandidates(Scale scale) {
-            return scale == Scale.AGE;
+            return scale != Scale.DEADLINE;
         }
 
         @Override
         public boolean isSpared() {
             return false;
         }
+
+        @Override
+        public void policyBegins() {}
 
         @Override
         public void giveWay() {}
@@ -55,32 +61,48 @@ class ShardScoresTest {
         scores.add(cold);
     }
 
-    @Test
-    void aShardWithoutAScoreMayHaveTheWorstKeys() {
-        assertThat(scores.lowest(Scale.AGE, hot)).isEqualTo(new Lowest(cold, Long.MIN_VALUE));
-        assertThat(scores.lowest(Scale.DEADLINE, hot)).isNull();
+    private void await(long worth, long nanos) {
+        for (long passed = 0; passed <= nanos; passed += ShardScores.LONGEST_STEP_NANOS) {
+            now += ShardScores.LONGEST_STEP_NANOS;
+            scores.await(calm, Scale.AGE, worth, now);
+        }
     }
 
     @Test
-    void anOldScoreCountsWhenAShortageBegins() {
+    void aShardWithoutAScoreMayHaveTheWorstKeys() {
+        assertThat(scores.lowest(calm, Scale.AGE)).isEqualTo(new Lowest(cold, Long.MIN_VALUE));
+        assertThat(scores.lowest(calm, Scale.DEADLINE)).isNull();
+    }
+
+    @Test
+    void anOldTimeCountsWhenAShortageBeginsButNoOldFrequency() {
         scores.put(cold, Scale.AGE, 7, 0);
-        scores.look(true, 100 * PATIENCE);
-        assertThat(scores.lowest(Scale.AGE, hot)).isEqualTo(new Lowest(cold, 7));
+        scores.put(cold, Scale.FREQUENCY, 7, 0);
+        assertThat(scores.lowest(calm, Scale.AGE)).isEqualTo(new Lowest(cold, 7));
+        assertThat(scores.lowest(calm, Scale.FREQUENCY)).isEqualTo(new Lowest(cold, Long.MIN_VALUE));
+
+        scores.put(cold, Scale.FREQUENCY, 7, calm.sinceNanos() - ShardScores.FRESH_NANOS);
+        assertThat(scores.lowest(calm, Scale.FREQUENCY)).isEqualTo(new Lowest(cold, 7));
     }
 
     @Test
     void aSilentShardIsNotAwaitedUntilItsNextScore() {
         scores.put(cold, Scale.AGE, 7, 0);
-        for (long now = 0; now <= 2 * PATIENCE; now += PATIENCE / 2) {
-            scores.look(true, now);
-        }
-        assertThat(scores.lowest(Scale.AGE, hot)).isNull();
+        await(9, ShardScores.PATIENCE_OF_WRITES_NANOS);
+        assertThat(scores.lowest(urgent, Scale.AGE)).isNull();
+        assertThat(scores.lowest(calm, Scale.AGE)).isEqualTo(new Lowest(cold, 7));
 
-        scores.look(false, 3 * PATIENCE);
-        scores.look(true, 4 * PATIENCE);
-        assertThat(scores.lowest(Scale.AGE, hot)).isNull();
+        await(9, PATIENCE);
+        assertThat(scores.lowest(calm, Scale.AGE)).isNull();
 
-        scores.put(cold, Scale.AGE, 8, 4 * PATIENCE);
-        assertThat(scores.lowest(Scale.AGE, hot)).isEqualTo(new Lowest(cold, 8));
+        scores.put(cold, Scale.AGE, 8, now);
+        assertThat(scores.lowest(urgent, Scale.AGE)).isEqualTo(new Lowest(cold, 8));
+    }
+
+    @Test
+    void aShardWithBetterKeysMayBeSilent() {
+        scores.put(cold, Scale.AGE, 7, 0);
+        await(6, 2 * PATIENCE);
+        assertThat(scores.lowest(urgent, Scale.AGE)).isEqualTo(new Lowest(cold, 7));
     }
 }

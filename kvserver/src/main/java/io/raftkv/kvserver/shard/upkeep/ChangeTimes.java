@@ -19,9 +19,12 @@ final class ChangeTimes {
 
     private final NavigableMap<Long, Long> timeByIndex = new TreeMap<>();
 
-    /** Notes that the log has reached an index. */
+    private long lastIndex = -1;
+
+    /** Notes that the log has reached an index. If it has not grown, the next change cannot be earlier than now. */
     void note(long index, long nowMs) {
-        timeByIndex.putIfAbsent(index, nowMs);
+        timeByIndex.put(index == lastIndex ? index + 1 : index, nowMs);
+        lastIndex = index;
         if (timeByIndex.size() > MAX_NOTES) {
             thin(nowMs);
         }

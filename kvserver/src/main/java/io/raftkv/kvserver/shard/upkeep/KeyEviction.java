@@ -8,6 +8,7 @@ import io.raftkv.kvserver.engine.KeyUsage;
 import io.raftkv.kvserver.resources.CacheBudget;
 import io.raftkv.kvserver.resources.CacheShare;
 import io.raftkv.kvserver.resources.ServerMemory;
+import io.raftkv.kvserver.resources.Shortage;
 import io.raftkv.kvserver.shard.loop.Unobserved;
 import io.raftkv.kvserver.shard.state.ShardStateMachine;
 import io.raftkv.raft.Bytes;
@@ -62,6 +63,11 @@ public final class KeyEviction implements CacheShare, KeyUsage.Source {
     /** Whether other shards had worse keys at the last attempt. The next check tries again, or {@link #giveWay}. */
     private boolean isWaiting;
 
+    /** Since when each attempt has found that keys must be evicted; null if the last one has not. */
+    private @Nullable Long shortSinceNanos;
+    /** Whether a write has waited for room since the last check. */
+    private boolean holdsWrites;
+
     private boolean isUnderWay;
     private boolean isClosed;
     private Runnable onRoom = () -> {};
@@ -79,7 +85,19 @@ public final class KeyEviction implements CacheShare, KeyUsage.Source {
         onRoom = listener;
         budget.add(this);
         state.log().listenToEvictions(this::applied);
+        if (budget.isOn()) {
+            usage();
+        }
         planCheck();
+    }
+
+    @Override
+    public void policyBegins() {
+        group.loop().execute(() -> {
+            if (!isClosed) {
+                check();
+            }
+        });
     }
 
     private void planCheck() {
@@ -109,6 +127,7 @@ public final class KeyEviction implements CacheShare, KeyUsage.Source {
             isWaiting = false;
             evict();
         }
+        holdsWrites = false;
     }
 
     /** Returns the table, with room for the present keys. A snapshot may have replaced the engine. */
@@ -125,6 +144,7 @@ public final class KeyEviction implements CacheShare, KeyUsage.Source {
     }
 
     public void leaderChanged() {
+        shortSinceNanos = null;
         KeyUsage table = usage;
         if (table != null) {
             table.missedReadsUntil(group.clusterTimeMs());
@@ -146,6 +166,15 @@ public final class KeyEviction implements CacheShare, KeyUsage.Source {
     /** Called before each write. Cheap unless there is something to do. */
     public void beforeWrite() {
         if (budget.isOn() && !isUnderWay && !isWaiting && memory.excessBytes() > 0) {
+            evict();
+        }
+    }
+
+    /** Called each time that a write must wait for room. */
+    public void writeWaits() {
+        if (!holdsWrites) {
+            holdsWrites = true;
+            isWaiting = false;
             evict();
         }
     }
@@ -173,24 +202,32 @@ public final class KeyEviction implements CacheShare, KeyUsage.Source {
         long needed = budget.neededBytes(this, memory.excessBytes());
         long now = group.loop().nowNanos();
         long shared = Math.max(forFollowers, budget.quotaOf(this, needed, now));
-        budget.look(shared > 0, now);
+        long since = shortSinceNanos == null ? now : shortSinceNanos;
+        shortSinceNanos = shared > 0 ? since : null;
         long own = state.engine().bytes() - maxBytes;
         if (own > 0) {
             // Only this shard can shrink to its own limit.
             evict(own, scale -> Long.MAX_VALUE, 0);
         } else if (shared > 0) {
-            evict(shared, scale -> budget.barFor(this, scale), Math.max(needed, forFollowers));
+            Shortage shortage = new Shortage(this, since, holdsWrites);
+            Victims.Choice choice =
+                    evict(shared, scale -> budget.barFor(shortage, scale), Math.max(needed, forFollowers));
+            if (choice != null && choice.victims().isEmpty()) {
+                budget.await(shortage, choice.scale(), choice.worth(), now);
+            }
         }
     }
 
     /**
      * @param bar returns the most that a victim may be worth
      * @param askedBytes what the other shards should evict, if this one has no such keys
+     * @return null if no key may be evicted
      */
-    private void evict(long bytes, ToLongFunction<Scale> bar, long askedBytes) {
+    private Victims.@Nullable Choice evict(long bytes, ToLongFunction<Scale> bar, long askedBytes) {
+        victims.note(state.engine(), state.log().lastIndex(), group.clusterTimeMs());
         Victims.Choice choice = victims.choose(state.engine(), usage(), group.clusterTimeMs(), bytes, bar);
         if (choice == null) {
-            return;
+            return null;
         }
         isWaiting = choice.victims().isEmpty();
         if (budget.comparesShards() && choice.scale() != Scale.NONE) {
@@ -199,6 +236,7 @@ public final class KeyEviction implements CacheShare, KeyUsage.Source {
         } else if (!isWaiting) {
             propose(Evictions.encode(choice.database(), choice.victims()));
         }
+        return choice;
     }
 
     private void applied(long timeMs, long removedBytes, @Nullable Score score) {

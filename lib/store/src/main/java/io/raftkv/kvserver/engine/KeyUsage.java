@@ -7,12 +7,16 @@ import java.util.function.IntUnaryOperator;
  * When and how often this server has seen each key of a shard in use. That is no part of the replicated state: otherwise each read would be a
  * write.
  *
- * <p>The table has buckets of {@value #WAYS} entries, which fill one cache line. It stores no keys, only 16 bits of their hash. A full bucket
- * forgets its least recently used key. So a key may seem younger than it is, but never older.
+ * <p>The table has buckets of {@value #WAYS} entries, which fill one cache line. It stores no keys, only 16 bits of their hash. A key
+ * may lie in two buckets, so both are rarely full. Then they forget their least recently used key. A forgotten key counts as used together
+ * with the oldest entry of its younger bucket. So a key may seem younger than it is, but not older, unless it has shared its entry with a deleted
+ * key. If the table cannot grow, and has fewer entries than the shard has keys, the forgotten keys count as the oldest of all.
  *
  * <pre>
  * entry = u16 part of the hash | u40 time of the last use, in 16 ms | u8 frequency
  * </pre>
+ *
+ * <p>A free entry has the frequency 0, and a time that no forgotten key of its bucket exceeds.
  *
  * <p>Threads: the loop of the shard; {@link #heapBytes} any.
  */
@@ -39,6 +43,8 @@ public final class KeyUsage {
     private long completeSinceMs;
     /** The latest use of a key that a full bucket has forgotten. */
     private long forgottenUntilMs;
+
+    private boolean isTooSmall;
 
     /** Gives the table to a read that asks for it. */
     public interface Source {
@@ -79,6 +85,7 @@ public final class KeyUsage {
             System.arraycopy(entries, 0, entries, half, half);
         }
         heapBytes = (long) entries.length * Long.BYTES;
+        isTooSmall = keys > entries.length;
     }
 
     private void halve() {
@@ -87,7 +94,7 @@ public final class KeyUsage {
         for (int from = 0; from < old.length; from++) {
             long entry = old[from];
             int place = placeOf((entry >>> TAG_SHIFT << TAG_SHIFT) + from / WAYS);
-            if (timeMs(entry) > timeMs(entries[place])) {
+            if (rank(entry) > rank(entries[place])) {
                 entry = entries[place];
                 entries[place] = old[from];
             }
@@ -109,22 +116,67 @@ public final class KeyUsage {
         return (entry >>> Byte.SIZE & TIME_MASK) << TIME_SHIFT;
     }
 
-    /** Returns the place of the entry with this hash, or else that of the oldest one in its bucket. */
+    private int firstBucket(long hash) {
+        return (int) hash * WAYS & entries.length - 1;
+    }
+
+    /** Each bucket follows from the other one and the entry, so {@link #halve} needs no keys. */
+    private int secondBucket(long hash) {
+        return firstBucket(hash ^ (hash >>> TAG_SHIFT) * 0x9E3779B1L);
+    }
+
+    /** Returns the place of the entry with this hash, or else a free one, or else that of the oldest one in its buckets. */
     private int placeOf(long hash) {
-        int first = (int) hash * WAYS & entries.length - 1;
-        int oldest = first;
-        for (int place = first; place < first + WAYS; place++) {
+        int first = firstBucket(hash);
+        int second = secondBucket(hash);
+        int lowest = first;
+        // In turns, so that the first free entry lies in the emptier bucket.
+        for (int i = 0; i < 2 * WAYS; i++) {
+            int place = (i % 2 == 0 ? first : second) + i / 2;
             if (belongs(entries[place], hash)) {
                 return place;
-            } else if (timeMs(entries[place]) < timeMs(entries[oldest])) {
-                oldest = place;
+            } else if (rank(entries[place]) < rank(entries[lowest])) {
+                lowest = place;
             }
+        }
+        return lowest;
+    }
+
+    /** The entry with the lowest result is replaced first. */
+    private static long rank(long entry) {
+        return isFree(entry) ? -1 : timeMs(entry);
+    }
+
+    private long oldestMs(int bucket) {
+        long oldest = Long.MAX_VALUE;
+        for (int place = bucket; place < bucket + WAYS; place++) {
+            oldest = Math.min(oldest, timeMs(entries[place]));
         }
         return oldest;
     }
 
+    private static long entry(long hash, long timeMs, int frequency) {
+        return hash >>> TAG_SHIFT << TAG_SHIFT | (timeMs >>> TIME_SHIFT & TIME_MASK) << Byte.SIZE | frequency;
+    }
+
+    /** Returns the entry of a key, or an estimate. */
+    private long entryOf(int database, Key key) {
+        long hash = hash(database, key);
+        long entry = entries[placeOf(hash)];
+        if (belongs(entry, hash)) {
+            return entry;
+        }
+        return isTooSmall
+                ? 0
+                : entry(hash, Math.max(oldestMs(firstBucket(hash)), oldestMs(secondBucket(hash))), NEW_FREQUENCY);
+    }
+
+    private static boolean isFree(long entry) {
+        return (entry & 0xff) == 0;
+    }
+
     private static boolean belongs(long entry, long hash) {
-        return entry != 0 && entry >>> TAG_SHIFT == hash >>> TAG_SHIFT;
+        return entry >>> TAG_SHIFT == hash >>> TAG_SHIFT && !isFree(entry);
     }
 
     private static int frequency(long entry, long nowMs) {
@@ -143,20 +195,20 @@ public final class KeyUsage {
         } else {
             forgottenUntilMs = Math.max(forgottenUntilMs, timeMs(entries[place]));
         }
-        entries[place] = hash >>> TAG_SHIFT << TAG_SHIFT | (nowMs >>> TIME_SHIFT & TIME_MASK) << Byte.SIZE | frequency;
+        entries[place] = entry(hash, nowMs, frequency);
     }
 
     void forget(int database, Key key) {
         long hash = hash(database, key);
         int place = placeOf(hash);
-        entries[place] = belongs(entries[place], hash) ? 0 : entries[place];
+        if (belongs(entries[place], hash)) {
+            entries[place] = entry(0, oldestMs(place / WAYS * WAYS), 0);
+        }
     }
 
-    /** Returns when a key was last used, or 0 if that was before the other keys of its bucket. */
+    /** Returns when a key was last used; 0 if it is among the oldest, and its time is not known. */
     public long lastUseMs(int database, Key key) {
-        long hash = hash(database, key);
-        long entry = entries[placeOf(hash)];
-        return belongs(entry, hash) ? timeMs(entry) : 0;
+        return timeMs(entryOf(database, key));
     }
 
     /** Returns for how long a key has certainly not been used. */
@@ -169,8 +221,6 @@ public final class KeyUsage {
 
     /** Returns the frequency of a key, from 0 to {@value #MAX_FREQUENCY}. */
     public int frequency(int database, Key key, long nowMs) {
-        long hash = hash(database, key);
-        long entry = entries[placeOf(hash)];
-        return belongs(entry, hash) ? frequency(entry, nowMs) : 0;
+        return frequency(entryOf(database, key), nowMs);
     }
 }
